@@ -1,6 +1,7 @@
 /* Brings hosts back from maintenance, and lists the reservations. */
 #include "control/maintenance_exit.h"
 
+#include "common/marks.h"
 #include "control/planned_work.h"
 #include "health/pool_usage.h"
 
@@ -302,6 +303,32 @@ check_still_in_pools(struct exit_work *x)
 	return r;
 }
 
+/* Such a pool has rebuilt their data, so it is whole without them. */
+static int
+note_earlier_exclusions(struct exit_work *x)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < x->w.facts->n_pools; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks   = RANK_SET_INIT,
+							 drained = RANK_SET_INIT;
+		const Health__Pool *pool                         = x->w.facts->pools[i];
+
+		if (pool->status != NULL)
+			r = health_ranks_among(pool->status->disabled_ranks, &x->ranks, &ranks);
+		if (r == 0 && pool->history != NULL)
+			r = health_ranks_among(pool->history->drained_ranks, &ranks, &drained);
+		if (r == 0 && !health_ranks_within(&ranks, &drained))
+			ctl_work_say(&x->w,
+				     "Pool %s had excluded targets of ranks %s before the "
+				     "maintenance; " CMD_NAME(
+					 "dmg system health") " says how to reintegrate them",
+				     str_empty(pool->label) ? pool->uuid : pool->label,
+				     ctl_work_ranks_text(&x->w, &ranks));
+	}
+	return ctl_work_errno(&x->w, r);
+}
+
 int
 ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
 		     bool *ret_excluded, struct daosctl_error *e)
@@ -325,7 +352,7 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 	if (r != 0)
 		ctl_work_explain(&x.w, "the maintenance has ended, but the redundancy is not whole",
 				 NULL);
-	return r;
+	return r ?: note_earlier_exclusions(&x);
 }
 
 int

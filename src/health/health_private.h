@@ -1,6 +1,7 @@
 /* What the checks share: conclusions about hosts and ranks, and the report being built. */
 #pragma once
 
+#include "common/marks.h"
 #include "common/str.h"
 #include "health/health.h"
 #include "health/planned.h"

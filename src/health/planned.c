@@ -286,6 +286,7 @@ struct obstacle {
 	const char          *text;
 	bool                 has_rank; /* its number follows the text */
 	uint32_t             rank;
+	bool                 needs_reintegration; /* of that rank */
 };
 
 static struct obstacle
@@ -329,6 +330,28 @@ is_being_reintegrated(struct health_run *run, const struct rank_set *ranks)
 	return false;
 }
 
+/* The embedded engine rebuilds nothing, and only a reservation reintegrates a rank by itself. */
+static struct obstacle
+degraded_obstacle(struct health_run *run, const Health__PoolStatus *status,
+		  const struct health_pool_loss *loss)
+{
+	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+	struct obstacle                          obstacle;
+
+	if (status->single_copy)
+		health_note_error(
+		    run, health_ranks_among(status->unavailable_ranks, &loss->disabled, &excluded));
+	for (size_t i = 0; i < run->facts->n_reservations; i++)
+		if (reservation_is_for_host(run->facts->reservations[i]) &&
+		    health_ranks_overlap(run, run->facts->reservations[i]->ranks, &excluded))
+			return stalled("is degraded");
+	if (rank_set_empty(&excluded))
+		return stalled("is degraded");
+	obstacle                     = blocked_at("has excluded rank", &excluded);
+	obstacle.needs_reintegration = true;
+	return obstacle;
+}
+
 static struct obstacle
 pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
 	      enum health_goal goal)
@@ -361,7 +384,7 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 	if (status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
 		return rebuild_obstacle(run, pool, ranks);
 	if (status->degraded && (whole || !status->single_copy))
-		return stalled("is degraded");
+		return degraded_obstacle(run, status, &loss);
 	if (whole && !rank_set_empty(&loss.no_replica))
 		return (struct obstacle){HEALTH_STALLED, "lacks its service replica on rank", true,
 					 loss.no_replica.v[0].lo};
@@ -405,6 +428,11 @@ report_obstacle(struct health_run *run, const Health__Pool *pool, const struct r
 		strbuf_add(why, obstacle.text);
 		if (obstacle.has_rank)
 			strbuf_addf(why, " %u", obstacle.rank);
+		if (obstacle.needs_reintegration)
+			strbuf_addf(why,
+				    "; " MARK_FIX "once the rank is joined, take it back: " CMD(
+					"dmg pool reintegrate " ARG " --ranks %u"),
+				    health_pool_name(pool), obstacle.rank);
 		return obstacle.progress;
 	}
 	strbuf_addf(why, "needs rank %u, which is stopped", stopped->rank);

@@ -79,9 +79,29 @@ is_outage_planned(const struct pool_check *c, const struct rank_set *down)
 		return false; /* other ranks have failed */
 	if (!rank_set_empty(&c->loss.no_shard))
 		return false;
+	if (status != NULL && health_ranks_overlap(c->run, status->disabled_ranks, down))
+		return false; /* the end of the hold does not bring those back */
 	if (status != NULL)
 		return status->single_copy || !status->degraded;
 	return c->pool->history == NULL || !c->pool->history->degraded;
+}
+
+/* Only the end of a drain or of a degraded stop reintegrates ranks; that of a hold does not. */
+static struct health_fix
+fix_for_maintained(const struct pool_check *c, const struct rank_set *ranks)
+{
+	if (!health_ranks_within(ranks, &c->loss.disabled) ||
+	    !health_ranks_within(ranks, &c->run->held_ranks))
+		return FIX_EXIT;
+	if (c->pool->status->single_copy)
+		return FIX(
+		    EXIT_MAINTENANCE,
+		    "afterwards: dmg system maintenance exit {rank_hosts}; then, because the "
+		    "pool has excluded the ranks: dmg pool reintegrate {pool} --ranks {ranks}");
+	return FIX(
+	    EXIT_MAINTENANCE,
+	    "afterwards: dmg system maintenance exit {rank_hosts}; the pool has excluded the "
+	    "ranks, and dmg system health then names their reintegration");
 }
 
 static enum health_check
@@ -201,7 +221,7 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 	if (rank_set_parse(&ranks, ranks_text, NULL) < 0)
 		health_note_error(c->run, -EBADMSG);
 	else if (is_maintained(c, &ranks))
-		report(c, outage_check(c, &ranks), summary, &ranks, FIX_EXIT);
+		report(c, outage_check(c, &ranks), summary, &ranks, fix_for_maintained(c, &ranks));
 	else if (are_not_members(c, &ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix_for_non_members(c, &ranks));
 	else if (!rank_set_empty(&ranks))
@@ -357,7 +377,8 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 				      ?: health_ranks_remove(missed, &c->run->maintained_ranks)
 				      ?: health_ranks_remove(&reserved, missed));
 	if (!rank_set_empty(&reserved))
-		report(c, HEALTH_POOL_DEGRADED, summary, &reserved, FIX_EXIT);
+		report(c, HEALTH_POOL_DEGRADED, summary, &reserved,
+		       fix_for_maintained(c, &reserved));
 	if (are_not_members(c, missed))
 		report(c, HEALTH_POOL_DEGRADED, summary, missed, fix_for_non_members(c, missed));
 	else if (!rank_set_empty(missed))

@@ -1969,6 +1969,25 @@ the_wait_for_late_hosts_names_its_end_and_how_to_end_it(void **state)
 	assert_false(advises("system exclude"));
 }
 
+static void
+a_hold_does_not_hide_an_earlier_exclusion(void **state)
+{
+	exclude_last_host();
+	s.status.single_copy = s.status.degraded = true;
+	s.status.unavailable_ranks               = TEXT("14-15");
+	reserve(7, "14-15");
+	assert_non_null(
+	    strstr(fix_of("POOL_UNAVAILABLE"), "dmg pool reintegrate tank --ranks 14-15"));
+	assert_int_equal(report.status, HEALTH_ERROR);
+
+	s.facts.n_reservations = 0;
+	assert_int_equal(
+	    progress_of("14-15", HEALTH_GOAL_WHOLE,
+			"pool tank has excluded rank 14; once the rank is joined, take "
+			"it back: dmg pool reintegrate tank --ranks 14"),
+	    HEALTH_BLOCKED);
+}
+
 int
 main(void)
 {
@@ -2070,6 +2089,7 @@ main(void)
 	    CASE(a_live_rank_behind_a_silent_server_degrades_no_pool),
 	    CASE(awaited_ranks_get_the_step_that_fits_their_hosts),
 	    CASE(the_wait_for_late_hosts_names_its_end_and_how_to_end_it),
+	    CASE(a_hold_does_not_hide_an_earlier_exclusion),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
