@@ -54,8 +54,10 @@ ctl_host_set_failure(struct ctl_host_state *h, const struct rpc_status *status)
 	} else {
 		ctl_error_from_status(&e, status);
 		/* This fault names the host, which would keep equal problems from being folded. */
-		if (code == FAULT_CLIENT_CONNECTION_NO_ROUTE)
-			text = "there is no route to the host";
+		if (code == FAULT_CLIENT_CONNECTION_NO_ROUTE) {
+			text              = "there is no route to the host";
+			h->health.failure = HEALTH__HOST__FAILURE__NO_ROUTE;
+		}
 		h->health.error = ctl_readonly(ctl_arena_text(h->memory, text));
 		if (code == FAULT_SECURITY_INVALID_CERT || status->tls != RPC_TLS_NONE)
 			h->health.failure = HEALTH__HOST__FAILURE__TLS;

@@ -63,6 +63,10 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 		finding.summary = "nothing listens on the control port";
 		finding.fix     = FIX(START_SERVER, "on these hosts: systemctl start daos_server");
 		break;
+	case HEALTH__HOST__FAILURE__NO_ROUTE:
+		finding.fix = FIX(INSPECT, "check that these hosts are up, and that their firewall "
+					   "lets TCP connections to the control port through");
+		break;
 	case HEALTH__HOST__FAILURE__TIMED_OUT:
 		finding.summary = "the server does not answer in time";
 		finding.fix     = FIXES(

@@ -92,6 +92,16 @@ the_fix_names_whose_certificate_is_revoked(void **state)
 }
 
 static void
+a_host_without_a_route_may_have_a_firewall(void **state)
+{
+	hosts[2].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	hosts[2].failure = HEALTH__HOST__FAILURE__NO_ROUTE;
+	hosts[2].facts   = NULL;
+	hosts[2].error   = TEXT("there is no route to the host");
+	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "firewall"), 1);
+}
+
+static void
 servers_that_refuse_a_handshake_need_no_start(void **state)
 {
 	hosts[2].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
@@ -115,6 +125,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(revoked_certificates_in_use_are_errors, setup,
 					    teardown),
 	    cmocka_unit_test_setup_teardown(the_fix_names_whose_certificate_is_revoked, setup,
+					    teardown),
+	    cmocka_unit_test_setup_teardown(a_host_without_a_route_may_have_a_firewall, setup,
 					    teardown),
 	    cmocka_unit_test_setup_teardown(servers_that_refuse_a_handshake_need_no_start, setup,
 					    teardown),
