@@ -100,7 +100,7 @@ each_line(const struct search *s, const char *file, bool optional,
 	r = fs_read_file(path, TABLE_MAX, &text, NULL);
 	if (r < 0)
 		return r == -ENOENT && optional ? 0 : blk_use_unknown(s->name, path, r, s->fault);
-	for (rest = text; r == 0 && rest != NULL;)
+	for (rest = marks_defuse(text); r == 0 && rest != NULL;)
 		r = fn(s, strsep(&rest, "\n"));
 	free(text);
 	return r;

@@ -13,6 +13,7 @@
 #include "common/advice.h"
 #include "common/der.h"
 #include "common/escape.h"
+#include "common/host_names.h"
 
 void
 cli_json_init(struct cli_json *j, struct strbuf *out)
@@ -93,9 +94,11 @@ cli_json_array_end(struct cli_json *j)
 }
 
 static void
-add_quoted(struct strbuf *out, const char *text)
+add_quoted(const struct cli_json *j, const char *text)
 {
-	escape_add_json(out, text, "<>&");
+	_cleanup_(freep) char *named = j->names_hosts ? host_names_text(text) : NULL;
+
+	escape_add_json(j->out, named ?: text, "<>&");
 }
 
 void
@@ -103,7 +106,7 @@ cli_json_key(struct cli_json *j, const char *key)
 {
 	assert(!j->keyed);
 	next_item(j);
-	add_quoted(j->out, key);
+	add_quoted(j, key);
 	strbuf_add(j->out, ": ");
 	j->keyed = true;
 }
@@ -116,7 +119,7 @@ cli_json_string(struct cli_json *j, const char *s)
 		return;
 	}
 	before_value(j);
-	add_quoted(j->out, s);
+	add_quoted(j, s);
 }
 
 void

@@ -16,6 +16,7 @@ struct cli_json {
 	unsigned       depth;
 	bool           filled[CLI_JSON_DEPTH]; /* the level has an element */
 	bool           keyed;                  /* a key was written, its value is due */
+	bool           names_hosts;            /* for people: strings get names for addresses */
 };
 
 void cli_json_init(struct cli_json *j, struct strbuf *out);

@@ -112,21 +112,8 @@ cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 		(void)fwrite(out.s, 1, out.len, stdout);
 }
 
-/* Whether the text repeats an argument that has several clauses, which could pass for advice. */
-static bool
-quotes_clauses(const char *text, char *const *argv, int argc)
-{
-	for (int i = 1; i < argc; i++) {
-		for (const char *s = argv[i]; *s != '\0'; s++)
-			if (strchr(";.:", s[0]) != NULL && s[1] == ' ' &&
-			    memmem(text, strlen(text), s, strcspn(s + 2, " \t\n") + 2) != NULL)
-				return true;
-	}
-	return false;
-}
-
 static void
-report(const struct cli_app *app, const struct cli_error *e, char *const *argv, int argc)
+report(const struct cli_app *app, const struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
 	struct diag_layout                   l    = stderr_layout(&out, LOG_LEVEL_ERROR);
@@ -135,10 +122,6 @@ report(const struct cli_app *app, const struct cli_error *e, char *const *argv, 
 	(void)fflush(stdout);
 	strbuf_add(&out, app->error_prefix);
 	l.margin += (unsigned)out.len;
-	if (quotes_clauses(text, argv, argc)) {
-		diag_verdict(&l, text);
-		text = NULL;
-	}
 	diag_error(&l, text, strbuf_str(&e->details), e->resolution);
 	if (!log_is_json() && strbuf_error(&out) == 0) {
 		if (!e->is_told)
@@ -212,7 +195,7 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 			(void)cli_error_set(&e, r, "%s", strerror(-r));
 		cli_print_envelope(&call, NULL, NULL, &e);
 		if (r != 0)
-			report(app, &e, argv, argc);
+			report(app, &e);
 	}
 	r = finish_output(app, r);
 	cli_error_fini(&e);

@@ -196,7 +196,7 @@ acl_read_file(const char *path, struct acl *ret, struct fault *f)
 				   user_file_strerror(r));
 	r = decode(data, len, &text, f);
 	if (r == 0)
-		r = parse_lines(text.s, &acl, f);
+		r = parse_lines(marks_defuse(text.s), &acl, f);
 	if (r < 0) {
 		fault_wrap(f, "%s", path);
 		return r;

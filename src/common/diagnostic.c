@@ -1,15 +1,14 @@
-/* Lays out verdicts, reasons and fixes. */
+/* Lays out verdicts, reasons and fixes. It breaks lines, and changes no word. */
 #include "common/diagnostic.h"
 
-#include <ctype.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "common/command_text.h"
 #include "common/escape.h"
 #include "common/host_names.h"
 
-#define MIN_WIDTH 40
+#define MIN_WIDTH  40
+#define SEPARATORS ",;.:"
 
 unsigned
 diag_width(int fd)
@@ -21,229 +20,191 @@ diag_width(int fd)
 	return MAX(size.ws_col, MIN_WIDTH);
 }
 
-/* The text as it is shown. Returns NULL if there is nothing to show. */
+/* The text as it is shown, but still marked and not escaped. NULL if there is nothing to show. */
 static char *
 prepare(const struct diag_layout *l, const char *text)
 {
-	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, named = STRBUF_INIT,
-					     safe = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf whole = STRBUF_INIT, named = STRBUF_INIT;
 
 	if (str_empty(text))
 		return NULL;
-	diag_add_plain(&plain, text);
-	host_names_add_text(&named, strbuf_str(&plain));
-	escape_add_len(&safe, strbuf_str(&named), named.len - str_ends(strbuf_str(&named), "\n"));
-	if (strbuf_error(&plain) != 0 || strbuf_error(&named) != 0 || strbuf_error(&safe) != 0)
+	strbuf_add(&whole, text);
+	if (whole.len > 0)
+		host_names_add_text(&named, diag_make_plain(whole.s));
+	if (strbuf_error(&whole) != 0 || strbuf_error(&named) != 0)
 		l->out->error = -ENOMEM;
-	return safe.len > 0 ? strbuf_take(&safe) : NULL;
+	if (str_ends(strbuf_str(&named), "\n"))
+		named.s[--named.len] = '\0';
+	return named.len > 0 ? strbuf_take(&named) : NULL;
 }
 
-/* A word with the blanks before it. A command counts as one word. */
-static size_t
-unbroken_length(const char *s, size_t left)
+static bool
+at_line_mark(const char *s)
 {
-	size_t len = strspn(s, " ");
+	return str_starts(s, MARK_REASON) || str_starts(s, MARK_FIX) || str_starts(s, MARK_OR);
+}
 
-	len += strspn(s + len, "(`");
-	len += command_text_length(s + len);
-	len += strcspn(s + len, " ");
-	return MIN(len, left);
+/* Where a text ends without the blanks, and one of `punctuation`, that precede `end`. */
+static const char *
+trim(const char *text, const char *end, const char *punctuation)
+{
+	while (end > text && end[-1] == ' ')
+		end--;
+	return end - (end > text && strchr(punctuation, end[-1]) != NULL);
+}
+
+/* ---- lines ---- */
+
+/* The end of the word at s, with the blanks before it. A command counts as one word. */
+static const char *
+word_end(const char *s, const char *end)
+{
+	for (s += strspn(s, " "); s < end && *s != ' ';)
+		s = marks_skip(s);
+	return MIN(s, end);
 }
 
 /* Ends a line that has `column` characters already. */
 static void
-add_wrapped(const struct diag_layout *l, size_t column, const char *text, size_t len)
+add_wrapped(const struct diag_layout *l, size_t column, const char *text, const char *end)
 {
-	for (size_t at = 0, n; at < len; at += n) {
-		n = unbroken_length(text + at, len - at);
-		if (l->width > 0 && at > 0 && column + n > l->width && text[at] == ' ') {
+	_cleanup_(strbuf_fini) struct strbuf word = STRBUF_INIT;
+
+	for (const char *s = text, *next; s < end; s = next) {
+		size_t blanks = 0;
+
+		next = word_end(s, end);
+		strbuf_reset(&word);
+		escape_add_part(&word, s, (size_t)(next - s));
+		l->out->error = l->out->error ?: word.error;
+		if (l->width > 0 && s > text && column + word.len > l->width) {
 			column = l->indent + DIAG_INDENT;
+			blanks = strspn(strbuf_str(&word), " ");
 			strbuf_add_char(l->out, '\n');
 			strbuf_pad(l->out, ' ', column);
-			at++;
-			n--;
 		}
-		strbuf_add_len(l->out, text + at, n);
-		column += n;
+		strbuf_add(l->out, strbuf_str(&word) + blanks);
+		column += word.len - blanks;
 	}
 	strbuf_add_char(l->out, '\n');
 }
 
+/* One level below the verdict. Only commands are indented further, so blanks are skipped. */
 static void
-add_line(const struct diag_layout *l, unsigned depth, const char *label, const char *text,
-	 size_t len)
+add_prose(const struct diag_layout *l, const char *label, const char *text, const char *end)
 {
-	size_t indent = l->indent + depth * DIAG_INDENT;
+	size_t      indent = l->indent + DIAG_INDENT;
+	const char *blank;
 
+	while (text < end && (*text == ' ' || (marks_at(text) && !marks_at_command(text))))
+		text = marks_skip(text);
+	if (text >= end && *label == '\0')
+		return;
+	blank = *label != '\0' && text < end ? " " : "";
 	strbuf_pad(l->out, ' ', indent);
-	strbuf_addf(l->out, "%s%s", label, *label != '\0' && len > 0 ? " " : "");
-	add_wrapped(l, (depth == 0 ? l->margin : 0) + indent + strlen(label) + (*label != '\0'),
-		    text, len);
+	strbuf_addf(l->out, "%s%s", label, blank);
+	add_wrapped(l, indent + strlen(label) + strlen(blank), text, end);
 }
 
-/* What follows the quotation or parenthesis that opens at s; s + 1 if none does. */
-static const char *
-skip_enclosed(const char *s)
-{
-	if (*s == '"') {
-		for (s++; *s != '\0' && *s != '"'; s++)
-			s += s[0] == '\\' && s[1] != '\0';
-	} else if (*s == '(') {
-		for (size_t depth = 1; depth > 0 && *++s != '\0';)
-			depth = *s == '(' ? depth + 1 : depth - (*s == ')');
-	}
-	return s + (*s != '\0');
-}
-
-/* The first command that is to be typed. Quotations and parentheses hold users' text, or asides. */
-static const char *
-find_instruction(const char *text, size_t *ret_len)
-{
-	for (const char *s = text; *s != '\0'; s = skip_enclosed(s)) {
-		size_t len = s == text || s[-1] == ' ' || s[-1] == '`' ? command_text_length(s) : 0;
-
-		if (len > 0 && command_text_use(text, s, len) != COMMAND_MENTIONED) {
-			*ret_len = len;
-			return s;
-		}
-	}
-	return NULL;
-}
-
-/* The length of the first sentence in len bytes, with its full stop. */
-static size_t
-sentence_length(const char *text, size_t len)
-{
-	for (const char *s = text; s + 2 < text + len; s = skip_enclosed(s))
-		if (s[0] == '.' && s[1] == ' ' && isupper((unsigned char)s[2]))
-			return (size_t)(s + 1 - text);
-	return len;
-}
-
-/* Each sentence is an alternative or a warning, and begins a line. */
+/* Scripts search a verdict for phrases, also on a terminal, and a command is copied. */
 static void
-add_prose(const struct diag_layout *l, const char *label, const char *text)
+add_unwrapped(const struct diag_layout *l, unsigned depth, const char *text, const char *end)
 {
-	size_t len = strlen(text);
+	strbuf_pad(l->out, ' ', l->indent + depth * DIAG_INDENT);
+	escape_add_part(l->out, text, (size_t)(end - text));
+	strbuf_add_char(l->out, '\n');
+}
 
-	for (size_t at = 0, n; at < len || *label != '\0'; at += n + 1, label = "") {
-		n = sentence_length(text + at, len - at);
-		add_line(l, 1, label, text + at, n);
+/* ---- advice ---- */
+
+enum way {
+	WAY_FIRST,    /* nothing else has been advised yet */
+	WAY_HARMLESS, /* a harmless command or another alternative came before */
+	WAY_HARMFUL,  /* a harmful command of this alternative stands out */
+	WAY_HIDDEN,   /* a harmful command of this alternative stayed in its sentence */
+};
+
+struct advice_state {
+	const struct diag_layout *layout;
+	const char               *label; /* until it is printed */
+	enum way                  way;
+};
+
+/* Whether an alternative after s has commands, and only harmless ones. */
+static bool
+has_harmless_alternative(const char *s)
+{
+	while ((s = strstr(s, MARK_OR)) != NULL) {
+		size_t len;
+
+		s += MARK_LEN;
+		len = (size_t)((strstr(s, MARK_OR) ?: strchr(s, '\0')) - s);
+		if (memmem(s, len, MARK_COMMAND, MARK_LEN) != NULL &&
+		    memmem(s, len, MARK_HARMFUL, MARK_LEN) == NULL)
+			return true;
 	}
-}
-
-/* The length of the clause at the start of text. */
-static size_t
-clause_length(const char *text)
-{
-	const char *s = text;
-
-	while (*s != '\0' && !str_starts(s, "; ") && !str_starts(s, ". "))
-		s = skip_enclosed(s);
-	return (size_t)(s - text);
-}
-
-/* Where "first" belongs in the len bytes before a command: before their last verb. */
-static size_t
-last_verb_offset(const char *text, size_t len)
-{
-	static const char *const joints[] = {"; ", ", ", ": ", " or ", " and "};
-	size_t                   at       = 0;
-
-	for (size_t i = 0; i < len; i++)
-		for (size_t k = 0; k < ARRAY_SIZE(joints); k++)
-			if (str_starts(text + i, joints[k]))
-				at = MIN(i + strlen(joints[k]), len);
-	return at;
+	return false;
 }
 
 static bool
-is_last_word(const char *s, const char *word)
+may_show_harm(const struct advice_state *a, const char *command)
 {
-	return str_starts(s, word) && strchr(",;.", s[strlen(word)]) != NULL;
+	if (a->layout->harm != DIAG_HARM_IF_FIRST)
+		return a->layout->harm == DIAG_HARM_ALWAYS;
+	return a->way == WAY_HARMFUL || (a->way == WAY_FIRST && !has_harmless_alternative(command));
 }
 
-/* The length of the " on host2" or " if it is lost" that follows a command, or 0. */
-static size_t
-qualifier_length(const char *rest)
+/* Whether a command begins at s that gets a line of its own. Call it once for each command. */
+static bool
+stands_out(struct advice_state *a, const char *s)
 {
-	static const char *const openers[] = {" as ", " by ",   " for ",  " here", " if ",
-					      " on ", " only ", " there", " with "};
-	const char              *end       = rest, *next;
-	size_t                   len;
-
-	while (*end != '\0' && (strchr(",;.", *end) == NULL || strchr(" ", end[1]) == NULL))
-		end = skip_enclosed(end);
-	next = find_instruction(rest, &len);
-	for (size_t i = 0; i < ARRAY_SIZE(openers); i++)
-		if (str_starts(rest, openers[i]) && (next == NULL || next > end))
-			return (size_t)(end - rest);
-	return 0;
+	if (str_starts(s, MARK_HARMFUL))
+		a->way = may_show_harm(a, s) ? WAY_HARMFUL : WAY_HIDDEN;
+	else if (!str_starts(s, MARK_COMMAND))
+		return false;
+	else if (a->way == WAY_FIRST)
+		a->way = WAY_HARMLESS;
+	return a->way != WAY_HIDDEN;
 }
 
-/*
- * Collects the words that lead to a command, and returns the text after it. What belongs to the command
- * but follows it, such as "first", "on host2" or "lists the hosts", moves before it.
- */
+static void
+add_sentence(struct advice_state *a, const char *text, const char *end)
+{
+	add_prose(a->layout, a->label, text, end);
+	a->label = "";
+}
+
+/* The punctuation that ends a command within a sentence. */
 static const char *
-introduce(const char *text, const char *command, size_t len, struct strbuf *words)
+skip_punctuation(const char *s)
 {
-	const char *rest   = command + len + (command[len] == '`');
-	size_t      before = (size_t)(command - text) - (command > text && command[-1] == '`');
-	size_t      at     = is_last_word(rest, " first") ? last_verb_offset(text, before) : before;
+	bool ends = *s != '\0' && strchr(",;.", *s) != NULL && (s[1] == '\0' || s[1] == ' ');
 
-	strbuf_add_len(words, text, at);
-	if (command_text_use(text, command, len) == COMMAND_DESCRIBED) {
-		strbuf_add(words, "this");
-		strbuf_add_len(words, rest, clause_length(rest));
-		return rest + clause_length(rest);
-	}
-	if (is_last_word(rest, " first")) {
-		strbuf_add(words, "first ");
-		strbuf_add_len(words, text + at, before - at);
-		return rest + strlen(" first");
-	}
-	if (str_ends(strbuf_str(words), "run ") && qualifier_length(rest) > 0) {
-		strbuf_add(words, "this");
-		strbuf_add_len(words, rest, qualifier_length(rest));
-		return rest + qualifier_length(rest);
-	}
-	return rest + (is_last_word(rest, " again") ? strlen(" again") : 0);
-}
-
-/* An introduction ends in a colon. A bare "run" says nothing. */
-static void
-add_introduction(const struct diag_layout *l, const char *label, struct strbuf *words)
-{
-	while (words->len > 0 && words->s[words->len - 1] == ' ')
-		words->s[--words->len] = '\0';
-	if (str_eq(strbuf_str(words), "run"))
-		strbuf_reset(words);
-	if (words->len > 0 && strchr(":;,.", words->s[words->len - 1]) == NULL)
-		strbuf_add_char(words, ':');
-	if (strbuf_error(words) != 0)
-		l->out->error = -ENOMEM;
-	add_prose(l, label, strbuf_str(words));
+	return s + ends;
 }
 
 static void
-add_fix(const struct diag_layout *l, const char *label, const char *text)
+add_advice(struct advice_state *a, const char *text)
 {
-	const char *command;
-	size_t      len;
-
-	for (; (command = find_instruction(text, &len)) != NULL; label = "") {
-		_cleanup_(strbuf_fini) struct strbuf words = STRBUF_INIT;
-
-		text = introduce(text, command, len, &words);
-		text += strspn(text, ",;. ");
-		add_introduction(l, label, &words);
-		strbuf_pad(l->out, ' ', l->indent + 2 * DIAG_INDENT);
-		strbuf_add_len(l->out, command, len);
-		strbuf_add_char(l->out, '\n');
+	for (const char *s = text, *next; *s != '\0'; s = next) {
+		next = marks_skip(s);
+		if (at_line_mark(s)) {
+			if (trim(text, s, ",;") > text)
+				add_sentence(a, text, trim(text, s, ",;"));
+			if (str_starts(s, MARK_OR))
+				a->way = WAY_HARMLESS;
+			text = next;
+		} else if (stands_out(a, s)) {
+			add_sentence(a, text, trim(text, s, ",;"));
+			add_unwrapped(a->layout, 2, s, next);
+			text = next = skip_punctuation(next);
+		}
 	}
-	add_prose(l, label, text);
+	if (*text != '\0')
+		add_sentence(a, text, strchr(text, '\0'));
 }
+
+/* ---- messages ---- */
 
 void
 diag_verdict(const struct diag_layout *l, const char *text)
@@ -251,7 +212,7 @@ diag_verdict(const struct diag_layout *l, const char *text)
 	_cleanup_(freep) char *shown = prepare(l, text);
 
 	if (shown != NULL)
-		add_line(l, 0, "", shown, strlen(shown));
+		add_unwrapped(l, 0, shown, strchr(shown, '\0'));
 }
 
 void
@@ -260,7 +221,7 @@ diag_reason(const struct diag_layout *l, const char *text)
 	_cleanup_(freep) char *shown = prepare(l, text);
 
 	if (shown != NULL)
-		add_line(l, 1, "", shown, strlen(shown));
+		add_prose(l, "", shown, strchr(shown, '\0'));
 }
 
 void
@@ -269,7 +230,7 @@ diag_fix(const struct diag_layout *l, const char *text)
 	_cleanup_(freep) char *shown = prepare(l, text);
 
 	if (shown != NULL)
-		add_fix(l, "Fix:", shown);
+		add_advice(&(struct advice_state){.layout = l, .label = "Fix:"}, shown);
 }
 
 void
@@ -278,99 +239,7 @@ diag_advice(const struct diag_layout *l, const char *text)
 	_cleanup_(freep) char *shown = prepare(l, text);
 
 	if (shown != NULL)
-		add_fix(l, "", shown);
-}
-
-/*
- * Whether s lies after all of a user's text. That stands in quotes, which it can close itself, so no
- * quotation may follow, except the title of a section of the manual.
- */
-static bool
-is_ours(const char *s)
-{
-	while ((s = strchr(s, '"')) != NULL) {
-		s = skip_enclosed(s);
-		if (!str_starts(s, " in docs/"))
-			return false;
-	}
-	return true;
-}
-
-/* After a colon, which also ends contexts such as "start failed", advice must have a command. */
-size_t
-diag_verdict_length(const char *text)
-{
-	size_t len;
-
-	for (const char *s = text; *s != '\0'; s = skip_enclosed(s)) {
-		if (strchr(";.:", s[0]) == NULL || s[1] != ' ' || !command_text_is_advice(s + 2))
-			continue;
-		if (s[0] == ':' && find_instruction(s + 2, &len) == NULL)
-			continue;
-		if (is_ours(s))
-			return (size_t)(s - text);
-	}
-	return strlen(text);
-}
-
-/* The first clause of len bytes is the verdict, and each other one a reason. */
-static void
-add_clauses(const struct diag_layout *l, const char *text, size_t len)
-{
-	const char *start = text;
-
-	for (const char *s = text; s < text + len; s = skip_enclosed(s)) {
-		if (!str_starts(s, "; ") || !is_ours(s))
-			continue;
-		add_line(l, start != text, "", start, (size_t)(s - start));
-		start = s + 2;
-	}
-	add_line(l, start != text, "", start, (size_t)(text + len - MIN(start, text + len)));
-}
-
-/* Leaves out a first clause that only repeats the error. */
-static const char *
-skip_repetition(const char *fix, const char *text)
-{
-	const char *end = strstr(fix, "; ");
-
-	return end != NULL && memmem(text, strlen(text), fix, (size_t)(end - fix)) != NULL ? end + 2
-											   : fix;
-}
-
-/* A fix may begin with a statement: "the host was left unchanged; check ...". Returns the rest. */
-static const char *
-add_opening_reason(const struct diag_layout *l, const char *fix)
-{
-	size_t len = diag_verdict_length(fix);
-
-	if (fix[len] == '\0' || !(str_starts(fix, "the ") || str_starts(fix, "a ")))
-		return fix;
-	add_line(l, 1, "", fix, len);
-	return fix + len + 2;
-}
-
-void
-diag_error(const struct diag_layout *l, const char *text, const char *details, const char *fix)
-{
-	_cleanup_(freep) char *shown = prepare(l, text), *shown_fix = prepare(l, fix);
-	const char            *error = shown ?: "", *label = "Fix:";
-	size_t                 len = diag_verdict_length(error);
-
-	if (shown != NULL)
-		add_clauses(l, error, len);
-	strbuf_add(l->out, details ?: "");
-	fix = shown_fix != NULL && strstr(error, shown_fix) == NULL
-		  ? skip_repetition(shown_fix, error)
-		  : NULL;
-	if (fix != NULL)
-		fix = add_opening_reason(l, fix);
-	if (error[len] != '\0') {
-		add_fix(l, label, error + len + 2);
-		label = "";
-	}
-	if (fix != NULL)
-		add_fix(l, label, fix);
+		add_advice(&(struct advice_state){.layout = l, .label = ""}, shown);
 }
 
 const char *
@@ -379,4 +248,72 @@ diag_advice_of(const char *text)
 	const char *mark = strstr(text, MARK_FIX);
 
 	return mark != NULL ? mark + MARK_LEN : NULL;
+}
+
+size_t
+diag_verdict_length(const char *text)
+{
+	const char *mark = strstr(text, MARK_FIX);
+
+	return mark != NULL ? (size_t)(trim(text, mark, SEPARATORS) - text) : strlen(text);
+}
+
+/* The text before the advice. Its first part is a verdict or a reason, and each other a reason. */
+static void
+add_statements(const struct diag_layout *l, const char *text, bool has_verdict)
+{
+	const char *end = text + diag_verdict_length(text);
+
+	for (const char *s = text, *mark; s != NULL; s = mark != NULL ? mark + MARK_LEN : NULL) {
+		const char *stop;
+
+		mark = memmem(s, (size_t)(end - s), MARK_REASON, MARK_LEN);
+		stop = mark != NULL ? trim(s, mark, SEPARATORS) : end;
+		if (s == text && has_verdict)
+			add_unwrapped(l, 0, s, stop);
+		else
+			add_prose(l, "", s, stop);
+	}
+}
+
+static bool
+repeats(const char *error, const char *text, size_t len)
+{
+	return memmem(error, strlen(error), text, len) != NULL;
+}
+
+/* A fix may begin with a statement: "the host was left unchanged; check ...". Returns the rest. */
+static const char *
+add_opening_reason(const struct diag_layout *l, const char *fix, const char *error)
+{
+	const char *s = fix;
+
+	while (*s != '\0' && !str_starts(s, MARK_FIX) && !str_starts(s, MARK_OR) &&
+	       !str_starts(s, MARK_COMMAND) && !str_starts(s, MARK_HARMFUL))
+		s++;
+	if (!str_starts(s, MARK_FIX))
+		return fix;
+	if (!repeats(error, fix, diag_verdict_length(fix)))
+		add_statements(l, fix, false);
+	return diag_advice_of(fix);
+}
+
+void
+diag_error(const struct diag_layout *l, const char *text, const char *details, const char *fix)
+{
+	_cleanup_(freep) char *shown = prepare(l, text), *shown_fix = prepare(l, fix);
+	const char            *error = shown ?: "";
+	struct advice_state    a     = {.layout = l, .label = "Fix:"};
+
+	if (shown != NULL)
+		add_statements(l, error, true);
+	strbuf_add(l->out, details ?: "");
+	fix = "";
+	if (shown_fix != NULL && !repeats(error, shown_fix, strlen(shown_fix)))
+		fix = add_opening_reason(l, shown_fix, error);
+	if (diag_advice_of(error) != NULL) {
+		add_advice(&a, diag_advice_of(error));
+		a.way = WAY_HARMLESS;
+	}
+	add_advice(&a, fix);
 }

@@ -8,8 +8,7 @@
  *
  * Texts are passed as they are stored and sent: unescaped, on one line, with their commands in the
  * sentence. The layout escapes them, removes what only programs need (diag_add_plain()), names hosts
- * (common/host_names.h), and finds the
- * commands (common/command_text.h).
+ * (common/host_names.h), and begins lines at the author's marks (common/marks.h).
  */
 #pragma once
 
@@ -27,7 +26,8 @@ enum diag_harm {
 
 struct diag_layout {
 	struct strbuf *out;
-	unsigned width;  /* lines are wrapped to it, but never within a command; 0: not at all */
+	unsigned
+	    width; /* lines are wrapped to it, but never a verdict or a command; 0: not at all */
 	unsigned indent; /* of the verdict */
 	unsigned margin; /* columns that the caller will print before the verdict: "ERROR: " */
 	enum diag_harm harm;
@@ -44,13 +44,12 @@ void diag_fix(const struct diag_layout *l, const char *text);
 void diag_advice(const struct diag_layout *l, const char *text);
 
 /*
- * All of an error whose text may end in advice of its own ("...; see dmg system health"). Its other
- * clauses after "; " are reasons. `details` are
+ * All of an error, whose text may have reasons and advice of its own, each after a mark. `details` are
  * lines that are laid out already; they follow the verdict. `fix` follows the advice. Both may be NULL.
  */
 void diag_error(const struct diag_layout *l, const char *text, const char *details,
 		const char *fix);
-/* The length of a plain text without that advice, which begins two bytes later if there is any. */
+/* The length of a plain text without that advice and the punctuation before it. */
 size_t diag_verdict_length(const char *text);
 /* That advice, or NULL. */
 const char *diag_advice_of(const char *text);

@@ -179,6 +179,8 @@ remove_repeated_context(char *text)
 	for (char *end; (end = strstr(text, ": ")) != NULL;) {
 		size_t len = (size_t)(end - text) + strlen(": ");
 
+		if (memmem(text, len, MARK_PREFIX, strlen(MARK_PREFIX)) != NULL)
+			break; /* a command may follow */
 		if (strncmp(text, text + len, len) == 0)
 			replace(text, text + len, "");
 		else
@@ -190,10 +192,11 @@ char *
 diag_make_plain(char *text)
 {
 	for (char *s = text; *s != '\0';) {
-		bool starts_word = s == text || strchr(" \t\n\"(", s[-1]) != NULL;
+		bool starts_word = s == text || strchr(" \t\n\"(", s[-1]) != NULL ||
+				   (s - text >= MARK_LEN && marks_at(s - MARK_LEN));
 
 		if (!starts_word || !remove_wrapper(s))
-			s++;
+			s += marks_skip(s) - s;
 	}
 	remove_repeated_context(text);
 	return text;

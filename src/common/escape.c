@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/marks.h"
+
 #define NOT_UTF8 UINT32_MAX
 
 /* Returns how many bytes the first character takes. A malformed one is one byte, NOT_UTF8. */
@@ -31,10 +33,16 @@ decode(const unsigned char *s, size_t len, uint32_t *ret)
 }
 
 static bool
+is_mark(uint32_t c)
+{
+	return c >= MARK_FIRST_CODE && c <= MARK_LAST_CODE;
+}
+
+static bool
 is_control(uint32_t c)
 {
 	return c < 0x20 || (c >= 0x7f && c <= 0x9f) || (c >= 0x2028 && c <= 0x202e) ||
-	       (c >= 0x2066 && c <= 0x2069);
+	       (c >= 0x2066 && c <= 0x2069) || is_mark(c);
 }
 
 static void
@@ -66,6 +74,26 @@ add_text(struct strbuf *b, const unsigned char *s, size_t len, bool keep_layout)
 	strbuf_add_len(b, s + done, len - done);
 }
 
+static void
+add_unmarked(struct strbuf *b, const char *text, size_t len, bool keep_layout)
+{
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT;
+
+	if (memmem(text, len, MARK_PREFIX, strlen(MARK_PREFIX)) != NULL) {
+		marks_add_stripped_len(&plain, text, len);
+		b->error = b->error ?: plain.error;
+		text     = strbuf_str(&plain);
+		len      = plain.len;
+	}
+	add_text(b, (const unsigned char *)text, len, keep_layout);
+}
+
+void
+escape_add_part(struct strbuf *b, const char *text, size_t len)
+{
+	add_unmarked(b, text, len, false);
+}
+
 void
 escape_add_len(struct strbuf *b, const void *text, size_t len)
 {
@@ -75,32 +103,32 @@ escape_add_len(struct strbuf *b, const void *text, size_t len)
 void
 escape_add(struct strbuf *b, const char *text)
 {
-	escape_add_len(b, text, strlen(text));
+	escape_add_part(b, text, strlen(text));
 }
 
 void
 escape_add_lines(struct strbuf *b, const char *text)
 {
-	add_text(b, (const unsigned char *)text, strlen(text), true);
+	add_unmarked(b, text, strlen(text), true);
 }
 
 /* How many bytes the first `len` bytes of a format produce; negative on failure. */
 static int
 formatted_length(const char *fmt, size_t len, va_list ap)
 {
-	_cleanup_(freep) char *start = strndup(fmt, len);
-	va_list                copy;
-	int                    n;
+	_cleanup_(freep) char               *start = strndup(fmt, len);
+	_cleanup_(strbuf_fini) struct strbuf text  = STRBUF_INIT;
+	va_list                              copy;
 
 	if (start == NULL)
 		return -1;
 	va_copy(copy, ap);
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral" /* the start of a format that was checked */
-	n = vsnprintf(NULL, 0, start, copy);
+	strbuf_vaddf(&text, start, copy);
 #pragma GCC diagnostic pop
 	va_end(copy);
-	return n;
+	return strbuf_error(&text) == 0 ? (int)text.len : -1;
 }
 
 void
@@ -120,11 +148,11 @@ escape_vaddf(struct strbuf *b, const char *fmt, va_list ap)
 			b->error = -ENOMEM;
 			return;
 		}
-		escape_add_len(b, raw.s + done, (size_t)at - done);
+		escape_add_part(b, raw.s + done, (size_t)at - done);
 		strbuf_add_char(b, '\n');
 		done = (size_t)at + 1;
 	}
-	escape_add_len(b, strbuf_str(&raw) + done, raw.len - done);
+	escape_add_part(b, strbuf_str(&raw) + done, raw.len - done);
 	if (raw.error != 0)
 		b->error = raw.error;
 }
@@ -139,8 +167,8 @@ escape_addf(struct strbuf *b, const char *fmt, ...)
 	va_end(ap);
 }
 
-void
-escape_add_json(struct strbuf *b, const char *text, const char *also)
+static void
+add_json(struct strbuf *b, const char *text, const char *also)
 {
 	size_t   len = strlen(text);
 	uint32_t c;
@@ -160,6 +188,32 @@ escape_add_json(struct strbuf *b, const char *text, const char *also)
 	strbuf_add_char(b, '"');
 }
 
+void
+escape_add_json(struct strbuf *b, const char *text, const char *also)
+{
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT;
+
+	if (marks_find(text) != NULL) {
+		marks_add_stripped(&plain, text);
+		b->error = b->error ?: plain.error;
+		text     = strbuf_str(&plain);
+	}
+	add_json(b, text, also);
+}
+
+bool
+escape_is_safe(const void *text, size_t len)
+{
+	uint32_t c;
+
+	for (size_t at = 0; at < len;) {
+		at += decode((const unsigned char *)text + at, len - at, &c);
+		if (c == NOT_UTF8 || is_control(c))
+			return false;
+	}
+	return true;
+}
+
 bool
 escape_fits_json(const void *text, size_t len)
 {
@@ -167,7 +221,7 @@ escape_fits_json(const void *text, size_t len)
 
 	for (size_t at = 0; at < len;) {
 		at += decode((const unsigned char *)text + at, len - at, &c);
-		if (c == 0 || c == NOT_UTF8)
+		if (c == 0 || c == NOT_UTF8 || is_mark(c))
 			return false;
 	}
 	return true;

@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "common/hostlist.h"
+#include "common/marks.h"
 
 #define DIGITS       "0123456789"
 #define NAME_CHARS   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS "._-"
@@ -311,22 +312,6 @@ enum place {
 	PLACE_LITERAL,  /* the address itself matters, or a server would resolve the name */
 };
 
-/* Where the part of a sentence begins that p is in. */
-static const char *
-clause_start(const char *text, const char *p)
-{
-	for (; p > text; p--)
-		if (strchr("\n()`", p[-1]) != NULL || (*p == ' ' && strchr(",;:.", p[-1]) != NULL))
-			break;
-	return p;
-}
-
-static bool
-contains(const char *start, const char *end, const char *words)
-{
-	return memmem(start, (size_t)(end - start), words, strlen(words)) != NULL;
-}
-
 static bool
 ends_with(const char *start, const char *end, const char *words)
 {
@@ -344,28 +329,32 @@ is_in_setting(const char *text, const char *p)
 	return ends_with(text, p, ": [");
 }
 
+/* Older releases do not mark their commands, so a line of theirs that may have one stays as it is. */
+static bool
+is_in_unmarked_advice(const char *text, const char *p)
+{
+	const char *newline = memrchr(text, '\n', (size_t)(p - text));
+	const char *line    = newline != NULL ? newline + 1 : text;
+	size_t      len     = strcspn(line, "\n");
+
+	return memmem(line, len, MARK_PREFIX, strlen(MARK_PREFIX)) == NULL &&
+	       memmem(line, len, "dmg ", strlen("dmg ")) != NULL;
+}
+
 static enum place
 place_of(const char *text, const char *p)
 {
-	static const char *const resolved_by_dmg[] = {
-	    " system maintenance ", " system ok-to-stop ", "dmg system remove ",
-	    " system mute ",        " system unmute ",
-	};
-	const char *start = clause_start(text, p);
+	enum place place = PLACE_SENTENCE;
 
-	if (ends_with(start, p, "'"))
-		p--;
-	if (ends_with(start, p, "address ") || ends_with(start, p, "resolves to ") ||
-	    is_in_setting(text, p))
-		return PLACE_LITERAL;
-	if (ends_with(start, p, " -l ") || ends_with(start, p, " --host-list "))
-		return PLACE_ARGUMENT;
-	if (!contains(start, p, "dmg ") && !contains(start, p, " --"))
-		return PLACE_SENTENCE;
-	for (size_t i = 0; i < ARRAY_SIZE(resolved_by_dmg); i++)
-		if (contains(start, p, resolved_by_dmg[i]))
-			return PLACE_ARGUMENT;
-	return PLACE_LITERAL;
+	for (const char *s = text; (s = marks_find(s)) != NULL && s < p; s += MARK_LEN) {
+		if (str_starts(s, MARK_HOSTS) && s + strcspn(s, " ") > p)
+			place = PLACE_ARGUMENT;
+		else if (marks_at_command(s) || str_starts(s, MARK_VERBATIM))
+			place = PLACE_LITERAL;
+		else if (str_starts(s, MARK_END) || str_starts(s, MARK_VERBATIM_END))
+			place = PLACE_SENTENCE;
+	}
+	return is_in_setting(text, p) || is_in_unmarked_advice(text, p) ? PLACE_LITERAL : place;
 }
 
 /* ---- replacing them ---- */
@@ -451,6 +440,15 @@ follows_name(const char *text, const char *p, const char *name)
 	return ends_with(text, p, " (") && ends_with(text, p - 2, name);
 }
 
+/* Whether the word of a command that p is in has quotes. */
+static bool
+is_quoted(const char *text, const char *p)
+{
+	while (p > text && p[-1] != ' ' && p[-1] != '\'')
+		p--;
+	return p > text && p[-1] == '\'';
+}
+
 static void
 add_set(struct strbuf *out, const char *text, const char *p, size_t len)
 {
@@ -459,7 +457,7 @@ add_set(struct strbuf *out, const char *text, const char *p, size_t len)
 
 	if (named == NULL || follows_name(text, p, named))
 		strbuf_add_len(out, p, len);
-	else if (place == PLACE_ARGUMENT && strchr(named, '[') != NULL && p[-1] != '\'')
+	else if (place == PLACE_ARGUMENT && strchr(named, '[') != NULL && !is_quoted(text, p))
 		strbuf_addf(out, "'%s'", named); /* the shell would match it against file names */
 	else
 		strbuf_add(out, named);

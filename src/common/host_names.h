@@ -30,9 +30,9 @@ void host_names_reported(const char *address, const char *name);
  * Appends text with names in place of control addresses: `10.0.0.[3-5]:10001` becomes `host[3-5]`.
  * The text may have several lines, and commands among its sentences. Not for JSON.
  *
- * An address stays if no name stands for it alone, if the word "address" precedes it, in a setting
- * `key: [a, b]`, and in a dmg command unless dmg itself resolves that argument and has resolved the
- * name to this address.
+ * An address stays if no name stands for it alone, in a setting `key: [a, b]`, and where marks
+ * (common/marks.h) say so: in VERBATIM(), and in a command, unless it is a HOST_ARG whose name dmg
+ * has resolved to this address. A line without marks that mentions dmg stays unchanged.
  */
 void host_names_add_text(struct strbuf *out, const char *text);
 /* The same in fresh memory; NULL on no memory. */

@@ -345,7 +345,7 @@ log_write(enum log_level level, const char *file, int line, const char *fmt, ...
 	va_start(ap, fmt);
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
-	escape_add_len(&shown, strbuf_str(&text), text.len - str_ends(strbuf_str(&text), "\n"));
+	escape_add_part(&shown, strbuf_str(&text), text.len - str_ends(strbuf_str(&text), "\n"));
 	if (!is_detailed(level) && shown.s != NULL)
 		(void)diag_make_plain(shown.s);
 	emit(level, file, line, strbuf_str(&text), strbuf_str(&shown));

@@ -5,12 +5,11 @@
 #include "common/marks.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/escape.h"
 
-#define MARK_PREFIX "\xef\xb7"
 #define REPLACEMENT "\xef\xbf\xbd"
 #define ELLIPSIS    "..."
 
@@ -39,8 +38,8 @@ marks_at(const char *s)
 bool
 marks_at_command(const char *s)
 {
-	return str_starts(s, MARK_COMMAND) || str_starts(s, MARK_HARMFUL) ||
-	       str_starts(s, MARK_MENTION);
+	return marks_at(s) && (str_starts(s, MARK_COMMAND) || str_starts(s, MARK_HARMFUL) ||
+			       str_starts(s, MARK_MENTION));
 }
 
 const char *
@@ -60,15 +59,27 @@ marks_defuse(char *text)
 	return text;
 }
 
+void
+marks_start(char *const *argv)
+{
+	enabled = true;
+	for (; *argv != NULL; argv++)
+		(void)marks_defuse(*argv);
+	for (char **variable = environ; variable != NULL && *variable != NULL; variable++)
+		(void)marks_defuse(*variable);
+}
+
 /* ---- operands ---- */
 
+/*
+ * Whether the word can stand in single quotes as it is. The text form of a fault escapes double
+ * quotes and backslashes, and removing that form must not change a command.
+ */
 static bool
 is_printable(const char *word, size_t len)
 {
-	_cleanup_(strbuf_fini) struct strbuf shown = STRBUF_INIT;
-
-	escape_add_len(&shown, word, len);
-	return shown.len == len;
+	return escape_is_safe(word, len) && memchr(word, '"', len) == NULL &&
+	       memchr(word, '\\', len) == NULL;
 }
 
 /* Punctuation at the end is quoted too: in a sentence, a reader would take it for the sentence's. */
@@ -97,7 +108,7 @@ add_quoted(struct strbuf *out, const char *word, size_t len)
 
 		if (printable && c == '\'')
 			strbuf_add(out, "'\\''");
-		else if (!printable && (c < ' ' || c > '~' || c == '\'' || c == '\\'))
+		else if (!printable && (c < ' ' || c > '~' || strchr("'\"\\", c) != NULL))
 			strbuf_addf(out, "\\%03o", c);
 		else
 			strbuf_add_char(out, word[i]);
@@ -170,6 +181,21 @@ command_end(const char *s)
 	return s;
 }
 
+static bool
+at_cut_command(const char *s)
+{
+	return marks_at_command(s) && !str_starts(command_end(s), MARK_END);
+}
+
+const char *
+marks_skip(const char *s)
+{
+	if (!marks_at_command(s))
+		return s + (marks_at(s) ? MARK_LEN : 1);
+	s = command_end(s);
+	return s + (str_starts(s, MARK_END) ? MARK_LEN : 0);
+}
+
 static void
 add_settled(struct strbuf *out, const char *text)
 {
@@ -193,7 +219,9 @@ marks_strip(char *text)
 	char *to = text;
 
 	for (const char *s = text; *s != '\0';) {
-		if (marks_at(s))
+		if (at_cut_command(s))
+			s = command_end(s);
+		else if (marks_at(s))
 			s += MARK_LEN;
 		else
 			*to++ = *s++;
@@ -231,12 +259,27 @@ marks_settle(struct strbuf *b, size_t from)
 }
 
 void
-marks_add_stripped(struct strbuf *out, const char *text)
+marks_add_stripped_len(struct strbuf *out, const char *text, size_t len)
 {
 	size_t from = out->len;
 
-	strbuf_add_len(out, text, strlen(text));
+	strbuf_add_len(out, text, len);
 	settle(out, from, false);
+}
+
+void
+marks_add_stripped(struct strbuf *out, const char *text)
+{
+	marks_add_stripped_len(out, text, strlen(text));
+}
+
+int
+marks_fputs(const char *text, FILE *stream)
+{
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT;
+
+	marks_add_stripped(&plain, text);
+	return strbuf_error(&plain) == 0 ? fputs(strbuf_str(&plain), stream) : EOF;
 }
 
 /* Copies as much as fits, but no part of a command or of a mark. */
@@ -246,18 +289,15 @@ copy_whole(char *buf, size_t size, const char *text)
 	size_t len = 0;
 
 	for (const char *s = text, *next; *s != '\0'; s = next) {
-		bool   is_kept = enabled || !marks_at(s);
 		size_t n;
 
-		next = marks_at_command(s) ? command_end(s) + MARK_LEN
-		       : marks_at(s)       ? s + MARK_LEN
-					   : s + 1;
+		next = marks_skip(s);
 		n    = (size_t)(next - s);
 		if (len + n >= size)
 			break;
 		memcpy(buf + len, s, n);
 		buf[len + n] = '\0';
-		len += is_kept ? n : strlen(marks_strip(buf + len));
+		len += enabled ? n : strlen(marks_strip(buf + len));
 	}
 	buf[len] = '\0';
 }

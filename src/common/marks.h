@@ -13,6 +13,8 @@
  */
 #pragma once
 
+#include <stdio.h>
+
 #include "common/str.h"
 
 /* Each takes a whole command as one string literal. Capitals, as in HOST, are a placeholder. */
@@ -55,8 +57,13 @@
 #define MARK_HOSTS        "\xef\xb7\x9a"
 #define MARK_VERBATIM     "\xef\xb7\x9b"
 #define MARK_VERBATIM_END "\xef\xb7\x9c"
+#define MARK_PREFIX       "\xef\xb7"
+#define MARK_FIRST_CODE   0xfdd0
+#define MARK_LAST_CODE    0xfddc
 #define MARK_LEN          3
 
+/* For the start of main(): enables marks, and defuses the arguments and the environment. */
+void marks_start(char *const *argv);
 /*
  * For programs that lay messages out, or serve one that does; call it before any thread starts.
  * In all others, such as those that use the library, formatting removes the marks.
@@ -70,10 +77,14 @@ char *marks_vsnprintf(char *buf, size_t size, const char *fmt, va_list ap) _prin
 
 /* Appends the text without its marks. */
 void marks_add_stripped(struct strbuf *out, const char *text);
+void marks_add_stripped_len(struct strbuf *out, const char *text, size_t len);
 /* The same in place, for a text that was formatted as described above. Returns text. */
 char *marks_strip(char *text);
 /* For text from outside: replaces what would be a mark by U+FFFD. Accepts NULL; returns text. */
 char *marks_defuse(char *text);
+
+/* Like fputs(), without the marks. */
+int marks_fputs(const char *text, FILE *stream);
 
 /* The first mark in the text, or NULL. */
 const char *marks_find(const char *text);
@@ -81,6 +92,9 @@ const char *marks_find(const char *text);
 bool marks_at(const char *s);
 /* Whether a command of any kind begins at s. */
 bool marks_at_command(const char *s);
+
+/* What follows the command, the mark or the byte at s. */
+const char *marks_skip(const char *s);
 
 /* For str.c: finishes the text that has just been formatted, from offset `from` on. */
 void marks_settle(struct strbuf *b, size_t from);

@@ -3,7 +3,6 @@ room_sources = files(
   'acl_check.c',
   'acl_file.c',
   'advice.c',
-  'command_text.c',
   'crc.c',
   'db_ref.c',
   'der.c',

@@ -16,6 +16,7 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/marks.h"
 
 /* The manager's queue can be full while the host boots. */
 #define SEND_TIMEOUT_S 5
@@ -63,7 +64,7 @@ service_notify_status(const char *what, const char *why)
 	char text[1024] = "STATUS=";
 
 	if (what != NULL)
-		(void)snprintf(text, sizeof(text), "STATUS=%s: %s", what, why);
+		(void)marks_strip(marks_snprintf(text, sizeof(text), "STATUS=%s: %s", what, why));
 	/* A newline would begin another assignment, and systemd drops text that is not UTF-8. */
 	for (char *c = text; *c != '\0'; c++)
 		if (*c < ' ' || *c > '~')

@@ -265,7 +265,7 @@ cfg_fault_cb_run(const char *script, const char *required_dir, struct fault_doma
 		r = run_script(script, buf, f);
 	if (r < 0)
 		return r;
-	text = str_trim(buf);
+	text = str_trim(marks_defuse(buf));
 	if (*text == '\0')
 		return fault_set(f, FAULT_SERVER_CONFIG_FAULT_CALLBACK_EMPTY,
 				 "fault_cb %.200s printed nothing", script);

@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/marks.h"
 #include "common/str.h"
 #include "config/diagnose.h"
 #include "config/scalar.h"
@@ -35,7 +36,10 @@ add_node(yaml_document_t *doc, const char *tag, const void *text, size_t len,
 	int id =
 	    yaml_document_add_scalar(doc, (yaml_char_t *)tag, (yaml_char_t *)text, (int)len, style);
 
-	return id > 0 ? id : -ENOMEM;
+	if (id <= 0)
+		return -ENOMEM;
+	(void)marks_defuse((char *)yaml_document_get_node(doc, id)->data.scalar.value);
+	return id;
 }
 
 /* Python writes byte strings, such as the output of a command, as !!binary. */

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "common/str.h"
+
 struct ctl_arena {
 	void **blocks;
 	size_t n;
@@ -75,7 +77,7 @@ ctl_arena_take(struct ctl_arena *a, char *s)
 const char *
 ctl_arena_text(struct ctl_arena *a, const char *s)
 {
-	return s == NULL || s[0] == '\0' ? "" : ctl_arena_take(a, strdup(s));
+	return s == NULL || s[0] == '\0' ? "" : ctl_arena_take(a, str_format("%s", s));
 }
 
 const char *const *

@@ -46,19 +46,21 @@ explain_wrong_role(struct daosctl_error *e, const char *message)
 	char        needed[16], found[16];
 
 	if (message != NULL && strstr(message, "viewer " FOREIGN_NO_PERMISSION) != NULL)
-		(void)snprintf(e->resolution, ADVICE_OFFSET,
-			       "a viewer may only read: set cert and key in transport_config to an "
-			       "administrator's");
+		(void)marks_snprintf(e->resolution, ADVICE_OFFSET,
+				     "a viewer may only read: " MARK_FIX
+				     "set cert and key in transport_config to an "
+				     "administrator's");
 	if (mismatch == NULL ||
 	    sscanf(mismatch, FOREIGN_ROLE_MISMATCH "req: \"%15[a-z]\" != cert: \"%15[a-z]\")",
 		   needed, found) != 2)
 		return;
 	(void)snprintf(e->brief, sizeof(e->brief),
 		       "wrong certificate: it has the role %s, but %s is needed", found, needed);
-	(void)snprintf(e->resolution, sizeof(e->resolution),
-		       "wrong certificate: it has the role %s; set cert and key in transport_config "
-		       "to %s.crt and %s.key",
-		       found, needed, needed);
+	(void)marks_snprintf(e->resolution, sizeof(e->resolution),
+			     "wrong certificate: it has the role %s; " MARK_FIX
+			     "set cert and key in transport_config "
+			     "to %s.crt and %s.key",
+			     found, needed, needed);
 }
 
 void
@@ -74,7 +76,7 @@ ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s)
 	if (s->detail == RPC_DETAIL_DAOS_STATUS)
 		e->daos_status = s->daos_status;
 	(void)rpc_status_format(s, e->text, sizeof(e->text));
-	(void)snprintf(e->brief, sizeof(e->brief), "%.*s", (int)sizeof(e->brief) - 1, e->text);
+	(void)marks_snprintf(e->brief, sizeof(e->brief), "%s", e->text);
 	memcpy(e->resolution + ADVICE_OFFSET, s->fault.advice, FAULT_ADVICE_SIZE);
 	explain_wrong_role(e, s->message);
 }
@@ -88,9 +90,9 @@ ctl_error_set(struct daosctl_error *e, int err, const char *fmt, ...)
 		return err;
 	*e = (struct daosctl_error){0};
 	va_start(ap, fmt);
-	(void)vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	(void)marks_vsnprintf(e->text, sizeof(e->text), fmt, ap);
 	va_end(ap);
-	(void)snprintf(e->brief, sizeof(e->brief), "%.*s", (int)sizeof(e->brief) - 1, e->text);
+	(void)marks_snprintf(e->brief, sizeof(e->brief), "%s", e->text);
 	return err;
 }
 
@@ -99,5 +101,5 @@ ctl_error_append(struct daosctl_error *e, const char *cause)
 {
 	size_t len = strlen(e->text);
 
-	(void)snprintf(e->text + len, sizeof(e->text) - len, ": %s", cause);
+	(void)marks_snprintf(e->text + len, sizeof(e->text) - len, ": %s", cause);
 }

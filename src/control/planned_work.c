@@ -194,9 +194,10 @@ ctl_work_login(struct ctl_work *w)
 	const char   *user = secure_getenv("SUDO_USER");
 
 	(void)gethostname(host, sizeof(host) - 1);
+	(void)marks_defuse(host);
 	if (str_empty(user) && getpwuid_r(geteuid(), &entry, space, sizeof(space), &found) == 0 &&
 	    found != NULL)
-		user = found->pw_name;
+		user = marks_defuse(found->pw_name);
 	return ctl_arena_take(w->memory, str_empty(user)
 					     ? str_format("%u@%s", (unsigned)geteuid(), host)
 					     : str_format("%.32s@%s", user, host));

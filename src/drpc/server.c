@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "common/log.h"
+#include "common/message_marks.h"
 #include "common/open_files.h"
 #include "common/vec.h"
 #include "drpc/hold.h"
@@ -437,6 +438,7 @@ drpc_call_unpack(struct drpc_call *c, const ProtobufCMessageDescriptor *d)
 	ProtobufCMessage *m =
 	    protobuf_c_message_unpack(d, NULL, c->msg->body.len, c->msg->body.data);
 
+	message_defuse(m);
 	if (m == NULL)
 		drpc_call_fail(c, DRPC__STATUS__FAILED_UNMARSHAL_PAYLOAD);
 	return m;

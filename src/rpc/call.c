@@ -333,7 +333,7 @@ rpc_call_reply(struct rpc_call *c, const ProtobufCMessage *resp)
 	if (code != 0) {
 		rpc_status_from_daos(&status, code);
 	} else {
-		c->resp = rpc_encoded_new(resp);
+		c->resp = rpc_encoded_pack(resp, c->accepts_marks);
 		if (c->resp == NULL)
 			rpc_status_set(&status, RPC_RESOURCE_EXHAUSTED,
 				       "no memory for the response");
@@ -367,7 +367,10 @@ rpc_call_fail(struct rpc_call *c, const struct rpc_status *s)
 	if (c->server->error_filter != NULL &&
 	    c->server->error_filter(c, s, &filtered, c->server->error_filter_arg))
 		s = &filtered;
-	rpc_status_encode(s, &c->status);
+	if (c->accepts_marks)
+		rpc_status_encode(s, &c->status);
+	else
+		rpc_status_encode_unmarked(s, &c->status);
 	if (c->note != NULL)
 		c->server->auditor.on_answer(c->note, s, NULL, c->server->auditor.arg);
 	send_back(c, s);

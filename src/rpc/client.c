@@ -105,7 +105,7 @@ fill_request(struct rpc_request *r, struct rpc_channel *ch,
 {
 	if (req != NULL) {
 		r->path = str_format("/%s/%s", service->name, r->method->name);
-		r->out  = rpc_message_pack(req, &r->out_len);
+		r->out  = rpc_message_pack(req, false, &r->out_len);
 		if (r->path == NULL || r->out == NULL)
 			return -ENOMEM;
 		if (ch->io->system_id != NULL)

@@ -70,6 +70,7 @@ struct rpc_request {
 	char                  *grpc_message;
 	char                  *grpc_details;
 	bool                   grpc_content;
+	bool                   has_marks;
 	bool                   connect_only; /* a check that an open connection satisfies */
 	bool                   reused;
 	bool                   reads_current; /* of the connection, for a check */

@@ -6,7 +6,7 @@
 #define GZIP_MIN_BYTES (4 * KIB)
 
 struct rpc_encoded *
-rpc_encoded_new(const ProtobufCMessage *msg)
+rpc_encoded_pack(const ProtobufCMessage *msg, bool keep_marks)
 {
 	struct rpc_encoded *e = calloc(1, sizeof(*e));
 
@@ -14,8 +14,14 @@ rpc_encoded_new(const ProtobufCMessage *msg)
 		return NULL;
 	atomic_init(&e->refs, 1);
 	e->type = msg->descriptor;
-	e->data = rpc_message_pack(msg, &e->len);
+	e->data = rpc_message_pack(msg, keep_marks, &e->len);
 	return e->data != NULL ? e : rpc_encoded_unref(e);
+}
+
+struct rpc_encoded *
+rpc_encoded_new(const ProtobufCMessage *msg)
+{
+	return rpc_encoded_pack(msg, false);
 }
 
 static struct rpc_encoded *

@@ -14,5 +14,7 @@ struct rpc_encoded {
 	struct rpc_encoded               *gzip;       /* may be NULL */
 };
 
+/* For one call. A shared response has no marks. */
+struct rpc_encoded *rpc_encoded_pack(const ProtobufCMessage *msg, bool keep_marks);
 /* The gzip form of e, made at the first call, or e if that does not pay. Borrowed. State loop. */
 struct rpc_encoded *rpc_encoded_compressed(struct rpc_encoded *e);

@@ -2,6 +2,7 @@
  * HTTP/2 and message framing shared by both sides: bytes in and out of an nghttp2 session, the
  * five-byte prefix, and packing and unpacking of protobuf messages.
  */
+#include "common/message_marks.h"
 #include "h2_private.h"
 
 #include <string.h>
@@ -123,7 +124,7 @@ rpc_message_set_prefix(uint8_t *buf, bool compressed, size_t len)
 }
 
 uint8_t *
-rpc_message_pack(const ProtobufCMessage *msg, size_t *ret_len)
+rpc_message_pack(const ProtobufCMessage *msg, bool keep_marks, size_t *ret_len)
 {
 	size_t   len = protobuf_c_message_get_packed_size(msg);
 	uint8_t *buf;
@@ -133,8 +134,9 @@ rpc_message_pack(const ProtobufCMessage *msg, size_t *ret_len)
 	buf = malloc(RPC_FRAME_PREFIX + len);
 	if (buf == NULL)
 		return NULL;
+	len = keep_marks ? protobuf_c_message_pack(msg, buf + RPC_FRAME_PREFIX)
+			 : message_pack_unmarked(msg, buf + RPC_FRAME_PREFIX);
 	rpc_message_set_prefix(buf, false, len);
-	(void)protobuf_c_message_pack(msg, buf + RPC_FRAME_PREFIX); /* as long as the size above */
 	*ret_len = RPC_FRAME_PREFIX + len;
 	return buf;
 }

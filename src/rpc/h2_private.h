@@ -11,6 +11,12 @@
 /* Debug data of a GOAWAY: the client should not reconnect until it has a call. */
 #define RPC_GOAWAY_CROWDED "too_many_connections"
 
+/*
+ * In a request: the client lays messages out, so the answer may keep its marks (common/marks.h). In
+ * the answer: it does. Marks from any other peer, and in requests, are users' text.
+ */
+#define RPC_MARKS_HEADER "x-daos-marks"
+
 #define RPC_FRAME_PREFIX 5 /* compression flag and length in front of a message */
 
 #define RPC_NV(name_, value_, len_)                                                                \
@@ -62,7 +68,7 @@ void rpc_body_fini(struct rpc_body *b);
 
 void rpc_message_set_prefix(uint8_t *buf, bool compressed, size_t len);
 /* A message with its prefix in fresh memory. NULL: out of memory. */
-uint8_t *rpc_message_pack(const ProtobufCMessage *msg, size_t *ret_len);
+uint8_t *rpc_message_pack(const ProtobufCMessage *msg, bool keep_marks, size_t *ret_len);
 
 /*
  * Decoded messages live in an arena, so that a message that unfolds to many times its size hits a

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/message_marks.h"
 #include "session_private.h"
 #include "text_private.h"
 
@@ -38,13 +39,15 @@ static void
 submit_headers_only(struct rpc_session *s, struct rpc_call *c, const char *http_status,
 		    const struct rpc_status_headers *h)
 {
-	nghttp2_nv nv[5] = {
+	nghttp2_nv nv[6] = {
 	    RPC_NV(":status", http_status, 3),
 	    RPC_NV_LITERAL("content-type", "application/grpc"),
 	    RPC_NV("grpc-status", h->code, strlen(h->code)),
 	};
 	size_t n = 3;
 
+	if (c->accepts_marks)
+		nv[n++] = RPC_NV_LITERAL(RPC_MARKS_HEADER, "1");
 	if (h->message != NULL)
 		nv[n++] = RPC_NV("grpc-message", h->message, strlen(h->message));
 	if (h->details != NULL)
@@ -66,7 +69,7 @@ fail_stream(struct rpc_session *s, struct rpc_call *c, const char *http_status,
 	struct rpc_status_headers h;
 
 	if (!c->answered && c->stream_id >= 0) {
-		rpc_status_encode(status, &h);
+		rpc_status_encode_unmarked(status, &h);
 		submit_headers_only(s, c, http_status, &h);
 		rpc_status_headers_fini(&h);
 	}
@@ -113,17 +116,19 @@ read_response(nghttp2_session *h2, int32_t stream_id, uint8_t *buf, size_t size,
 static void
 submit_message(struct rpc_session *s, struct rpc_call *c)
 {
-	static const nghttp2_nv nv[] = {
+	nghttp2_nv nv[4] = {
 	    {(uint8_t *)":status", (uint8_t *)"200", 7, 3,
 	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
 	    {(uint8_t *)"content-type", (uint8_t *)"application/grpc", 12, 16,
 	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
-	    {(uint8_t *)"grpc-encoding", (uint8_t *)"gzip", 13, 4,
-	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
 	};
 	nghttp2_data_provider provider = {.source.ptr = c, .read_callback = read_response};
-	size_t                n        = ARRAY_SIZE(nv) - (c->resp->data[0] == 0 ? 1 : 0);
+	size_t                n        = 2;
 
+	if (c->resp->data[0] != 0)
+		nv[n++] = RPC_NV_LITERAL("grpc-encoding", "gzip");
+	if (c->accepts_marks)
+		nv[n++] = RPC_NV_LITERAL(RPC_MARKS_HEADER, "1");
 	c->answered    = true;
 	c->progress_ms = rpc_now_ms();
 	if (nghttp2_submit_response(s->h2, c->stream_id, nv, n, &provider) < 0)
@@ -261,6 +266,8 @@ keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint
 		keep(c->encoding, sizeof(c->encoding), value, len);
 	} else if (is_name(name, name_len, "grpc-accept-encoding")) {
 		c->accepts_gzip |= lists_gzip(value, len);
+	} else if (is_name(name, name_len, RPC_MARKS_HEADER)) {
+		c->accepts_marks = marks_enabled();
 	} else if (is_name(name, name_len, "x-daos-component")) {
 		keep(c->component, sizeof(c->component), value, len);
 		c->has_component = true;
@@ -447,6 +454,7 @@ request_complete(struct rpc_session *s, struct rpc_call *c)
 					c->method->desc->input->name);
 		return;
 	}
+	message_defuse(c->req);
 	rpc_call_dispatch(c);
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client_private.h"
+#include "common/message_marks.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "gzip_private.h"
@@ -54,7 +55,7 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	nghttp2_data_provider provider = {.read_callback = read_request};
 	char                  authority[300], timeout[RPC_TIMEOUT_TEXT_SIZE], system_id[17];
 	char                  database[DB_REF_TEXT_SIZE];
-	nghttp2_nv            nv[14];
+	nghttp2_nv            nv[15];
 	size_t                n   = 0;
 	uint64_t              now = rpc_now_ms();
 
@@ -78,6 +79,8 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 		(void)db_ref_text(r->system_id.database, database);
 		nv[n++] = RPC_NV(RPC_DATABASE_HEADER, database, strlen(database));
 	}
+	if (marks_enabled())
+		nv[n++] = RPC_NV_LITERAL(RPC_MARKS_HEADER, "1");
 	if (accepts_gzip(c->ch))
 		nv[n++] = RPC_NV_LITERAL("grpc-accept-encoding", "gzip");
 	if (r->deadline_ms != UINT64_MAX) {
@@ -153,6 +156,8 @@ on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name, 
 		r->grpc_content = len >= 16 && memcmp(value, "application/grpc", 16) == 0;
 	else if (is_name(name, name_len, "grpc-encoding"))
 		r->body.gzip = accepts_gzip(r->ch) && is_name(value, len, "gzip");
+	else if (is_name(name, name_len, RPC_MARKS_HEADER))
+		r->has_marks = marks_enabled();
 	else if (is_name(name, name_len, "grpc-status"))
 		r->grpc_status = parse_small(value, len);
 	else if (is_name(name, name_len, "grpc-message"))
@@ -259,6 +264,8 @@ decode_message(struct rpc_request *r)
 	r->resp = rpc_message_unpack(r->method->output, r->body.data, r->body.len, &r->arena);
 	if (r->resp == NULL)
 		fail(r, RPC_INTERNAL, "error unmarshalling response");
+	else if (!r->has_marks)
+		message_defuse(r->resp);
 	rpc_body_fini(&r->body);
 }
 
@@ -272,6 +279,8 @@ conclude(struct rpc_request *r, uint32_t h2_error)
 		/* given up on this side */
 	} else if (r->grpc_status > 0) {
 		rpc_status_decode(&r->status, r->grpc_status, r->grpc_message, r->grpc_details);
+		if (!r->has_marks)
+			rpc_status_defuse(&r->status);
 	} else if (r->grpc_status == 0) {
 		decode_message(r);
 	} else if (h2_error != NGHTTP2_NO_ERROR) {

@@ -134,6 +134,7 @@ struct rpc_call {
 	bool                      has_component, has_version;
 	struct rpc_system_id      system_id;
 	bool                      accepts_gzip;
+	bool                      accepts_marks;
 	ProtobufCMessage         *req;
 	struct rpc_arena         *arena;
 	struct rpc_encoded       *resp; /* NULL: status only */

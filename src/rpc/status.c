@@ -127,8 +127,8 @@ rpc_status_from_fault(struct rpc_status *s, const struct fault *f)
 	if (!fault_is_coded(&copy)) {
 		bool advises = !str_empty(copy.advice);
 
-		rpc_status_set(s, RPC_UNKNOWN, "%s%s%s", copy.description, advises ? "; " : "",
-			       advises ? copy.resolution : "");
+		rpc_status_set(s, RPC_UNKNOWN, "%s%s%s", copy.description,
+			       advises ? "; " MARK_FIX : "", advises ? copy.resolution : "");
 		if (advises)
 			s->fault = copy;
 		return;
@@ -312,6 +312,39 @@ rpc_status_encode(const struct rpc_status *s, struct rpc_status_headers *ret)
 	ret->message = text.len > 0 ? strbuf_take(&text) : NULL;
 	strbuf_fini(&text);
 	ret->details = encode_details(s);
+}
+
+static void
+strip_fault(struct fault *f)
+{
+	(void)marks_strip(f->description);
+	(void)marks_strip(f->reason);
+	(void)marks_strip(f->resolution);
+}
+
+void
+rpc_status_encode_unmarked(const struct rpc_status *s, struct rpc_status_headers *ret)
+{
+	_cleanup_(strbuf_fini) struct strbuf message = STRBUF_INIT;
+	struct rpc_status                    plain   = *s;
+
+	if (s->message != NULL && marks_find(s->message) != NULL) {
+		marks_add_stripped(&message, s->message);
+		plain.message = message.s; /* NULL without memory: the code remains */
+	}
+	strip_fault(&plain.fault);
+	rpc_status_encode(&plain, ret);
+}
+
+void
+rpc_status_defuse(struct rpc_status *s)
+{
+	char *texts[] = {s->message,      s->leader_hint,      s->pool_uuid,
+			 s->pool_label,   s->fault.domain,     s->fault.description,
+			 s->fault.reason, s->fault.resolution, s->fault.advice};
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		(void)marks_defuse(texts[i]);
 }
 
 void

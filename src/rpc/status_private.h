@@ -16,6 +16,9 @@ void rpc_status_headers_fini(struct rpc_status_headers *h);
 
 /* message and details are header values as received, NULL when absent. Overwrites *s. */
 void rpc_status_decode(struct rpc_status *s, int code, const char *message, const char *details);
+/* For a peer that knows no marks (common/marks.h): to send a status, and after decoding one. */
+void rpc_status_encode_unmarked(const struct rpc_status *s, struct rpc_status_headers *ret);
+void rpc_status_defuse(struct rpc_status *s);
 
 /* google.rpc.Status with one ErrorInfo, as bytes. 0 or -ENOMEM; -ENOENT when the status carries no
  * detail. */

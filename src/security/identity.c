@@ -10,6 +10,7 @@
 #include "authority_private.h"
 #include "certificate_private.h"
 #include "common/fs.h"
+#include "common/marks.h"
 #include "common/str.h"
 #include "common/user_file.h"
 
@@ -45,6 +46,7 @@ copy_entry(const X509_NAME *subject, int index, char name[SEC_NAME_SIZE])
 	for (int i = 0; i < n; i++)
 		name[i] = (char)(text[i] < ' ' ? '?' : text[i]);
 	name[n] = '\0';
+	(void)marks_defuse(name);
 	OPENSSL_free(text);
 	return n > 0;
 }

@@ -37,7 +37,11 @@ sys_is_root(const struct stor_ops *o)
 static int
 sys_read_mounts(const struct stor_ops *o, char **ret)
 {
-	return fs_read_file("/proc/self/mountinfo", MOUNTINFO_MAX, ret, NULL);
+	int r = fs_read_file("/proc/self/mountinfo", MOUNTINFO_MAX, ret, NULL);
+
+	if (r == 0)
+		(void)marks_defuse(*ret);
+	return r;
 }
 
 static bool

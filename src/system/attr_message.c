@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/message_marks.h"
 #include "common/str.h"
 #include "system/system.h"
 
@@ -16,7 +17,7 @@ sys_attr_from_message(const ProtobufCMessage *msg)
 	char             *text     = malloc(2 * len + 1);
 
 	if (buf != NULL && text != NULL) {
-		(void)protobuf_c_message_pack(msg, buf); /* returns len */
+		len = message_pack_unmarked(msg, buf);
 		for (size_t i = 0; i < len; i++) {
 			text[2 * i]     = digits[buf[i] >> 4];
 			text[2 * i + 1] = digits[buf[i] & 15];
@@ -55,6 +56,7 @@ sys_attr_to_message(const ProtobufCMessageDescriptor *type, const char *text)
 	}
 	if (ok)
 		msg = protobuf_c_message_unpack(type, NULL, len, buf);
+	message_defuse(msg);
 	free(buf);
 	return msg;
 }

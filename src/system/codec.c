@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/message_marks.h"
 #include "common/record_frame.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -218,7 +219,7 @@ sys_command_pack(const Sysdb__Command *cmd, void **ret, size_t *ret_len)
 
 	if (body == NULL)
 		return -ENOMEM;
-	(void)sysdb__command__pack(cmd, body); /* returns len */
+	len = message_pack_unmarked(&cmd->base, body);
 	return sys_record_pack(body, len, ret, ret_len);
 }
 
@@ -232,6 +233,7 @@ sys_command_unpack(const void *data, size_t len, Sysdb__Command **ret, struct fa
 	if (r < 0)
 		return r;
 	r = record_unpack(&sysdb__command__descriptor, rec->body.data, rec->body.len, &cmd);
+	message_defuse(cmd);
 	sysdb__record__free_unpacked(rec, NULL);
 	if (r == -EPROTO)
 		return fault_plain(f, r, "a command cannot be decoded");
@@ -541,6 +543,7 @@ sys_snapshot_unpack(const void *data, size_t len, struct sys_state *ret, struct 
 	if (r < 0)
 		return r;
 	r = record_unpack(&sysdb__snapshot__descriptor, rec->body.data, rec->body.len, &snap);
+	message_defuse(snap);
 	sysdb__record__free_unpacked(rec, NULL);
 	if (r == -EPROTO)
 		return fault_plain(f, r, "a snapshot cannot be decoded");

@@ -216,6 +216,7 @@ main(int argc, char **argv)
 	static char             default_command[] = "start";
 	_cleanup_(freep) char **with_start        = NULL;
 
+	marks_start(argv);
 	sec_openssl_init();
 	if (argc < 1 || !str_empty(getenv("GO_FLAGS_COMPLETION")) || !lacks_command(argc, argv))
 		return cli_main(&app, argc, argv);

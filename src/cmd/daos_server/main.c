@@ -307,6 +307,7 @@ main(int argc, char **argv)
 	    .setup        = set_up,
 	};
 
+	marks_start(argv);
 	sec_openssl_init();
 	open_files_raise_limit();
 	return cli_main(&app, argc, argv);

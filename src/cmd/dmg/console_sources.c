@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/command_text.h"
 #include "common/diagnostic.h"
 #include "common/host_names.h"
 #include "common/hostlist.h"
@@ -71,17 +70,21 @@ write_fix(struct cli_json *j, const char *fix)
 
 	diag_fix(&(struct diag_layout){.out = &lines}, fix);
 	j->out->error = j->out->error ?: lines.error;
+	j->names_hosts = false; /* the layout has done that, and has left the other addresses */
 	cli_json_array(j);
 	for (char *rest = lines.s, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		bool is_command = strspn(line, " ") > DIAG_INDENT;
+
 		line = str_trim(line);
 		if (*line == '\0')
 			continue;
 		cli_json_object(j);
 		cli_json_set_string(j, "text", line);
-		cli_json_set_bool(j, "is_command", command_text_length(line) == strlen(line));
+		cli_json_set_bool(j, "is_command", is_command);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
+	j->names_hosts = true;
 }
 
 static void
@@ -507,7 +510,6 @@ try_read(struct dmg_console_reader *reader, struct console_read *read, struct da
 	return r;
 }
 
-/* The page is for people, so its JSON has names too. No name needs escaping. */
 static void
 name_hosts(struct strbuf *text)
 {
@@ -528,6 +530,7 @@ read_source(void *state, struct console_read *read)
 	bool                       was_connected;
 	int                        r;
 
+	read->json.names_hosts = true;
 	if (time(NULL) - reader->connected_at > RECONNECT_S)
 		disconnect(reader);
 	was_connected = reader->control != NULL;
@@ -539,7 +542,6 @@ read_source(void *state, struct console_read *read)
 		diag_add_plain(&read->error, e.text[0] != '\0' ? e.text : strerror(-r));
 		read->interval_ms = MIN(read->interval_ms, RETRY_MS);
 	}
-	name_hosts(read->json.out);
 	name_hosts(&read->error);
 	name_hosts(&read->notice);
 }

@@ -98,7 +98,7 @@ add_error(struct cli_table *table, const struct row *row, const char *hosts, str
 	if (text[len] != '\0') {
 		if (hosts != NULL)
 			strbuf_addf(&fix, "for %s: ", hosts);
-		strbuf_add(&fix, text + len + 2);
+		strbuf_add(&fix, diag_advice_of(text));
 		diag_fix(&(struct diag_layout){.out = fixes, .width = diag_width(STDERR_FILENO)},
 			 strbuf_str(&fix));
 		text[len] = '\0';

@@ -222,6 +222,7 @@ main(int argc, char **argv)
 	};
 	int rc;
 
+	marks_start(argv);
 	sec_openssl_init();
 	open_files_raise_limit();
 	rc = cli_main(&app, argc, argv);

@@ -55,11 +55,18 @@ srv_reexec_peer_is_allowed(int fd)
 static void
 reply(int fd, Handover__Reply__Kind kind, const char *text, const char *resolution)
 {
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, plain_fix = STRBUF_INIT;
 	Handover__Reply message = HANDOVER__REPLY__INIT;
 
+	marks_add_stripped(&plain, text);
+	marks_add_stripped(&plain_fix, resolution);
 	message.kind       = kind;
-	message.text       = (char *)text;
-	message.resolution = (char *)resolution;
+	message.text       = (char *)strbuf_str(&plain);
+	message.resolution = (char *)strbuf_str(&plain_fix);
+	if (kind == HANDOVER__REPLY__KIND__FAILED) {
+		message.marked_text       = (char *)text;
+		message.marked_resolution = (char *)resolution;
+	}
 	send_message(fd, &message.base);
 }
 
@@ -146,6 +153,12 @@ receive_reply(int fd, uint32_t limit_s, Handover__Reply **ret, struct fault *f)
 	return -ECONNRESET;
 }
 
+static const char *
+prefer_marked(const char *marked, char *plain)
+{
+	return str_empty(marked) ? marks_defuse(plain) : marked;
+}
+
 /* Returns 1 while more replies follow. */
 static int
 show_reply(const Handover__Reply *message, struct fault *f)
@@ -154,9 +167,10 @@ show_reply(const Handover__Reply *message, struct fault *f)
 		log_info("%s", message->text);
 		return message->kind == HANDOVER__REPLY__KIND__DONE ? 0 : 1;
 	}
-	(void)fault_plain(f, -EIO, "%s", message->text);
+	(void)fault_plain(f, -EIO, "%s", prefer_marked(message->marked_text, message->text));
 	if (!str_empty(message->resolution))
-		fault_resolve(f, "%s", message->resolution);
+		fault_resolve(f, "%s",
+			      prefer_marked(message->marked_resolution, message->resolution));
 	return -EIO;
 }
 

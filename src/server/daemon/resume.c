@@ -123,6 +123,7 @@ srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struc
 
 	if (err == 0 && gethostname(host->hostname, sizeof(host->hostname) - 1) < 0)
 		err = -errno;
+	(void)marks_defuse(host->hostname);
 	if (err == 0)
 		err = srv_prepare_config(host->cfg, &host->ifs, false, f);
 	if (err == 0 && r->state->start_anew) /* it would prepare drives, and perhaps format them */

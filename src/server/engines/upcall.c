@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "common/log.h"
+#include "common/message_marks.h"
 #include "common/uuid.h"
 #include "drpc/public.h"
 #include "harness/embedded.h"
@@ -73,6 +74,7 @@ cluster_event(struct drpc_call *call, void *arg)
 	Shared__ClusterEventResp resp = SHARED__CLUSTER_EVENT_RESP__INIT;
 	struct srv_event         e;
 
+	message_defuse(req);
 	if (req == NULL || req->event == NULL) {
 		drpc_call_fail(call, DRPC__STATUS__FAILED_UNMARSHAL_PAYLOAD);
 	} else {

@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "common/escape.h"
+#include "common/marks.h"
 #include "common/rank_text.h"
 #include "server/request/message.h"
 
@@ -31,13 +32,18 @@ text_field(Admin__Event *e, size_t i)
 	return (char **)((char *)e + texts[i].offset);
 }
 
-/* Copies whole characters up to max bytes. Bytes that are not UTF-8 become '?'. */
+/* Copies whole characters up to max bytes. Bytes that are not UTF-8 become '?'; marks go. */
 static void
 copy_valid(const char *from, char *to, size_t max)
 {
-	size_t left = strnlen(from, max + 4);
-	size_t n    = 0;
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT;
+	size_t                               left, n = 0;
 
+	if (marks_find(from) != NULL) {
+		marks_add_stripped(&plain, from);
+		from = strbuf_str(&plain);
+	}
+	left = strnlen(from, max + 4);
 	while (n < left && n < max) {
 		size_t len = 1;
 

@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 
 #include "common/crc.h"
+#include "common/message_marks.h"
 #include "common/reserve.h"
 
 #define SLOTS      (1 + SRV_PROTECTED_SLOTS + SRV_OTHER_SLOTS)
@@ -87,6 +88,7 @@ decode(const struct srv_store *st, size_t i, const struct slot *slot)
 			      ? admin__event__unpack(NULL, le32toh(slot->len), slot->data)
 			      : NULL;
 
+	message_defuse(e);
 	return e != NULL && is_storable(e) && slot_of(e) == i ? e : srv_record_free(e);
 }
 

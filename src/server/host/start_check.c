@@ -304,7 +304,7 @@ extend_start(const char *reason)
 	    str_format("STATUS=%s\nEXTEND_TIMEOUT_USEC=90000000", reason);
 
 	if (state != NULL)
-		service_notify(state);
+		service_notify(marks_strip(state));
 }
 
 int

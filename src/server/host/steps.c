@@ -93,6 +93,7 @@ find_fault_domain(struct srv_host *host, struct fault *f)
 {
 	if (gethostname(host->hostname, sizeof(host->hostname) - 1) < 0)
 		return fault_plain(f, -errno, "cannot get the host's name: %s", strerror(errno));
+	(void)marks_defuse(host->hostname);
 	return srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
 }
 

@@ -7,6 +7,7 @@
 #include "common/acl.h"
 #include "common/der.h"
 #include "common/log.h"
+#include "common/message_marks.h"
 #include "embedded/pool_ext.h"
 #include "server/pools/pool_private.h"
 
@@ -29,6 +30,7 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 		srv_leader_engine_failed(c->s->group, f);
 	if (err == 0)
 		resp = protobuf_c_message_unpack(c->type, NULL, len, body);
+	message_defuse(resp);
 	if (err == 0 && resp == NULL) {
 		err = fault_plain(&told, -EPROTO, "the engine's %s cannot be read", c->type->name);
 		f   = &told;

@@ -11,6 +11,7 @@
 #include <netdb.h>
 
 #include "common/host_names.h"
+#include "common/marks.h"
 
 static void
 resolve(const char *name, const char *ip)
@@ -71,7 +72,8 @@ other_uses_of_an_address_stay(void **state)
 	    "10.0.0.[3",
 	    "10.0.0.[5-3]:10001",
 	    "ofi+tcp://10.0.0.3:10001",
-	    "its control address 10.0.0.3:10001 differs",
+	    "its control address " VERBATIM("10.0.0.3:10001") " differs",
+	    "10.0.0.3:10001 is lost; run dmg system replica remove 10.0.0.3:10001",
 	    "host3 (10.0.0.3:10001)",
 	    "set mgmt_svc_replicas: [10.0.0.3:10001, 10.0.0.4:10001, 10.0.0.5:10001]; then",
 	};
@@ -80,19 +82,20 @@ other_uses_of_an_address_stay(void **state)
 		expect(texts[i], NULL);
 }
 
+#define EXIT(hosts) CMD("dmg system maintenance exit " MARK_HOSTS hosts)
+
 static void
 commands_get_only_names_that_dmg_resolves(void **state)
 {
 	host_names_reported("10.0.0.6:10001", "host6");
-	expect("10.0.0.6:10001 is down: dmg system maintenance exit 10.0.0.6:10001",
-	       "host6 is down: dmg system maintenance exit 10.0.0.6:10001");
-	expect("dmg storage format -l 10.0.0.3:10001", "dmg storage format -l host3");
-	expect("dmg system maintenance exit --force 10.0.0.[3-4]:10001",
-	       "dmg system maintenance exit --force 'host[3-4]'");
-	expect("dmg system remove '10.0.0.[3-4]:10001'", "dmg system remove 'host[3-4]'");
-	expect("dmg system replica remove 10.0.0.3:10001", NULL);
-	expect("dmg system stop --rank-hosts 10.0.0.3:10001", NULL);
-	expect("dmg system set-address 10.0.0.3:10001 10.0.0.4:10001", NULL);
+	expect("10.0.0.6:10001 is down: " EXIT("10.0.0.6:10001"),
+	       "host6 is down: " EXIT("10.0.0.6:10001"));
+	expect(EXIT("10.0.0.3:10001") " frees 10.0.0.6:10001", EXIT("host3") " frees host6");
+	expect(EXIT("10.0.0.[3-4]:10001"), EXIT("'host[3-4]'"));
+	expect(EXIT("'10.0.0.[3-4]:10001'"), EXIT("'host[3-4]'"));
+	expect(CMD("dmg system replica remove 10.0.0.3:10001"), NULL);
+	expect(CMD("dmg -l " MARK_HOSTS "host3 system stop --rank-hosts 10.0.0.3:10001"), NULL);
+	expect(CMD("dmg system set-address 10.0.0.3:10001 10.0.0.4:10001"), NULL);
 	expect("dmg system query\n10.0.0.6:10001", "dmg system query\nhost6");
 }
 
@@ -164,5 +167,6 @@ main(void)
 	    cmocka_unit_test_teardown(lookups_wait_until_a_text_needs_them, disable),
 	};
 
+	marks_enable(true);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
