@@ -3,24 +3,33 @@
  * an array that is not assembled, a pool that is not imported.
  */
 #include <blkid/blkid.h>
+#include <endian.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "blockdev_private.h"
+#include "common/advice.h"
 #include "common/size.h"
 #include "common/str.h"
 
-#define SECTOR_BYTES    512
-#define BLOBSTORE_MAGIC "SPDKBLOB"
+#define SECTOR_BYTES     512
+#define BLOBSTORE_MAGIC  "SPDKBLOB"
+#define BTRFS_DEVICES_AT (64 * 1024 + 0x88) /* num_devices in the first superblock */
 
 static int
 has_data(const char *name, const char *place, const char *type, const char *kind, struct fault *f)
 {
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s%s", name[0] == '/' ? "" : "/dev/", name);
 	(void)fault_plain(f, -EBUSY, "%s%s holds a %s of type %s", place, name, kind, type);
-	fault_resolve(f,
-		      "choose another device or, if the data is not needed, run wipefs --all %s%s",
-		      name[0] == '/' ? "" : "/dev/", name);
+	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST), "choose another device");
+	fault_advise(
+	    f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
+	    "only if the data is not needed, run " CMD_HARM(ERASE_DEVICE, "wipefs --all " ARG),
+	    path);
 	return -EBUSY;
 }
 
@@ -32,6 +41,17 @@ lookup(blkid_probe p, const char *key)
 	return blkid_probe_lookup_value(p, key, &value, NULL) == 0 ? value : "unknown";
 }
 
+/* libblkid does not tell. A count that cannot be read may be any. */
+static bool
+btrfs_has_other_devices(blkid_probe p)
+{
+	uint64_t count;
+
+	return pread(blkid_probe_get_fd(p), &count, sizeof(count),
+		     blkid_probe_get_offset(p) + BTRFS_DEVICES_AT) != (ssize_t)sizeof(count) ||
+	       le64toh(count) > 1;
+}
+
 /* Everything but swap space and a file system of one device; libblkid calls ZFS a file system. */
 static bool
 is_volume(blkid_probe p)
@@ -39,6 +59,7 @@ is_volume(blkid_probe p)
 	const char *type = lookup(p, "TYPE");
 
 	return str_eq(type, "zfs_member") ||
+	       (str_eq(type, "btrfs") && btrfs_has_other_devices(p)) ||
 	       !(str_eq(lookup(p, "USAGE"), "filesystem") || str_eq(type, "swap"));
 }
 

@@ -174,6 +174,10 @@ struct bytes {
 #define BYTES(at, text) {at, text, sizeof(text) - 1}
 #define LUKS(at)        BYTES(at, "LUKS\xba\xbe\0\1")
 #define SWAP(at)        BYTES((at) + 1024, "\1\0\0\0\xff"), BYTES((at) + 4086, "SWAPSPACE2")
+/* The checksum, the magic number, the number of devices and the sector size. */
+#define BTRFS(crc, devices)                                                                        \
+	BYTES(0x10000, crc), BYTES(0x10040, "_BHRfS_M"), BYTES(0x10088, devices),                  \
+	    BYTES(0x10090, "\0\x10")
 /* One partition of 2 MiB that starts at 1 MiB. */
 #define TABLE BYTES(446, "\0\0\0\0\x83\0\0\0\0\x08\0\0\0\x10\0\0"), BYTES(510, "\x55\xaa")
 /* The table of a larger disk: partition 1 has 32 MiB from 1 MiB, partition 2 starts at 64 MiB. */
@@ -196,6 +200,8 @@ idle_data_is_protected(void **state)
 	    {{LARGE_TABLE}, NULL},
 	    {{LARGE_TABLE, LUKS(MIB)}, "partition 1 of nvme0n1"},
 	    {{SWAP(0)}, NULL},
+	    {{BTRFS("\x9d\xf2\xe3\x44", "\1")}, NULL},
+	    {{BTRFS("\xb4\x5e\x94\x08", "\2")}, "btrfs"},
 	    {{BYTES(0, "SPDKBLOB"), TABLE, LUKS(MIB)}, NULL},
 	};
 
