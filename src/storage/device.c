@@ -277,8 +277,8 @@ check_address(const struct stor_host *h, const char *text, char canonical[PCI_AD
 		return 0;
 	r = fault_plain(f, -ENODEV, "there is no drive at %s", canonical);
 	if (f != NULL)
-		fault_resolve(
-		    f, "daos_server nvme scan on that host shows the addresses of its drives");
+		fault_resolve(f, "on that host, list the addresses of its drives: " CMD(
+				     "daos_server nvme scan"));
 	return r;
 }
 

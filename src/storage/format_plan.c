@@ -36,18 +36,28 @@ advise_discarding(const struct stor_host *h, const struct stor_engine *e, struct
 			return;
 		}
 	fault_advise(f, ADVICE(FORCE_FORMAT_HOSTS, .hosts = ADVICE_THIS_HOST),
-		     "Or destroy all pool data on this host: dmg storage format --force -l HOST");
+		     "Or destroy all pool data on this host: " CMD_HARM(
+			 FORCE_FORMAT_HOSTS, "dmg storage format --force -l HOST"));
 }
 
 static void
-explain(const struct planner *x, const struct stor_engine *e, enum stor_content content,
+explain(const struct planner *x, const struct stor_engine *e, struct stor_facts facts,
 	const char *object, struct fault *f)
 {
 	const char *reason = x->req->release_reason;
 	const char *joint  = str_empty(reason) ? "" : ", and ";
 
 	reason = str_empty(reason) ? "" : reason;
-	if (content == STOR_HOLDS_POOLS) {
+	if (facts.is_undoable) {
+		assert(e != NULL);
+		(void)fault_plain(f, -ENOTEMPTY,
+				  "engine %u was erased but may still hold pool data%s%s", e->idx,
+				  joint, reason);
+		fault_advise(
+		    f, ADVICE(INSPECT),
+		    "to keep the data, rename %s.erased to superblock and restart the server",
+		    e->superblock);
+	} else if (facts.content == STOR_HOLDS_POOLS) {
 		assert(e != NULL);
 		(void)fault_plain(f, -ENOTEMPTY,
 				  "engine %u may still hold pool data, but %s is missing%s%s",
@@ -60,8 +70,18 @@ explain(const struct planner *x, const struct stor_engine *e, enum stor_content 
 			     "if this host had ranks, check that its storage is mounted");
 	}
 	if (x->req->release == STOR_RELEASE_SILENT && !str_empty(reason)) /* it was asked */
+		fault_advise(
+		    f, ADVICE(INSPECT),
+		    "Start the replicas, and repeat the format. This shows which are down: " CMD(
+			"dmg system health"));
+	else if (x->req->release == STOR_RELEASE_DENIED && x->req->has_silent_pool)
+		fault_advise(
+		    f, ADVICE(START_RANKS),
+		    "If the system is stopped, start it so that its pools can answer: " CMD(
+			"dmg system start --wait") "; then repeat the format");
+	else if (facts.is_undoable && x->req->release == STOR_RELEASE_NO_SYSTEM)
 		fault_advise(f, ADVICE(INSPECT),
-			     "Start the replicas (see dmg system health), and repeat the format");
+			     "For a new system, which destroys the data, format without --replace");
 	else
 		fault_advise(f, ADVICE(INSPECT),
 			     "If the data is lost, follow \"Replace a rank\" in docs/repair.md");
@@ -80,7 +100,8 @@ pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
 	if (p->proof == STOR_PROOF_RELEASED) {
 		x->plan->question.is_needed = true;
 		x->plan->question.n_engines += facts.content == STOR_HOLDS_POOLS;
-		if (facts.content == STOR_HOLDS_POOLS &&
+		/* An erase has given up the pools that the leader does not list. */
+		if (facts.content == STOR_HOLDS_POOLS && !facts.is_erased &&
 		    stor_names_list(object, STOR_NAME_POOL, &x->plan->question.pools) < 0)
 			return fault_plain(f, -EIO, "cannot list the pools in %s", object);
 		p->proof = stor_gate(facts, x->req);
@@ -88,7 +109,7 @@ pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
 	if (p->proof != STOR_PROOF_NONE)
 		return 0;
 	if (facts.content < STOR_HOLDS_OWNED)
-		explain(x, e, facts.content, object, f);
+		explain(x, e, facts, object, f);
 	else
 		*f = *why;
 	fault_wrap(f, "nothing was changed");

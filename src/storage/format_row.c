@@ -39,8 +39,7 @@ stor_refusal_text(const struct fault *f, char *buf, size_t size)
 {
 	if (fault_is_coded(f) || !fault_has_resolution(f))
 		return fault_format(f, buf, size);
-	(void)snprintf(buf, size, "%s; %s", f->description, f->resolution);
-	return buf;
+	return marks_snprintf(buf, size, "%s; " MARK_FIX "%s", f->description, f->resolution);
 }
 
 int

@@ -16,7 +16,8 @@ stor_gate(struct stor_facts facts, const struct stor_format_req *req)
 		return STOR_PROOF_ORDERED;
 	if (facts.content == STOR_HOLDS_OWNED)
 		return STOR_PROOF_NONE;
-	if (facts.is_erased)
+	/* A replacement says that the system still exists, so the erase may have been undone. */
+	if (facts.is_erased && !(req->replace && facts.is_undoable))
 		return STOR_PROOF_ERASED;
 	/* An excluded rank can still hold the only copy, and its superblock may be restored. */
 	if (facts.content == STOR_HOLDS_POOLS)

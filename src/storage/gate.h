@@ -21,6 +21,7 @@ struct stor_facts {
 	enum stor_content content;
 	bool              is_erased;   /* an erase or an unfinished format has recorded it */
 	bool              is_volatile; /* its engine's only SCM is a ramdisk, whose data is gone */
+	bool              is_undoable; /* erased, and its superblock can be put back */
 };
 
 enum stor_proof {

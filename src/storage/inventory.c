@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "claim.h"
+#include "common/advice.h"
 #include "common/engine_mark.h"
 #include "common/fs.h"
 #include "common/uuid.h"
@@ -22,6 +23,36 @@
 
 /* ---- directories ---- */
 
+/* The server keeps the device mounted only while it has control metadata. */
+static int
+check_metadata_mount(const struct stor_host *h, struct fault *why)
+{
+	_cleanup_(stor_names_fini) struct stor_names names = {0};
+	const char                                  *file  = NULL;
+	struct stor_mount                            m;
+
+	if (stor_find_mount(h, h->meta_path, &m) < 0)
+		return 0;
+	if (stor_names_list(h->meta_path, STOR_NAME_ANY, &names) < 0)
+		file = "it cannot be listed";
+	vec_foreach (&names.list, name)
+		if (file == NULL && !str_eq(*name, strrchr(h->meta_staging, '/') + 1) &&
+		    !str_eq(*name, strrchr(h->meta_retired, '/') + 1))
+			file = *name;
+	if (file == NULL)
+		return 0;
+	(void)fault_plain(why, -ENOTEMPTY,
+			  "control_metadata.device %s is mounted at %s and has other files (%s), "
+			  "which a new file system would erase",
+			  h->meta_device, h->meta_path, file);
+	fault_advise(why, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
+		     "move them away, or take control_metadata.device out of the configuration to "
+		     "use the file system as it is");
+	fault_advise(why, ADVICE(INSPECT),
+		     "Only if they are not needed, unmount the device and repeat the format");
+	return -ENOTEMPTY;
+}
+
 struct stor_facts
 stor_inventory_metadata(const struct stor_host *h, bool is_blank, struct fault *why)
 {
@@ -33,6 +64,8 @@ stor_inventory_metadata(const struct stor_host *h, bool is_blank, struct fault *
 		return HOLDS(OWNED); /* only a forced format asks */
 	if (h->meta_device == NULL)
 		return stor_check_mounted(h, h->meta_path, why) < 0 ? HOLDS(OWNED) : HOLDS(NOTHING);
+	if (check_metadata_mount(h, why) < 0)
+		return HOLDS(OWNED);
 	if (h->ops->fs_probe(h->ops, h->meta_device, &probe) < 0)
 		return HOLDS(DATA);
 	return str_empty(probe.type) && str_empty(probe.table) ? HOLDS(NOTHING) : HOLDS(DATA);
@@ -96,6 +129,18 @@ check_other_engine(const struct stor_host *h, const struct stor_engine *e,
 	return check_nesting(e, other, why) ?: check_nesting(other, e, why);
 }
 
+/* What lies below the mount point of a missing file system proves nothing about the devices. */
+static int
+check_in_place(const struct stor_host *h, const struct stor_engine *e, struct fault *why)
+{
+	int r = e->scm_class == STOR_CLASS_DIR ? stor_check_mounted(h, e->scm_mount, why) : 0;
+
+	/* stor_inventory_metadata() has refused blank control metadata. */
+	if (r == 0 && h->meta_path != NULL && h->meta_device == NULL && fs_exists(h->meta_dir))
+		r = stor_check_mounted(h, h->meta_path, why);
+	return r;
+}
+
 struct stor_facts
 stor_inventory_scm(const struct stor_host *h, const struct stor_engine *e,
 		   const struct stor_scm_state *s, struct fault *why)
@@ -112,13 +157,14 @@ stor_inventory_scm(const struct stor_host *h, const struct stor_engine *e,
 		return facts;
 	if (stor_ramdisk_check_owner(h, e, s, why) < 0)
 		return HOLDS(OWNED);
-	if (needs && e->scm_class == STOR_CLASS_DIR && stor_check_mounted(h, e->scm_mount, why) < 0)
+	if (check_in_place(h, e, why) < 0)
 		return HOLDS(OWNED);
 	for (unsigned i = 0; i < h->n_engines; i++)
 		if (i != e->idx && check_other_engine(h, e, &h->engines[i], why) < 0)
 			return HOLDS(OWNED);
-	facts           = stor_may_have_pools(h, e) ? HOLDS(POOLS) : HOLDS(NOTHING);
-	facts.is_erased = stor_is_erased(e);
+	facts             = stor_may_have_pools(h, e) ? HOLDS(POOLS) : HOLDS(NOTHING);
+	facts.is_erased   = stor_is_erased(e);
+	facts.is_undoable = stor_superblock_is_erased(h, e->idx);
 	return facts;
 }
 
@@ -279,6 +325,7 @@ stor_inventory_device(const struct stor_host *h, const struct stor_engine *e,
 	/* Empty persistent memory counts as interrupted too, but only the marker is a record. */
 	facts.is_erased = (s->interrupted && fs_exists(e->marker)) ||
 			  (stor_is_erased(e) && stor_nvme_conf_names(e->nvme_conf, device));
+	facts.is_undoable = !s->interrupted && stor_superblock_is_erased(h, e->idx);
 	facts.is_volatile =
 	    e->scm_class == STOR_CLASS_RAM && h->meta_path == NULL && !stor_engine_has_data(h, e);
 	return facts;

@@ -34,11 +34,13 @@ check_mounted_size(const struct stor_host *h, const struct stor_engine *e, struc
 	if (r < 0)
 		return fault_plain(f, r, "cannot examine %s: %s", e->scm_mount, strerror(-r));
 	if (info.total_bytes / GIB < e->scm_size_bytes / GIB)
-		log_notice("engine %u: the ramdisk at %s keeps its %s until it is made anew, although "
-			   "scm_size is %s; mount -o remount,size=%llug applies that without loss",
-			   e->idx, e->scm_mount, size_format_iec(info.total_bytes, have),
-			   size_format_iec(e->scm_size_bytes, want),
-			   (unsigned long long)(e->scm_size_bytes / GIB));
+		log_notice(
+		    "engine %u: the ramdisk at %s keeps its %s until it is made anew, although "
+		    "scm_size is %s; this applies it without loss: " CMD(
+			"mount -o remount,size=%llug " ARG),
+		    e->idx, e->scm_mount, size_format_iec(info.total_bytes, have),
+		    size_format_iec(e->scm_size_bytes, want),
+		    (unsigned long long)(e->scm_size_bytes / GIB), e->scm_mount);
 	if (info.total_bytes <= e->scm_size_bytes)
 		return 0;
 	r = fault_set(f, FAULT_SCM_RAMDISK_BAD_SIZE,

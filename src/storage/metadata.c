@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "by_helper.h"
+#include "common/advice.h"
 #include "common/str.h"
 #include "storage_private.h"
 
@@ -87,6 +88,36 @@ stor_meta_mount(const struct stor_host *h, struct fault *f)
 	return r == -ENOENT ? mount_device(h, f) : r;
 }
 
+/* mkfs can leave the label of an earlier use. The file system may hold the superblocks. */
+static int
+refuse_signatures(const struct stor_host *h, struct fault *f)
+{
+	_cleanup_(freep) char *found = NULL;
+
+	(void)stor_describe_block(h, h->meta_device, &found); /* else they are not named */
+	(void)fault_plain(f, -EMEDIUMTYPE, "control_metadata.device %s has several signatures%s%s",
+			  h->meta_device, found != NULL ? ": " : "", found ?: "");
+	fault_advise(f, ADVICE(INSPECT, .hosts = ADVICE_THIS_HOST),
+		     "on that host, list them: " CMD("wipefs " ARG), h->meta_device);
+	fault_advise(f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
+		     "Remove each that is out of date, which gives up its data: " CMD_HARM(
+			 ERASE_DEVICE, "wipefs --all --types TYPE " ARG),
+		     h->meta_device);
+	return -EMEDIUMTYPE;
+}
+
+/* A device without control metadata is left as it was found, so that a mount of it means a user. */
+static int
+look_inside_device(const struct stor_host *h, struct fault *f)
+{
+	struct stat st;
+	int         r = stor_meta_mount(h, f);
+
+	if (r == 0 && h->ops->stat(h->ops, h->meta_dir, &st) == -ENOENT)
+		(void)h->ops->unmount(h->ops, h->meta_path); /* another engine's check may do it */
+	return r;
+}
+
 static int
 device_needs_format(const struct stor_host *h, bool *ret, char *why, size_t why_size,
 		    struct fault *f)
@@ -109,6 +140,8 @@ device_needs_format(const struct stor_host *h, bool *ret, char *why, size_t why_
 		return r < 0 || *ret ? r : stor_meta_mount(h, f);
 	}
 	r = h->ops->fs_probe(h->ops, h->meta_device, &probe);
+	if (r == -EMEDIUMTYPE)
+		return refuse_signatures(h, f);
 	if (r < 0)
 		return fault_plain(f, r, "cannot examine control_metadata.device %s: %s",
 				   h->meta_device, strerror(-r));
@@ -120,7 +153,12 @@ device_needs_format(const struct stor_host *h, bool *ret, char *why, size_t why_
 						: "no file system");
 		return 0;
 	}
-	return stor_meta_mount(h, f);
+	r    = look_inside_device(h, f);
+	*ret = r == 0 && find_own_mount(h, &m, NULL) == -ENOENT;
+	if (*ret)
+		(void)snprintf(why, why_size, "device %s holds no control metadata",
+			       h->meta_device);
+	return r;
 }
 
 int

@@ -4,9 +4,11 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "common/advice.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "leftovers.h"
 #include "path.h"
 #include "storage_private.h"
 
@@ -73,13 +75,30 @@ find_difference(json_t *entries, const struct cfg_engine *cfg)
 	return NULL;
 }
 
+/* An erase skips a host that has never joined. Its engines have no pools to lose. */
+static bool
+never_had_rank(const struct stor_host *h)
+{
+	for (unsigned i = 0; i < h->n_engines; i++)
+		if (!stor_lacks_rank(h, &h->engines[i]) || stor_may_have_pools(h, &h->engines[i]))
+			return false;
+	return true;
+}
+
 static int
-refuse_difference(const char *path, const char *device, struct fault *f)
+refuse_difference(const struct stor_host *h, const char *path, const char *device, struct fault *f)
 {
 	(void)fault_plain(f, -EINVAL, "bdev_list differs from %s: only one of them names %s", path,
 			  device);
-	fault_resolve(f, "the engine reads only that file: restore bdev_list and the order of the "
-			 "engines, or correct the path in both if the device has moved");
+	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
+		     "the engine reads only that file: restore bdev_list and the order of the "
+		     "engines, or correct the path in both if the device has moved");
+	if (never_had_rank(h))
+		fault_advise(
+		    f, ADVICE(WIPE_STORAGE, .hosts = ADVICE_THIS_HOST),
+		    "This host has never joined, so an erase skips it. To use the new devices, "
+		    "which destroys what is on them: " CMD_HARM(
+			WIPE_STORAGE, "dmg storage format --force -l HOST"));
 	return -EINVAL;
 }
 
@@ -90,7 +109,7 @@ stor_nvme_conf_compare(const struct stor_host *h, unsigned idx, const struct cfg
 	const char *path    = stor_nvme_conf_path(h, idx);
 	json_t     *entries = h->keep_conf ? NULL : load_entries(path);
 	const char *device  = entries != NULL ? find_difference(entries, cfg) : NULL;
-	int         r       = device != NULL ? refuse_difference(path, device, f) : 0;
+	int         r       = device != NULL ? refuse_difference(h, path, device, f) : 0;
 
 	json_decref(entries);
 	return r ?: stor_nvme_conf_check_devices(h, &h->engines[idx], f);
@@ -152,7 +171,7 @@ stor_nvme_conf_check_devices(const struct stor_host *h, const struct stor_engine
 		const char *device = unassigned_device(h, e, entries, i);
 
 		if (device != NULL)
-			r = refuse_difference(e->nvme_conf, device, f);
+			r = refuse_difference(h, e->nvme_conf, device, f);
 	}
 	json_decref(entries);
 	return r;

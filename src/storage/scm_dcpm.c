@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "by_helper.h"
+#include "common/advice.h"
 #include "common/str.h"
 #include "storage_private.h"
 
@@ -97,8 +98,14 @@ dcpm_look(const struct stor_host *h, const struct stor_engine *e, struct stor_sc
 		r = fault_set(f, FAULT_SCM_FORMAT_MISSING_DEVICE, "configured SCM device %s %s",
 			      e->scm_device ? e->scm_device : "(none)",
 			      r < 0 ? "does not exist" : "is no block device");
-		fault_resolve(f, "correct scm_list of engine %u, or run daos_server scm prepare",
-			      e->idx);
+		fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
+			     "correct scm_list of engine %u; this lists the namespaces: " CMD(
+				 "daos_server scm scan"),
+			     e->idx);
+		fault_advise(
+		    f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
+		    "Only if the persistent memory has no data, create them with " CMD_HARM(
+			ERASE_DEVICE, "daos_server scm prepare"));
 		return r;
 	}
 	r = stor_find_mount(h, e->scm_mount, &m);
@@ -130,9 +137,16 @@ check_dax(const struct stor_host *h, const struct stor_engine *e, struct fault *
 		return 0;
 	r = fault_set(f, FAULT_SCM_INVALID_P_MEM,
 		      "PMem is in an invalid state: %s cannot be mounted with dax, its namespace "
-		      "was not made by daos_server scm prepare",
+		      "was not made by " CMD_NAME("daos_server scm prepare"),
 		      e->scm_device);
-	fault_resolve(f, "run daos_server scm reset, then daos_server scm prepare");
+	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
+		     "check scm_list; this lists the namespaces: " CMD("daos_server scm scan"));
+	fault_advise(
+	    f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
+	    "To make them anew, which destroys all data in persistent memory, run " CMD_HARM(
+		ERASE_DEVICE,
+		"daos_server scm reset") ", then " CMD_HARM(ERASE_DEVICE,
+							    "daos_server scm prepare"));
 	return r;
 }
 

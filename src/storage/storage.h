@@ -171,6 +171,7 @@ struct stor_format_req {
 	bool replace;  /* only valid when some engine needs a format */
 	enum stor_release release; /* the answer to stor_format_question() */
 	const char       *release_reason; /* of SILENT or DENIED, for refusals; may be NULL */
+	bool              has_silent_pool; /* DENIED only because a pool could not be asked */
 	/* disable_hugepages: bdevs are left alone and each engine gets a row that says so */
 	bool no_hugepages;
 	/*

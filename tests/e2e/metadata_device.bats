@@ -65,3 +65,31 @@ after_boot() {
 	after_boot 1 "control_metadata.device $H/absent: No such file" ms recover --force
 	[[ $output != *restore* ]]
 }
+
+@test "a mounted device keeps its other files, and an idle one is formatted" {
+	mkfs.ext4 -q "$LOOP"
+	mount "$LOOP" "$H/meta"
+	touch "$H/meta/ca.tar"
+	start_server
+	run -1 dmg storage format
+	[[ $output == *"nothing was changed"*ca.tar* && -e $H/meta/ca.tar ]]
+	stop_server
+	umount "$H/meta"
+	start_server
+	wait_until 20 await_format
+	dmg storage format --wait
+	[ ! -e "$H/meta/ca.tar" ]
+}
+
+@test "a device with two signatures is refused with their names and the command that removes one" {
+	mkfs.ext4 -q "$LOOP"
+	for i in {0..7}; do # what mkfs leaves of ZFS's last label
+		printf '\x0c\xb1\xba\0\0\0\0\0\x88\x13' | dd of="$LOOP" bs=1K seek=$((1024 * 1024 - 128 + i)) conv=notrunc,fsync status=none
+	done
+	[[ $(blkid -p "$LOOP" 2>&1) == *ambivalent* ]] || skip "this libblkid does not see both signatures"
+	start_server
+	run -1 dmg storage format
+	[[ $output == *"several signatures"*zfs_member*"wipefs --all --types TYPE $LOOP"* ]]
+	wipefs --all --types zfs_member "$LOOP"
+	dmg storage format --wait
+}

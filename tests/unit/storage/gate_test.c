@@ -53,6 +53,21 @@ every_combination_has_its_proof(void **state)
 		}
 }
 
+/* With --replace, an erase that can be undone is no proof. */
+static void
+a_replacement_does_not_rely_on_an_erase(void **state)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(table); i++)
+		for (unsigned k = 0; table[i].facts.is_erased && k < 2 * _STOR_RELEASE_MAX; k++) {
+			struct stor_format_req req = {.replace = (k & 1) != 0, .release = k / 2};
+			struct stor_facts      undoable = table[i].facts, same = table[i].facts;
+
+			undoable.is_undoable = true;
+			same.is_erased       = !req.replace;
+			assert_int_equal(stor_gate(undoable, &req), stor_gate(same, &req));
+		}
+}
+
 static void
 a_write_without_a_proof_aborts(void **state)
 {
@@ -179,6 +194,91 @@ an_erase_covers_only_the_devices_that_it_recorded(void **state)
 	assert_false(is_formatted_with(&x, STOR_RELEASE_SILENT, false));
 	assert_true(is_formatted_with(&x, STOR_RELEASE_NO_SYSTEM, false));
 	fix_fini(&x);
+}
+
+static void
+an_erased_engine_is_replaced_only_when_the_leader_agrees(void **state)
+{
+	struct stor_question question;
+	struct fix           x;
+
+	make_used(&x, LAYOUT_DIR);
+	assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
+	stor_format_question(&x.host, &(struct stor_format_req){.replace = true}, &question);
+	assert_true(question.is_needed);
+	assert_int_equal(question.n_engines, 1);
+	assert_int_equal(question.pools.list.n, 0);
+	assert_false(is_formatted_with(&x, STOR_RELEASE_SILENT, true));
+	assert_false(is_formatted_with(&x, STOR_RELEASE_DENIED, true));
+	assert_false(is_formatted_with(&x, STOR_RELEASE_NO_SYSTEM, true));
+	assert_true(fix_exists(&x, "scm0/" POOL));
+	assert_true(is_formatted_with(&x, STOR_RELEASE_GRANTED, true));
+	assert_false(fix_exists(&x, "scm0/" POOL));
+	fix_fini(&x);
+}
+
+/* An erased trial lies on the root file system, and the disk that was mounted over it is missing. */
+static void
+a_missing_mount_outweighs_an_erase(void **state)
+{
+	static const enum layout layouts[] = {LAYOUT_DIR, LAYOUT_METADATA};
+
+	for (size_t i = 0; i < ARRAY_SIZE(layouts); i++) {
+		_cleanup_(freep) char *record = NULL;
+		_cleanup_(freep) char *text   = NULL;
+		struct fix             x;
+
+		make_layout(&x, layouts[i]);
+		assert_formatted(&x, &plain_req);
+		fix_write(&x, x.host.engines->superblock + strlen(x.dir) + 1, "rank: 1\n");
+		assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
+		x.host.state_dir = x.dir;
+		record           = fix_path(&x, "mount_point.0");
+		text = str_format("%s\n%s\n", x.host.meta_path ?: x.host.engines->scm_mount, x.dir);
+		fix_write(&x, "mount_point.0", text);
+		assert_false(is_formatted_with(&x, STOR_RELEASE_GRANTED, false));
+		assert_int_equal(unlink(record), 0);
+		assert_true(is_formatted_with(&x, STOR_RELEASE_SILENT, false));
+		x.host.state_dir = NULL;
+		fix_fini(&x);
+	}
+}
+
+static void
+a_silent_pool_is_answered_by_a_start(void **state)
+{
+	const struct stor_format_req req  = {.release         = STOR_RELEASE_DENIED,
+					     .has_silent_pool = true};
+	_cleanup_(freep) char       *plan = NULL;
+	struct fix                   x;
+
+	make_layout(&x, LAYOUT_DIR);
+	fix_write(&x, "aio0", "SPDKBLOB");
+	plan = dry_run(&x, &req);
+	assert_non_null(strstr(plan, "dmg system start"));
+	assert_null(strstr(plan, "Replace a rank"));
+	fix_fini(&x);
+}
+
+/* An erase skips a host that has never joined, so its devices stay those of its first format. */
+static void
+new_devices_of_a_host_without_a_rank_need_a_forced_format(void **state)
+{
+	for (int has_rank = 0; has_rank <= 1; has_rank++) {
+		struct fault     f = FAULT_INIT;
+		struct stor_need need;
+		struct fix       x;
+
+		make_layout(&x, LAYOUT_DIR);
+		assert_formatted(&x, &plain_req);
+		fix_write(&x, "scm0/superblock",
+			  has_rank ? "validrank: true\n" : "validrank: false\n");
+		free(x.host.engines->bdevs->devices[0]);
+		x.host.engines->bdevs->devices[0] = fix_path(&x, "second");
+		assert_int_equal(stor_engine_check(&x.host, 0, &need, &f), -EINVAL);
+		assert_int_equal(strstr(f.resolution, "format --force -l") == NULL, has_rank);
+		fix_fini(&x);
+	}
 }
 
 /* rm -rf SCM_MOUNT/ with a glob spares the hidden marker. */
@@ -308,10 +408,15 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(every_combination_has_its_proof),
+	    cmocka_unit_test(a_replacement_does_not_rely_on_an_erase),
 	    cmocka_unit_test(a_write_without_a_proof_aborts),
 	    cmocka_unit_test(used_devices_beside_blank_scm_need_a_release),
 	    cmocka_unit_test(the_devices_of_a_lost_ramdisk_need_none),
 	    cmocka_unit_test(an_erase_covers_only_the_devices_that_it_recorded),
+	    cmocka_unit_test(an_erased_engine_is_replaced_only_when_the_leader_agrees),
+	    cmocka_unit_test(a_missing_mount_outweighs_an_erase),
+	    cmocka_unit_test(a_silent_pool_is_answered_by_a_start),
+	    cmocka_unit_test(new_devices_of_a_host_without_a_rank_need_a_forced_format),
 	    cmocka_unit_test(a_wipe_by_hand_is_followed_by_a_whole_format),
 	    cmocka_unit_test(only_names_of_daos_are_removed),
 	    cmocka_unit_test(the_dry_run_names_the_files_of_a_file_system_that_is_made_anew),
