@@ -19,6 +19,7 @@
 #define REPLICA_PAUSE_MS 30  /* before the replicas are probed, and between probes */
 #define REPLICA_PROBE_MS 120
 #define SILENT_MS        2000 /* then a host that does not connect is named in the progress */
+#define SLOW_MS          11000
 #define SILENT_CHECK_MS  500
 
 /* The summary without its own `failed to load config from FILE: `, which the caller says in other words. */
@@ -489,13 +490,16 @@ wait_for_replicas(struct daosctl *c, struct hosts_wait *w, const char *const *ho
 static void
 wait_naming_silent_hosts(struct daosctl *c, const struct ctl_fanout *fanout, const bool *done)
 {
+	uint64_t begin_ms = loop_now_ms(c->loop);
+
 	ctl_progress_begin(c);
 	while (!ctl_run_for(c, SILENT_CHECK_MS, done)) {
 		_cleanup_(freep) char *hosts = ctl_fanout_silent_hosts(fanout, SILENT_MS);
 		_cleanup_(freep) char *text =
 		    hosts != NULL ? str_format("no answer from %.400s", hosts) : NULL;
+		bool is_slow = loop_now_ms(c->loop) - begin_ms >= SLOW_MS;
 
-		ctl_progress_set(c, text);
+		ctl_progress_set(c, text == NULL && is_slow ? c->slow_cause : text);
 	}
 	ctl_progress_end(c);
 }

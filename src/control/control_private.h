@@ -94,6 +94,7 @@ struct daosctl {
 	bool  discards_database;
 	bool  format_adds_hosts; /* the last format found a running system */
 	bool  has_silent_hosts;  /* the last check for one system has waited for some in vain */
+	const char *slow_cause; /* for the progress, if hosts take long over the current request */
 };
 /* Runs the loop until *done, telling how it goes. */
 void ctl_wait(struct daosctl *c, const bool *done);

@@ -7,6 +7,7 @@
 
 #include "common/advice.h"
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "control/one_system.h"
 #include "ctl/ctl.pb-c.h"
 #include "health/health.pb-c.h"
@@ -15,23 +16,57 @@
 #include "replicas/replicas.pb-c.h"
 
 #define RESULT_GOOD "CTL_SUCCESS"
+#define WAITS_FOR_REPLICAS                                                                         \
+	"the format has not ended; if a device is not blank, its host waits until the replicas "   \
+	"run"
 
-/* The step `first` has the text "subject why". */
-static int
-refuse_running(const char *subject, struct advice_step first, const char *why,
-	       struct daosctl_error *e)
+/* Without a quorum, a stop and an erase cannot work. A replica stops answering when it restarts. */
+static void
+advise_quorum(bool reformat, struct fault *f)
 {
-	struct fault f = FAULT_INIT;
-	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
-				   "storage format invoked on a running system");
+	fault_advise(
+	    f, ADVICE(START_SERVER, .hosts = "?"),
+	    "the system is formatted, but its management service has no quorum. " MARK_FIX
+	    "On each replica that is down, start the server: " CMD("systemctl start daos_server"));
+	if (reformat)
+		fault_advise(f, ADVICE(INSPECT),
+			     "For the way to a blank system, which loses all pools, see " CMD_NAME(
+				 "dmg system health --verbose"));
+}
 
+/* The step `first` has the text "subject why". Only who gave --force is told how to destroy. */
+static int
+refuse_running(struct daosctl *c, bool reformat, const char *subject, struct advice_step first,
+	       const char *why, struct daosctl_error *e)
+{
+	struct ctl_diagnosis diagnosis;
+	struct fault         f = FAULT_INIT;
+	int                  r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
+					   "storage format invoked on a running system");
+
+	ctl_diagnose_service(c, NULL, CTL_NEED_LEADER, &diagnosis);
+	if (diagnosis.outlook == CTL_OUTLOOK_NO_QUORUM) {
+		advise_quorum(reformat, &f);
+		ctl_error_from_fault(e, &f);
+		return r;
+	}
 	fault_advise(&f, first, "%.64s %s", subject, why);
-	if (first.action == ADVICE_FORMAT_HOSTS || first.action == ADVICE_REPLACE_RANKS)
+	if (reformat && first.action == ADVICE_FORMAT_HOSTS)
 		fault_advise(&f, ADVICE(FORCE_FORMAT_HOSTS, .hosts = "?"),
-			     "to wipe one with its pool data: dmg storage format --force -l HOST");
-	fault_advise(&f, ADVICE(ERASE_SYSTEM),
-		     "For a blank system, which loses all pools, run dmg system stop and dmg system "
-		     "erase, then retry the format operation");
+			     "To wipe one host with its pool data, run " CMD_HARM(
+				 FORCE_FORMAT_HOSTS, "dmg storage format --force -l HOST"));
+	if (reformat)
+		fault_advise(
+		    &f, ADVICE(ERASE_SYSTEM),
+		    "For a blank system, which loses all pools, run " CMD_HARM(
+			STOP_RANKS,
+			"dmg system stop") " and " CMD_HARM(ERASE_SYSTEM,
+							    "dmg system erase") ", then retry the "
+										"format operation");
+	else
+		fault_advise(&f, ADVICE(INSPECT),
+			     "To start again without the data, see \"Erase a system\" in "
+			     "docs/operations.md");
 	ctl_error_from_fault(e, &f);
 	return r;
 }
@@ -146,21 +181,24 @@ static int
 refuse_replica(const struct host_check *check)
 {
 	struct advice_step step = ADVICE(FORMAT_HOSTS, .hosts = "?");
-	const char        *why  = "is a running replica, and none of its engines awaits a format. To add a "
-				  "host, name that one instead";
+	const char        *why =
+	    "is a running replica, and none of its engines awaits a format. " MARK_FIX "To add a "
+	    "host, name that one instead";
 
 	if (daosctl_host_count(check->c) > 1) {
-		why = "is a running replica, which must be named alone. To add hosts, name only the new ones";
+		why = "is a running replica, which must be named alone. " MARK_FIX
+		      "To add hosts, name only the new ones";
 	} else if (check->reformat) {
 		step = ADVICE(REEXEC_SERVER, .hosts = check->replica);
-		why  = "is a running replica, and has not confirmed that it saves the database first. "
-		       "To wipe it alone, upgrade its server (docs/upgrade.md)";
+		why  = "is a running replica, and has not confirmed that it saves the database "
+		       "first. " MARK_FIX "To wipe it alone, upgrade its server (docs/upgrade.md)";
 	} else if (check->replace) {
 		step = ADVICE(REPLACE_RANKS, .hosts = "?");
-		why  = "is a running replica whose engines all have their ranks. With --replace, name a "
-		       "host with an engine that has lost its rank";
+		why  = "is a running replica whose engines all have their ranks. " MARK_FIX
+		      "With --replace, name a "
+		      "host with an engine that has lost its rank";
 	}
-	return refuse_running(check->replica, step, why, check->e);
+	return refuse_running(check->c, check->reformat, check->replica, step, why, check->e);
 }
 
 static int
@@ -230,9 +268,11 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 		r = probe_system(c, NULL, 0, &probe, check->e);
 	c->format_adds_hosts = probe.running;
 	if (probe.running && (check->reformat || !probe.elsewhere))
-		return refuse_running("the configured host list", ADVICE(FORMAT_HOSTS, .hosts = "?"),
-				      "is of a system whose management service runs. To add hosts, "
-				      "name only those: dmg storage format -l HOST",
+		return refuse_running(c, check->reformat, "the configured host list",
+				      ADVICE(FORMAT_HOSTS, .hosts = "?"),
+				      "is of a system that is formatted already. " MARK_FIX
+				      "To add hosts, "
+				      "name only those: " CMD("dmg storage format -l HOST"),
 				      check->e);
 	if (r != 0 || (!named && !probe.running))
 		return r;
@@ -390,9 +430,11 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 	check.c    = c;
 	check.fold = fold;
 	r          = check_format(c, req->check_hosts, &check);
+	c->slow_cause = req->reformat || req->replace ? NULL : WAITS_FOR_REPLICAS;
 	if (r == 0 && (check.passed == NULL || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
 				   check.passed, check.n_passed, take_format, &check, e);
+	c->slow_cause = NULL;
 	if (r == 0) {
 		r = ctl_fold_finish(fold, ret);
 		if (r != 0)

@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 
+#include "common/advice.h"
 #include "control/control_private.h"
 #include "control/survey.h"
 #include "rpc/policy.h"
@@ -94,7 +95,8 @@ survey_hosts(struct daosctl *c, struct ctl_survey **ret, struct daosctl_error *e
 }
 
 static int
-refuse(const struct claims *claims, const char *what, const char *advice, struct daosctl_error *e)
+refuse(const struct claims *claims, const char *what, const char *advice, bool may_be_skipped,
+       struct daosctl_error *e)
 {
 	struct fault f = FAULT_INIT;
 
@@ -102,9 +104,14 @@ refuse(const struct claims *claims, const char *what, const char *advice, struct
 			"nothing was changed: the host list names two %ss, %016" PRIx64
 			" at %s and %016" PRIx64 " at %s",
 			what, claims->first, claims->first_host, claims->other, claims->other_host);
-	fault_resolve(&f,
-		      "name only hosts of the %s that you mean, in hostlist of daos_control.yml%s",
-		      what, advice);
+	fault_advise(&f, ADVICE(INSPECT),
+		     "name only hosts of the %s that you mean, in hostlist of daos_control.yml%s",
+		     what, advice);
+	if (may_be_skipped)
+		fault_advise(
+		    &f, ADVICE(WIPE_STORAGE, .hosts = "?"),
+		    "Only if an erase has skipped a host, wipe that host, which destroys its pool "
+		    "data: " CMD_HARM(WIPE_STORAGE, "dmg storage format --force -l HOST"));
 	ctl_error_from_fault(e, &f);
 	return -EXDEV;
 }
@@ -114,12 +121,14 @@ judge(const struct census *x, struct rpc_system_id *ret, struct daosctl_error *e
 {
 	if (x->systems.other != 0)
 		return refuse(&x->systems, "system",
-			      ", or with -l if the command has it. First run dmg system health "
-			      "with both: it tells whether one has lost its database",
-			      e);
+			      ", or with -l if the command has it. First see, with both in the "
+			      "list, whether one "
+			      "has lost its database: " CMD("dmg system health"),
+			      true, e);
 	if (x->databases.other != 0)
 		return refuse(&x->databases, "database",
-			      "; dmg system health shows which one each host follows", e);
+			      "; this shows which one each host follows: " CMD("dmg system health"),
+			      false, e);
 	/* No number is higher, so no other database admits the request. */
 	*ret = (struct rpc_system_id){x->systems.first, {x->databases.first, UINT32_MAX}};
 	return 0;

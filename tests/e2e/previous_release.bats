@@ -410,7 +410,7 @@ move_all_replicas() {
 	each_host stop_server
 	each_host config_set "s/$NET\.\([123]\)\b/$NET.1\1/g"
 	write_control "'$NET.[11-13]'"
-	on 1 ms recover --force
+	on 1 ms recover --force >"$H/recovery" 2>&1
 	each_host start_server
 	for i in 1 2 3; do
 		"$@" timeout 60 "$DMG" -o "$H/conf/control.yml" system set-address "$NET.$i" "$NET.1$i"
@@ -457,6 +457,43 @@ ways_to_start_again() {
 	ways_to_start_again
 }
 
+# As in a cloud, where each host formats itself once at its boot. Host 2 has a used device, and comes first.
+# format_before_replica COMMAND…: that holds when the replica may boot.
+format_before_replica() {
+	local format
+	new_hosts 2 1
+	on 2 add_file_device
+	echo used >"$H/2/device"
+	on 2 start_server
+	dmg storage format -l "$NET.2" >"$H/format.out" 2>&1 3>&- &
+	format=$!
+	on 2 wait_until 30 "$@"
+	on 1 start_server
+	dmg storage format -l "$NET.1"
+	wait "$format"
+	await_ranks 2
+}
+# It goes on from there. No pool has ever used host 2, which gets a new disk for its SCM.
+format_unused_host_while_stopped() {
+	dmg pool create --scm-size=32MB --ranks "$(rank_at 1)" tank
+	dmg system stop
+	on 2 stop_server
+	on 2 wipe_scm
+	on 2 start_server
+	dmg storage format -l "$NET.2"
+}
+
+@test "0.4.0: a host formats itself before the replica boots, and again while the system is stopped" {
+	run_programs_of 0.4.0
+	format_before_replica logged 'scm0 formatted'
+	format_unused_host_while_stopped
+}
+
+@test "these programs: a host formats itself before the replica boots, and again while the system is stopped" {
+	format_before_replica logged 'the format waits for the replicas'
+	format_unused_host_while_stopped
+}
+
 @test "0.3.0: all replicas get new addresses" {
 	run_programs_of 0.3.0
 	move_all_replicas wait_until 30 # it may fail while the other copies change over
@@ -464,4 +501,6 @@ ways_to_start_again() {
 
 @test "these programs: all replicas get new addresses" {
 	move_all_replicas
+	grep 'dmg system set-address' "$H/recovery"
+	run -1 grep 'to keep it' "$H/recovery"
 }

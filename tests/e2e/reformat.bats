@@ -133,6 +133,22 @@ label() { head -c 512 "$H/aio" | cksum; }
 	[ "$(on 2 label)" != "$before" ]
 }
 
+@test "a used device that a pool was extended to is kept while the system is stopped" {
+	new_hosts 2 1
+	each_host add_file_device
+	each_host start_server --auto-format
+	await_ranks 2
+	dmg pool create --scm-size 64M --nvme-size 1GiB --ranks 0 tank
+	dmg pool extend tank --ranks 1
+	dmg system stop
+	on 2 stop_server
+	rm -r "$H/2/scm0"
+	on 2 start_server
+	run -1 dmg storage format -l "$NET.2"
+	[[ $output == *"pool tank does not answer"*"dmg system start"* ]]
+	on 2 is_labelled
+}
+
 @test "the first replica of a new system erases a used device while the others are not started" {
 	new_hosts 3 3
 	on 1 add_file_device

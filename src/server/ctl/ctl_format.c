@@ -30,7 +30,7 @@ struct srv_format {
 	bool                    running;
 	bool                    db_closed;   /* for this format */
 	bool                    kept_engine; /* --auto-format has found one formatted */
-	char                    reason[SRV_RELEASE_REASON_SIZE];
+	struct srv_release_answer answer;
 	char                   *saved; /* what became of the database; may be NULL */
 };
 
@@ -337,59 +337,71 @@ proceed(void *arg)
 
 /* ---- what is checked before anything is changed ---- */
 
+/* Makes op the one format of this host. */
+static int
+claim(struct srv_format *op)
+{
+	int r;
+
+	if (op->s->format != NULL)
+		return fault_plain(&op->f, -EBUSY,
+				   "a storage format is already running on this host");
+	r = srv_check_orphaned_helpers(&op->f);
+	if (r == 0)
+		op->s->format = op;
+	return r;
+}
+
+/* The wait for the replicas holds up no other command, so the format begins only now. */
 static void
-released(enum stor_release release, const char *reason, void *arg)
+released(const struct srv_release_answer *answer, void *arg)
 {
 	struct srv_format *op = arg;
 
-	(void)snprintf(op->reason, sizeof(op->reason), "%s", reason);
-	op->req.release        = release;
-	op->req.release_reason = op->reason;
+	op->answer = *answer;
+	srv_release_apply(&op->answer, &op->req);
+	op->err = op->s->format == op ? 0 : claim(op);
 	proceed(op);
 }
 
-static int
-format_new(struct srv_ctl *s, struct rpc_call *call, struct srv_format **ret, struct fault *f)
+static struct srv_format *
+format_new(struct srv_ctl *s, struct rpc_call *call)
 {
-	struct srv_format *op;
-	int                r;
+	struct srv_format *op = calloc(1, sizeof(*op));
 
-	if (s->format != NULL)
-		return fault_plain(f, -EBUSY, "a storage format is already running on this host");
-	r = srv_check_orphaned_helpers(f);
-	if (r < 0)
-		return r;
-	op = calloc(1, sizeof(*op));
-	if (op == NULL)
-		return -ENOMEM;
-	op->s                = s;
-	op->req.no_hugepages = s->cfg->disable_hugepages;
-	op->call             = call;
-	s->format            = op;
-	*ret                 = op;
-	return 0;
+	if (op != NULL) {
+		op->s                = s;
+		op->req.no_hugepages = s->cfg->disable_hugepages;
+		op->call             = call;
+	}
+	return op;
 }
 
 static int
 format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, struct fault *f)
 {
-	struct srv_format *op = NULL;
-	int                r  = format_new(s, call, &op, f);
+	struct srv_format *op = format_new(s, call);
 	bool               running;
+	int                r;
 
 	if (op == NULL)
-		return r;
+		return -ENOMEM;
 	op->req.reformat = reformat;
 	op->req.replace  = replace;
 	running          = note_running(op);
-	if (!reformat)
-		r = srv_release_ask(s, &op->req, false, released, op);
-	else if (running)
+	r                = reformat || s->format != NULL ? claim(op) : 0;
+	if (r == 0 && !reformat) /* the replicas of a rank that is replaced run already */
+		r = srv_release_ask(s, &op->req,
+				    replace ? SRV_RELEASE_BRIEFLY : SRV_RELEASE_WITH_CALLER, call,
+				    released, op);
+	else if (r == 0 && running)
 		r = loop_job_submit(s->loop, precheck_work, proceed, op);
-	else
+	else if (r == 0)
 		proceed(op);
-	if (r < 0)
+	if (r < 0) {
+		*f = op->f;
 		format_free(op);
+	}
 	return r;
 }
 
@@ -418,22 +430,31 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 
 /* A format by command may have overtaken the wait for the replicas. */
 static void
-auto_format_released(enum stor_release release, const char *reason, void *arg)
+auto_format_released(const struct srv_release_answer *answer, void *arg)
 {
-	struct srv_ctl    *s  = arg;
-	struct srv_format *op = NULL;
-	struct fault       f  = FAULT_INIT;
-	int r = s->host->stopping || s->format != NULL ? 0 : format_new(s, NULL, &op, &f);
+	struct srv_ctl    *s = arg;
+	struct srv_format *op;
+	struct fault       f = FAULT_INIT;
+	int                r;
 
-	if (op != NULL) {
-		released(release, reason, op);
-	} else if (r < 0) {
-		if (!f.set)
-			fault_plain(&f, r, "%s", strerror(-r));
-		s->on_fatal(r, &f, s->arg);
-	} else if (!s->host->stopping && !har_harness_is_started(s->harness)) {
-		har_harness_start(s->harness);
+	if (s->host->stopping || s->format != NULL) {
+		if (!s->host->stopping && !har_harness_is_started(s->harness))
+			har_harness_start(s->harness);
+		return;
 	}
+	op = format_new(s, NULL);
+	r  = op != NULL ? claim(op) : fault_plain(&f, -ENOMEM, "%s", strerror(ENOMEM));
+	if (r == 0) {
+		released(answer, op);
+		return;
+	}
+	if (op != NULL) {
+		f = op->f;
+		format_free(op);
+	}
+	if (!f.set)
+		fault_plain(&f, r, "%s", strerror(-r));
+	s->on_fatal(r, &f, s->arg);
 }
 
 void
@@ -441,6 +462,6 @@ srv_auto_format(struct srv_ctl *s)
 {
 	struct stor_format_req req = {.no_hugepages = s->cfg->disable_hugepages};
 
-	if (srv_release_ask(s, &req, true, auto_format_released, s) < 0)
-		auto_format_released(STOR_RELEASE_SILENT, "", s);
+	if (srv_release_ask(s, &req, SRV_RELEASE_FOR_EVER, NULL, auto_format_released, s) < 0)
+		auto_format_released(&(struct srv_release_answer){STOR_RELEASE_SILENT}, s);
 }

@@ -14,7 +14,7 @@ struct plan_op {
 	struct rpc_call       *call;
 	struct stor_format_req req;
 	struct stor_plan_text  text;
-	char                   reason[SRV_RELEASE_REASON_SIZE];
+	struct srv_release_answer answer;
 	int                    err;
 	struct fault           f;
 };
@@ -46,14 +46,13 @@ plan_done(void *arg)
 }
 
 static void
-released(enum stor_release release, const char *reason, void *arg)
+released(const struct srv_release_answer *answer, void *arg)
 {
 	struct plan_op *op = arg;
 	int             r;
 
-	(void)snprintf(op->reason, sizeof(op->reason), "%s", reason);
-	op->req.release        = release;
-	op->req.release_reason = op->reason;
+	op->answer = *answer;
+	srv_release_apply(&op->answer, &op->req);
 	r                      = op->s->host->stopping ? -ESHUTDOWN
 						       : loop_job_submit(op->s->loop, plan_work, plan_done, op);
 	if (r < 0) {
@@ -80,7 +79,7 @@ srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void
 		for (size_t k = 0; k < har_harness_count(s->harness); k++)
 			op->req.running[k] = har_state_has_process(
 			    har_instance_state(har_harness_get(s->harness, k)));
-		r = srv_release_ask(s, &op->req, false, released, op);
+		r = srv_release_ask(s, &op->req, SRV_RELEASE_BRIEFLY, NULL, released, op);
 	}
 	if (r == 0)
 		return;

@@ -273,9 +273,10 @@ check_usage(const struct srv_ctl *s, struct fault *f)
 	if (!bdevs || started || s->cfg->disable_hugepages)
 		return 0;
 	fault_plain(f, -ENODEV, "no engine runs that could tell the usage of its block devices");
-	fault_resolve(f, "start the ranks with `dmg system start`, after a `dmg storage format` "
-			 "if the storage is new"
-			 "; see dmg system health first");
+	fault_resolve(
+	    f, "see why: " CMD("dmg system health") ". " MARK_OR
+						    "If the ranks are stopped, start them: " CMD(
+							"dmg system start"));
 	return -ENODEV;
 }
 

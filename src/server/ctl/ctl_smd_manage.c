@@ -187,7 +187,8 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 		(void)fault_plain(
 		    &op->f, err,
 		    "rank %u did not answer (%s): the drive has the engine's own metadata (SysXS), "
-		    "so the engine ends when it becomes faulty; see dmg system health",
+		    "so the engine ends when it becomes faulty; " MARK_FIX
+		    "see " CMD("dmg system health"),
 		    har_instance_rank(har_harness_get(op->s->harness, t->engine)), f->description);
 	} else if (!op->f.set) {
 		op->f = *f;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/address.pb-c.h"
+#include "common/advice.h"
 #include "common/foreign_phrases.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -17,11 +18,13 @@
 #include "loop/job.h"
 #include "replicas/replicas.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/request/call.h"
 
 #define STATUS_MS   3000
 #define LEADER_MS   30000 /* it queries the pools */
 #define PATIENCE_MS 10000 /* for an election, or a replica that is starting */
 #define PAUSE_MS    500
+#define REPLY_MS    10000 /* of the caller's time, kept for the last round and the refusal */
 
 struct srv_inquiry {
 	struct srv_ctl            *s;
@@ -32,12 +35,14 @@ struct srv_inquiry {
 	Replicas__ReplicaStatusReq status_req;
 	size_t                     n_asked, n_blank;
 	bool                       has_database; /* a replica has one, or cannot tell yet */
-	bool                       is_automatic;
+	enum srv_release_wait      wait;
+	const struct rpc_call     *caller;
+	bool                       has_told; /* that it waits */
 	uint64_t                   end_ms;
 	struct loop_timer         *timer;
 	struct ctl_fanout         *fanout;
 	struct ctl_ms_call        *call;
-	char                       reason[SRV_RELEASE_REASON_SIZE];
+	struct srv_release_answer  answer;
 	srv_release_cb             cb;
 	void                      *arg;
 };
@@ -52,7 +57,8 @@ finish(struct srv_inquiry *q, enum stor_release release)
 	(void)ctl_fanout_cancel(q->fanout);
 	(void)ctl_ms_cancel(q->call);
 	stor_names_fini(&q->question.pools);
-	q->cb(release, q->reason, q->arg);
+	q->answer.release = release;
+	q->cb(&q->answer, q->arg);
 	free(q);
 }
 
@@ -66,22 +72,43 @@ starts_new_system(const struct srv_inquiry *q)
 	       str_eq(net->configured.v[0], net->replica_addr);
 }
 
+/* Hosts boot in any order, so the replicas of a new host may come minutes later. */
+static bool
+waits_longer(const struct srv_inquiry *q)
+{
+	return q->wait == SRV_RELEASE_WITH_CALLER && !starts_new_system(q) &&
+	       rpc_call_time_left_ms(q->caller) > REPLY_MS;
+}
+
+static bool
+is_abandoned(const struct srv_inquiry *q)
+{
+	return q->s->host->stopping ||
+	       (q->wait == SRV_RELEASE_WITH_CALLER && srv_call_is_abandoned(q->caller));
+}
+
 static void
 repeat(struct srv_inquiry *q, const char *why)
 {
-	bool is_first = str_empty(q->reason);
+	bool is_automatic = q->wait == SRV_RELEASE_FOR_EVER;
+	bool is_late      = !is_automatic && loop_now_ms(q->s->loop) >= q->end_ms;
 
-	(void)snprintf(q->reason, sizeof(q->reason),
-		       "the management service does not say whether a pool needs it: %s", why);
-	if (q->is_automatic && is_first)
-		log_notice(
-		    "--auto-format waits for the replicas, because a device is not blank: %s", why);
-	if (q->s->host->stopping)
+	(void)marks_snprintf(q->answer.reason, sizeof(q->answer.reason),
+			     "the management service does not say whether a pool needs it: %s",
+			     why);
+	if (is_abandoned(q)) {
 		finish(q, STOR_RELEASE_SILENT);
-	else if (!q->is_automatic && loop_now_ms(q->s->loop) >= q->end_ms)
+		return;
+	}
+	if (is_late && !waits_longer(q)) {
 		finish(q, starts_new_system(q) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_SILENT);
-	else
-		loop_timer_start(q->timer, PAUSE_MS, 0);
+		return;
+	}
+	if (!q->has_told && (is_automatic || is_late))
+		log_notice("%s waits for the replicas, because a device is not blank: %s",
+			   is_automatic ? "--auto-format" : "the format", why);
+	q->has_told = is_automatic || is_late;
+	loop_timer_start(q->timer, PAUSE_MS, 0);
 }
 
 /* Upstream's server and 0.3.0 lack the method. 0.4.0 insists on a rank to replace. */
@@ -90,6 +117,16 @@ is_too_old(const struct srv_inquiry *q, const struct rpc_status *status, const c
 {
 	return status->code == RPC_UNIMPLEMENTED ||
 	       (q->question.n_engines == 0 && strstr(text, FOREIGN_NO_LOST_RANKS) != NULL);
+}
+
+static bool
+advises(const struct fault *f, enum advice_action action)
+{
+	char               list[FAULT_ADVICE_SIZE], *cursor = list;
+	struct advice_step step;
+
+	memcpy(list, f->advice, sizeof(list));
+	return advice_list_next(&cursor, &step) && step.action == action;
 }
 
 static void
@@ -103,13 +140,15 @@ leader_answered(const struct rpc_status *status, const ProtobufCMessage *resp, v
 		finish(q, STOR_RELEASE_GRANTED);
 		return;
 	}
-	(void)snprintf(text, sizeof(text), "%s",
+	(void)marks_snprintf(text, sizeof(text), "%s",
 		       status->fault.set ? status->fault.description : status->message ?: "no answer");
 	if (ctl_status_weight(status) != CTL_WEIGHT_REFUSED) {
 		repeat(q, text);
 		return;
 	}
-	(void)snprintf(q->reason, sizeof(q->reason), "the leader has not agreed: %s", text);
+	(void)marks_snprintf(q->answer.reason, sizeof(q->answer.reason),
+			     "the leader has not agreed: %s", text);
+	q->answer.has_silent_pool = advises(&status->fault, ADVICE_START_RANKS);
 	finish(q, is_too_old(q, status, text) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_DENIED);
 }
 
@@ -139,7 +178,8 @@ replicas_answered(void *arg)
 
 	q->fanout = NULL;
 	if (!q->has_database && q->n_blank > q->n_asked / 2) {
-		(void)snprintf(q->reason, sizeof(q->reason), "there is no leader to release it");
+		(void)snprintf(q->answer.reason, sizeof(q->answer.reason),
+			       "there is no leader to release it");
 		finish(q, STOR_RELEASE_NO_SYSTEM);
 		return;
 	}
@@ -211,27 +251,36 @@ examined(void *arg)
 		finish(q, STOR_RELEASE_SILENT);
 		return;
 	}
-	if (q->is_automatic)
+	if (q->wait == SRV_RELEASE_FOR_EVER)
 		har_harness_start(s->harness);
 	q->end_ms = loop_now_ms(s->loop) + PATIENCE_MS;
 	loop_timer_start(q->timer, 0, 0);
 }
 
+void
+srv_release_apply(const struct srv_release_answer *answer, struct stor_format_req *req)
+{
+	req->release         = answer->release;
+	req->release_reason  = answer->reason;
+	req->has_silent_pool = answer->has_silent_pool;
+}
+
 int
-srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req, bool is_automatic,
-		srv_release_cb cb, void *arg)
+srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req, enum srv_release_wait wait,
+		const struct rpc_call *call, srv_release_cb cb, void *arg)
 {
 	struct srv_inquiry *q = malloc(sizeof(*q));
 	int                 r;
 
 	if (q == NULL)
 		return -ENOMEM;
-	*q                    = (struct srv_inquiry){.s            = s,
-						     .req          = *req,
-						     .status_req   = REPLICAS__REPLICA_STATUS_REQ__INIT,
-						     .is_automatic = is_automatic,
-						     .cb           = cb,
-						     .arg          = arg};
+	*q                    = (struct srv_inquiry){.s          = s,
+						     .req        = *req,
+						     .status_req = REPLICAS__REPLICA_STATUS_REQ__INIT,
+						     .wait       = wait,
+						     .caller     = call,
+						     .cb         = cb,
+						     .arg        = arg};
 	q->status_req.sys     = s->cfg->name;
 	q->status_req.routine = true;
 	r                     = loop_job_submit(s->loop, examine, examined, q);

@@ -3,18 +3,35 @@
 
 #include "storage/storage.h"
 
+struct rpc_call;
 struct srv_ctl;
 
 #define SRV_RELEASE_REASON_SIZE 640
 
-typedef void (*srv_release_cb)(enum stor_release release, const char *reason, void *arg);
+struct srv_release_answer {
+	enum stor_release release;
+	bool              has_silent_pool;
+	char              reason[SRV_RELEASE_REASON_SIZE];
+};
+/* Gives the answer to a request, which borrows its reason. */
+void srv_release_apply(const struct srv_release_answer *answer, struct stor_format_req *req);
+
+typedef void (*srv_release_cb)(const struct srv_release_answer *answer, void *arg);
+
+/* How long replicas that do not answer are awaited. */
+enum srv_release_wait {
+	SRV_RELEASE_BRIEFLY,
+	SRV_RELEASE_WITH_CALLER, /* until shortly before the caller gives up */
+	/* Until the server stops. The engines are started first, since one may belong to the leader. */
+	SRV_RELEASE_FOR_EVER,
+};
 
 /*
  * Nobody is asked unless the format needs the answer. If this returns 0, cb runs once, later.
- * is_automatic: the engines are started first, since one may belong to the leader, and silence is
- * waited out until the server stops.
+ * call is needed only for SRV_RELEASE_WITH_CALLER, and must stay open until then.
  */
-int srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req, bool is_automatic,
-		    srv_release_cb cb, void *arg);
+int srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req,
+		    enum srv_release_wait wait, const struct rpc_call *call, srv_release_cb cb,
+		    void *arg);
 /* Ends the inquiries that wait for other hosts, as with silence. */
 void srv_release_end_all(struct srv_ctl *s);

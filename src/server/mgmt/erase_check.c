@@ -63,18 +63,24 @@ host_is_down(struct check *c, const struct target *t, const struct rpc_status *s
 				  "nothing was erased: replica %s does not answer", t->addr);
 		fault_advise(c->fault, ADVICE(START_SERVER, .hosts = t->addr), "start its server");
 		fault_advise(c->fault, ADVICE(REMOVE_REPLICA, .hosts = t->addr),
-			     "if it is gone for good, run dmg system replica remove %s", t->addr);
+			     "if it is gone for good, run " CMD_HARM(
+				 REMOVE_REPLICA, "dmg system replica remove " ARG),
+			     t->addr);
 	} else if (t->admin_excluded) {
-		(void)snprintf(
-		    msg, sizeof(msg),
-		    "skipped: %s does not answer; wipe its storage before you use it again",
-		    t->addr);
+		(void)marks_snprintf(msg, sizeof(msg),
+				     "skipped: %s does not answer; " MARK_FIX
+				     "keep it out of hostlist. " MARK_OR "To use it again, "
+				     "wipe its storage, which destroys its pool data: " CMD_HARM(
+					 WIPE_STORAGE, "dmg storage format --force -l " HOST_ARG),
+				     t->addr, t->addr);
 		add_result(c, t, false, "adminexcluded", msg);
 	} else {
-		(void)snprintf(msg, sizeof(msg),
-			       "nothing was erased: %s; start its server or, if the host is gone "
-			       "for good, run dmg system exclude --ranks %u",
-			       why, t->rank);
+		(void)marks_snprintf(
+		    msg, sizeof(msg),
+		    "nothing was erased: %s; " MARK_FIX "start its server " MARK_OR
+		    "or, if the host is gone "
+		    "for good, run " CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks %u"),
+		    why, t->rank);
 		add_result(c, t, true, "unresponsive", msg);
 	}
 }
@@ -88,16 +94,22 @@ host_is_foreign(struct check *c, const struct target *t, const struct rpc_status
 	if (t->rank == DAOS_RANK_NIL) {
 		(void)fault_plain(c->fault, -EXDEV, "nothing was erased: replica %s: %s", t->addr,
 				  why);
+		fault_advise(c->fault, ADVICE(INSPECT),
+			     "compare the systems: " CMD("dmg system health"));
 		fault_advise(c->fault, ADVICE(REMOVE_REPLICA, .hosts = t->addr),
-			     "if it is to be left out, run dmg system replica remove %s", t->addr);
+			     "if it is to be left out, run " CMD_HARM(
+				 REMOVE_REPLICA, "dmg system replica remove " ARG),
+			     t->addr);
 	} else if (t->admin_excluded) {
 		(void)snprintf(msg, sizeof(msg), "skipped: %s", why);
 		add_result(c, t, false, "adminexcluded", msg);
 	} else {
-		(void)snprintf(
+		(void)marks_snprintf(
 		    msg, sizeof(msg),
-		    "nothing was erased: %s; if the host is to be left out, run dmg system "
-		    "exclude --ranks %u",
+		    "nothing was erased: %s; " MARK_FIX "compare the systems: " CMD(
+			"dmg system health") "; " MARK_OR
+					     "if the host is to be left out, run " CMD_HARM(
+						 EXCLUDE_RANKS, "dmg system exclude --ranks %u"),
 		    why, t->rank);
 		add_result(c, t, true, "unresponsive", msg);
 	}

@@ -21,10 +21,11 @@ check_rollback(const struct sys_db *db, const Mgmt__JoinReq *req, struct fault *
 	(void)snprintf(rank, sizeof(rank), "%u", req->rank);
 	(void)fault_plain(f, -EPERM, "rank %s: " LAST_START_MISSED, rank);
 	fault_advise(f, ADVICE(MOUNT_STORAGE, .ranks = rank), "return to the newest storage");
-	fault_advise(f, ADVICE(SET_UUID, .ranks = rank),
-		     "only if this is the newest that is left, accept it: dmg system set-uuid %s "
-		     "%s (\"Storage from an older copy\" in docs/repair.md)",
-		     rank, m->uuid.s);
+	fault_advise(
+	    f, ADVICE(SET_UUID, .ranks = rank),
+	    "only if this is the newest that is left, accept it, as \"Storage from an older copy\" "
+	    "in docs/repair.md describes: " CMD_HARM(SET_UUID, "dmg system set-uuid " ARG " " ARG),
+	    rank, m->uuid.s);
 	return -EPERM;
 }
 

@@ -120,7 +120,7 @@ check_work_left(struct address_op *op)
 		return 0;
 	return fault_plain(&op->fault, -ENOENT,
 			   "nothing to move from %s: the ranks of the server at %s have already "
-			   "joined with that address; see dmg system query -v",
+			   "joined with that address; " MARK_FIX "see " CMD("dmg system query -v"),
 			   op->move.from.address, op->move.to.address);
 }
 

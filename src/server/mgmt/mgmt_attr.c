@@ -64,7 +64,8 @@ check_total(const struct sys_db *db, const struct sys_attr *sorted, size_t n, si
 	if (growth > 0 && total + growth > TOTAL_MAX_BYTES)
 		return fault_plain(f, -E2BIG,
 				   "the system's attributes would take %zu bytes, at most %llu are "
-				   "allowed: remove some with dmg system del-attr",
+				   "allowed: " MARK_FIX
+				   "remove some with " CMD("dmg system del-attr KEY"),
 				   total + growth, TOTAL_MAX_BYTES);
 	*ret_growth = growth;
 	return 0;

@@ -250,7 +250,8 @@ peer_answered(size_t index, const char *host, const struct rpc_status *status,
 			  "the system is erased, except for replica %s: %s", host, text);
 	fault_advise(&op->missed, ADVICE(START_SERVER, .hosts = host), "start its server");
 	fault_advise(&op->missed, ADVICE(FORCE_FORMAT),
-		     "if its data is to go too, format all hosts with dmg storage format --force");
+		     "if its data is to go too, format all hosts with " CMD_HARM(
+			 FORCE_FORMAT, "dmg storage format --force"));
 }
 
 static void

@@ -32,6 +32,8 @@
 #define IDLE_MS       500
 /* More than these do not wait; they are told to try again, which they do after a pause that grows. */
 #define WAITING_MAX 16384
+/* For the leader's own engine to start, or the leadership to move to a replica that has one. */
+#define ENGINE_WAIT_MS (2 * 60 * 1000ULL)
 
 struct srv_join {
 	struct srv_mgmt *s;
@@ -433,9 +435,10 @@ refuse_replacement(struct srv_join *j, const struct srv_found_ranks *found)
 	(void)snprintf(rank, sizeof(rank), "%u", found->list.v[0].ranks[0]);
 	fault_advise(&f, ADVICE(MOUNT_STORAGE, .hosts = j->addr),
 		     "check that the rank's storage is mounted");
-	fault_advise(&f, ADVICE(EXCLUDE_RANKS, .ranks = rank),
-		     "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, "
-		     "where dmg system exclude first excludes the rank from its pools");
+	fault_advise(
+	    &f, ADVICE(EXCLUDE_RANKS, .ranks = rank),
+	    "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, "
+	    "where " CMD_NAME("dmg system exclude") " first excludes the rank from its pools");
 	join_fail(j, -EPERM, &f);
 }
 
@@ -460,9 +463,9 @@ check_no_service(const struct srv_join *j, struct fault *f)
 			return fault_plain(
 			    f, -EPERM,
 			    "rank %u is still a service replica of pool %s and cannot be replaced "
-			    "until the pool has evicted it, which needs exclude in self_heal. "
-			    "Repeat "
-			    "the format when dmg pool list -v no longer names the rank",
+			    "until the pool has evicted it, which needs exclude in "
+			    "self_heal. " MARK_FIX "Repeat the format when " CMD_NAME(
+				"dmg pool list -v") " no longer names the rank",
 			    j->rank, str_empty(p->label) ? p->uuid.s : p->label);
 	}
 	return 0;
@@ -504,11 +507,14 @@ refuse_for_silence(struct srv_join *j, const char *cause)
 		fault_advise(
 		    &f, ADVICE(DESTROY_POOL, .pool = "?"),
 		    "if most of them lost their storage for good, give up the pool and its data "
-		    "with dmg pool destroy --force --recursive; then repeat the format");
+		    "with " CMD_HARM(
+			DESTROY_POOL,
+			"dmg pool destroy --force --recursive POOL") "; then repeat the format");
 	} else if (r >= 0 && ranks != NULL) {
 		fault_advise(&f, ADVICE(START_RANKS, .ranks = ranks),
-			     "ranks %s are stopped for maintenance: run dmg system start --ranks "
-			     "%s --wait, then repeat the format",
+			     "ranks %s are stopped for maintenance: run " CMD(
+				 "dmg system start --ranks " OPT_ARG
+				 " --wait") ", then repeat the format",
 			     ranks, ranks);
 	}
 	join_fail(j, -EIO, &f);
@@ -522,6 +528,34 @@ has_nobody_to_ask(const struct srv_join *j)
 
 	return net->replicas.n == 1 && har_harness_count(j->s->harness) == 1 &&
 	       str_eq(j->addr, net->control_addr);
+}
+
+/* Its server repeats the join. The wait is limited, because a format cannot change an engine that joins. */
+static void
+wait_for_engine(struct srv_join *j)
+{
+	struct srv_joins *joins = &j->s->joins;
+	uint64_t          now   = loop_now_ms(j->s->loop);
+	struct fault      f     = FAULT_INIT;
+
+	if (joins->wait_end_ms == 0 || now > joins->wait_end_ms + ENGINE_WAIT_MS)
+		joins->wait_end_ms = now + ENGINE_WAIT_MS;
+	if (now < joins->wait_end_ms) {
+		(void)fault_set(&f, FAULT_SERVER_DATA_PLANE_NOT_STARTED, SRV_TEXT_NO_ENGINE_TO_ASK);
+		srv_call_fail(j->call, -EIO, &f);
+		join_free(j);
+		return;
+	}
+	joins->wait_end_ms = 0;
+	(void)fault_plain(&f, -EIO, "rank %u cannot be replaced: " SRV_TEXT_NO_ENGINE_TO_ASK,
+			  j->rank);
+	fault_advise(&f, ADVICE(START_RANKS),
+		     "start the engines of the replicas: " CMD(
+			 "dmg system start") "; then repeat the format");
+	fault_advise(&f, ADVICE(FORMAT_HOSTS, .hosts = j->addr),
+		     "Only if all of them have lost their storage, repeat it without --replace, "
+		     "which gives the engine a new rank");
+	join_fail(j, -EIO, &f);
 }
 
 static void
@@ -542,6 +576,8 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 		join_fail(j, -EPERM, &f);
 	} else if (failed != NULL && failed->cause == RPC_CAUSE_SILENT_POOL) {
 		refuse_for_silence(j, text);
+	} else if (failed != NULL && !srv_pools_can_be_asked(j->s->pools)) {
+		wait_for_engine(j);
 	} else if (failed != NULL) {
 		fault_plain(&f, -EIO, "query on pool failed: %s", text);
 		join_fail(j, -EIO, &f);

@@ -12,12 +12,15 @@
 #include "server/request/message.h"
 
 /* Joins wait here while a batch is being written. */
+#define SRV_TEXT_NO_ENGINE_TO_ASK "the leader has no running engine to ask the pools"
+
 struct srv_joins {
 	VEC(struct srv_join *) waiting;
 	bool               busy;
 	struct loop_timer *pause;    /* between batches; made when first needed */
 	uint64_t           begun_ms; /* when the last batch began */
 	unsigned           in_a_row; /* batches without an idle time between them */
+	uint64_t wait_end_ms; /* of replacements, for an engine on the leader; 0: none wait */
 };
 
 struct srv_mgmt {

@@ -1,11 +1,13 @@
 /* AddressSvc.CheckReplacement: a host asks before a format removes data that no proof of its own covers. */
 #include "admin/address.pb-c.h"
+#include "common/advice.h"
 #include "common/ranks.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
 
 struct check {
-	struct rpc_call *call;
+	struct rpc_call  *call;
+	struct srv_pools *pools;
 	VEC(uint32_t) ranks;
 };
 
@@ -25,11 +27,14 @@ finish(struct check *c, int err, struct fault *f)
 static void
 pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
 {
-	struct fault f = FAULT_INIT;
-	char         text[600];
-	int          r = 0;
+	struct check *c = arg;
+	struct fault  f = FAULT_INIT;
+	char          text[600];
+	int           r = 0;
 
-	if (failed != NULL)
+	if (failed != NULL && !srv_pools_can_be_asked(c->pools))
+		r = fault_set(&f, FAULT_SERVER_DATA_PLANE_NOT_STARTED, SRV_TEXT_NO_ENGINE_TO_ASK);
+	else if (failed != NULL)
 		r = fault_plain(&f, -EIO, "query on pool failed: %s",
 				rpc_status_format(failed, text, sizeof(text)));
 	else if (found->list.n > 0)
@@ -39,7 +44,10 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 			      found->list.v[0].ranks[0], found->list.v[0].pool);
 	else if (found->unasked[0] != '\0')
 		r = fault_plain(&f, -EIO, "the service of pool %s does not answer", found->unasked);
-	finish(arg, r, &f);
+	if (r == -EIO)
+		fault_advise(&f, ADVICE(START_RANKS),
+			     "start the ranks: " CMD("dmg system start --wait"));
+	finish(c, r, &f);
 }
 
 /* The host cannot tell which of its ranks an engine had, so no pool may use any that it has lost. */
@@ -64,7 +72,7 @@ find_lost_ranks(const struct sys_db *db, const Admin__CheckReplacementReq *req, 
 	if (r == 0 && n_replaceable < req->engines)
 		r = fault_plain(f, -ENOENT,
 				"%s has %zu lost ranks that are not administratively excluded, and "
-				"needs %u; see dmg system query -v",
+				"needs %u; see " CMD_NAME("dmg system query -v"),
 				address, n_replaceable, req->engines);
 	return r;
 }
@@ -97,13 +105,14 @@ srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *msg, void
 		srv_call_fail(call, -ENOMEM, &f);
 		return;
 	}
-	c->call = call;
+	c->call  = call;
+	c->pools = s->pools;
 	r = find_lost_ranks(srv_db_get(s->database), (const Admin__CheckReplacementReq *)msg, c,
 			    &f);
 	if (r == 0)
 		r = check_listed(srv_db_get(s->database), (const Admin__CheckReplacementReq *)msg,
 				 &f);
-	if (r == 0 && c->ranks.n == 0) {
+	if (r == 0 && !srv_pools_may_use(s->pools, c->ranks.v, c->ranks.n)) {
 		finish(c, 0, &f);
 		return;
 	}

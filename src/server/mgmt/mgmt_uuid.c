@@ -46,9 +46,9 @@ srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (uuid_read(req->uuid, &uuid) < 0)
 		r = fault_plain(&f, -EINVAL, "\"%.64s\" is not a UUID", req->uuid);
 	else if (uuid.s[strspn(uuid.s, "0-")] == '\0')
-		r = fault_plain(
-		    &f, -EINVAL,
-		    "no engine has the all-zero UUID; dmg system health names the right one");
+		r = fault_plain(&f, -EINVAL,
+				"no engine has the all-zero UUID; " MARK_FIX
+				"this names the right one: " CMD("dmg system health"));
 	else
 		r = sys_db_set_uuid(srv_db_get(op->s->database), req->rank, &uuid, finish, op);
 	if (r < 0)

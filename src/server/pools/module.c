@@ -85,6 +85,8 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 
 	r = srv_pools_init(s);
 	if (r == 0)
+		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_pool_forget_extents, s);
+	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_LEADING, check_all, s);
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_CHANGED, on_db_changed, s);
@@ -123,6 +125,7 @@ srv_pools_detach(struct srv_pools *s)
 	srv_upcall_props_fini(s);
 	srv_pools_fini(s);
 	srv_returns_fini(&s->returns);
+	srv_pool_forget_extents(s);
 }
 
 struct srv_pools *

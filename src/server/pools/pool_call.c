@@ -435,6 +435,15 @@ srv_pool_method_needs_running_rank(const char *name)
 	return m != NULL && m->needs_running_rank;
 }
 
+static void
+note_extension(const struct pool_call *c)
+{
+	const Mgmt__PoolExtendReq *q = (const Mgmt__PoolExtendReq *)c->req;
+
+	if (c->m->drpc == DRPC_MGMT_POOL_EXTEND)
+		srv_pool_note_extension(c->s, &c->pool, q->ranks, q->n_ranks);
+}
+
 int
 srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
 {
@@ -457,6 +466,7 @@ srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_sta
 				call_free(c);
 				return r;
 			}
+			note_extension(c);
 			r = srv_engine_call(s, c->m->drpc, c->req, grpc->output, o->time_ms,
 					    answered, c, &c->engine);
 			if (r == 0 && c->m->reads && o->caller != NULL)

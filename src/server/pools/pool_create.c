@@ -637,6 +637,7 @@ recorded(int err, const struct fault *f, void *arg)
 		finish_db_error(c, err, f);
 		return;
 	}
+	srv_pool_note_creation(c->s, &c->pool, c->req->ranks, c->req->n_ranks);
 	err = srv_engine_call(c->s, DRPC_MGMT_POOL_CREATE, &c->req->base,
 			      &mgmt__pool_create_resp__descriptor, SRV_CREATE_TIME_MS,
 			      engine_answered, c, NULL);

@@ -79,6 +79,12 @@ srv_ready_engine(const struct srv_pools *s)
 	return NULL;
 }
 
+bool
+srv_pools_can_be_asked(const struct srv_pools *s)
+{
+	return srv_ready_engine(s) != NULL;
+}
+
 /* ---- messages ---- */
 
 int32_t

@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "common/ranks.h"
 #include "harness/harness.h"
 #include "health/facts.pb-c.h"
 #include "server/db/db.h"
@@ -24,6 +25,11 @@ struct srv_pool_lock {
 	struct uuid pool;
 	struct uuid id;
 	uint64_t    taken_ms; /* wall clock */
+};
+
+struct srv_pool_extent {
+	struct uuid     pool;
+	struct rank_set ranks;
 };
 
 struct srv_pools {
@@ -55,6 +61,7 @@ struct srv_pools {
 	srv_pool_admit_fn   admit;
 	void               *admit_arg;
 	struct srv_returns  returns;
+	VEC(struct srv_pool_extent) extents;
 };
 
 /* ---- pool_call.c ---- */
@@ -62,6 +69,16 @@ struct srv_pools {
 /* Whether the request may use all of these ranks: 0, or a negative errno with the refusal in f. */
 int srv_pool_admit(const struct srv_pools *s, enum srv_pool_move move, const uint32_t *ranks,
 		   size_t n, struct fault *f);
+
+/* ---- pool_extent.c ---- */
+
+void srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
+			    size_t n);
+/* Call it before an engine is asked: a request that fails may still take effect. */
+void srv_pool_note_extension(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
+			     size_t n);
+/* A loop_fn on the module: another leader may have extended the pools. */
+void srv_pool_forget_extents(void *arg);
 
 /* ---- pool_engine.c ---- */
 

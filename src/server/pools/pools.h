@@ -150,6 +150,11 @@ typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_f
 int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
 			uint64_t time_ms, srv_ranks_cb cb, void *arg);
 
-/* The same for a drain or a reintegration: also ranks that hold values, or that are draining. */
+/* False if no pool can have any of the ranks. It asks nobody, and is true when in doubt. */
+bool srv_pools_may_use(const struct srv_pools *s, const uint32_t *ranks, size_t n);
+/* Whether this host has an engine through which it can ask the pools. */
+bool srv_pools_can_be_asked(const struct srv_pools *s);
+
+/* As srv_pool_find_ranks(), for a drain or a reintegration: also ranks that hold values, or that are draining. */
 int srv_pool_find_drain_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool reint,
 			      uint64_t time_ms, srv_ranks_cb cb, void *arg);
