@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "common/advice.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/reserve.h"
@@ -98,14 +99,22 @@ rep_advise(struct fault *f, const char *dir)
 {
 	if (f == NULL || fault_has_resolution(f))
 		return;
-	fault_resolve(
-	    f,
-	    "if other replicas have the database: stop the server safely (docs/maintenance.md), "
-	    "set %s aside with daos_server ms recover and start it, and the leader sends the "
-	    "database; otherwise restore a backup with daos_server ms restore or, without one, run "
-	    "daos_server ms rebuild"
-	    "; see dmg system replica list first",
+	fault_advise(
+	    f, ADVICE(INSPECT),
+	    "see whether other replicas have the database: " CMD("dmg system replica list"));
+	fault_advise(
+	    f, ADVICE(RECOVER, .hosts = ADVICE_THIS_HOST),
+	    "If so, stop the server safely (docs/maintenance.md), set %s aside with " CMD_HARM(
+		RECOVER,
+		"daos_server ms recover") " and start it, and the leader sends the database",
 	    dir);
+	fault_advise(
+	    f, ADVICE(RESTORE, .hosts = ADVICE_THIS_HOST),
+	    "Otherwise restore a backup with " CMD_HARM(
+		RESTORE,
+		"daos_server ms restore -p FILE") " or, without one, run " CMD_HARM(REBUILD,
+										    "daos_server "
+										    "ms rebuild"));
 }
 
 /* ---- checks before use ---- */
@@ -156,8 +165,10 @@ check_owner(const char *dir, struct fault *f)
 		    f, -EACCES,
 		    "system database directory %s belongs to uid %u and the server runs as uid %u",
 		    dir, (unsigned)st.st_uid, (unsigned)geteuid());
-		fault_resolve(
-		    f, "run the server as the user that formatted the system, or chown -R %s", dir);
+		fault_resolve(f,
+			      "run the server as the user that formatted the system, or give it "
+			      "the directory: " CMD("chown -R USER " ARG),
+			      dir);
 		return -EACCES;
 	}
 	if (faccessat(AT_FDCWD, dir, R_OK | W_OK | X_OK, AT_EACCESS) != 0)

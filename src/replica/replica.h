@@ -214,6 +214,7 @@ bool rep_dir_is_initialized(const char *dir);
  * point, it has or has not happened. -EEXIST when the directory is not empty.
  */
 int rep_dir_bootstrap(const char *dir, uint64_t id, const char *address, struct fault *f);
+#define REP_SEED_INDEX 2 /* of the snapshot that rep_dir_seed() writes */
 /* As rep_dir_bootstrap(), with a snapshot as the first state. Not atomic: use rep_dir_replace(). */
 int rep_dir_seed(const char *dir, uint64_t id, const char *address, const void *snapshot, size_t len,
 		 struct fault *f);

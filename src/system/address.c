@@ -77,7 +77,9 @@ sys_move_check(const struct sys_members *ms, const struct sys_move *move, struct
 	if (moving == 0 && arrived > 0)
 		return 0;
 	if (moving == 0)
-		return fault_plain(f, -ENOENT, "no rank can move from %s; see dmg system query -v",
+		return fault_plain(f, -ENOENT,
+				   "no rank can move from %s; " MARK_FIX
+				   "see " CMD("dmg system query -v"),
 				   move->from.address);
 	if (claimed == 0)
 		return fault_plain(f, -ENOENT, "the server at %s has none of the ranks of %s",

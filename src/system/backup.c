@@ -286,6 +286,12 @@ sys_backup_kind(const struct sys_backup *b)
 	return b->kind;
 }
 
+uint64_t
+sys_backup_identity(const struct sys_backup *b)
+{
+	return b->generation.system_id;
+}
+
 void
 sys_backup_describe(const struct sys_backup *b, bool members, struct strbuf *out)
 {

@@ -8,6 +8,9 @@
 #include "system/image.h"
 #include "system/system.h"
 
+/* In the name of a file whose database had been set aside before it was saved. */
+#define SYS_BACKUP_OLDER_TAG "-older"
+
 /* The content of a backup file with all that this replica has applied. The caller frees *ret. */
 int sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size_t *ret_len);
 
@@ -37,5 +40,7 @@ int sys_backup_repack(const struct sys_backup *b, const char *system, uint64_t t
 		      uint8_t **ret, size_t *ret_len);
 
 enum sys_backup_kind sys_backup_kind(const struct sys_backup *b);
+/* Of its system; 0: not known. */
+uint64_t sys_backup_identity(const struct sys_backup *b);
 /* Appends indented lines for the administrator; with `members`, also one for each rank. */
 void sys_backup_describe(const struct sys_backup *b, bool members, struct strbuf *out);

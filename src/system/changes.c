@@ -134,9 +134,9 @@ was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sy
 	(void)fault_plain(&out->fault, -EINVAL, "rank %s was removed from the system", rank);
 	fault_advise(&out->fault, ADVICE(STOP_SERVER, .hosts = "?"),
 		     "disable daos_server on its host");
-	fault_advise(
-	    &out->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = "?"),
-	    "if its data is not needed, add the host anew with dmg storage format --force -l HOST");
+	fault_advise(&out->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = "?"),
+		     "if its data is not needed, add the host anew with " CMD_HARM(
+			 FORCE_FORMAT_HOSTS, "dmg storage format --force -l HOST"));
 	return true;
 }
 
@@ -654,10 +654,10 @@ providers_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 		    f, -EBUSY,
 		    "cannot change system provider \"%s\" to \"%s\": %zu member(s) already joined",
 		    stored, p->providers, joined);
-		fault_resolve(f,
-			      "set provider back to %s, or stop all engines (dmg system stop) "
-			      "before the change",
-			      stored);
+		fault_advise(f, ADVICE(EDIT_CONFIG), "set provider back to %s", stored);
+		fault_advise(f, ADVICE(STOP_RANKS),
+			     "Or stop all engines before the change: " CMD_HARM(STOP_RANKS,
+										"dmg system stop"));
 		return -EBUSY;
 	}
 	p->verdict = SYS_PROVIDERS_CHANGED;

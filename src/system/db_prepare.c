@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/str.h"
 #include "system/db_private.h"
 #include "system/seed_private.h"
@@ -95,10 +96,12 @@ sys_db_unlisted_fault(const char *dir, const struct rep_info *stored, struct fau
 			  "the system database in %s has the replicas %s; mgmt_svc_replicas names "
 			  "none of the others, so this host neither serves nor forwards requests",
 			  dir, strbuf_str(&group));
-	fault_resolve(f,
-		      "if this host is one of them, correct mgmt_svc_replicas; if it is a clone, "
-		      "keep it stopped or wipe it; only if those replicas are lost for good, stop "
-		      "this server and run daos_server ms recover (docs/recovery.md)");
+	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
+		     "if this host is one of them, correct mgmt_svc_replicas; if it is a clone, "
+		     "keep it stopped or wipe it");
+	fault_advise(f, ADVICE(RECOVER, .hosts = ADVICE_THIS_HOST),
+		     "only if those replicas are lost for good, stop this server and run " CMD_HARM(
+			 RECOVER, "daos_server ms recover") " (docs/recovery.md)");
 	return -EINVAL;
 }
 

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/advice.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "replica/replica.h"
@@ -343,12 +344,15 @@ sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f
 		return fault_plain(f, r, "cannot read system database file %s: %s", path,
 				   strerror(-r));
 	fault_wrap(f, "system database file %s", path);
-	if (!fault_has_resolution(f))
-		fault_resolve(f,
-			      "stop the server safely (docs/maintenance.md) and run daos_server ms "
-			      "recover, which sets %s aside if the other replicas have a leader"
-			      "; see dmg system replica list first",
-			      dir);
+	if (fault_has_resolution(f))
+		return r;
+	fault_advise(
+	    f, ADVICE(INSPECT),
+	    "see whether the other replicas have a leader: " CMD("dmg system replica list"));
+	fault_advise(f, ADVICE(RECOVER, .hosts = ADVICE_THIS_HOST),
+		     "If so, stop the server safely (docs/maintenance.md) and run " CMD_HARM(
+			 RECOVER, "daos_server ms recover") ", which sets %s aside",
+		     dir);
 	return r;
 }
 

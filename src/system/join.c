@@ -390,8 +390,8 @@ refuse_other_uuid(const struct parsed *p, const struct sys_member *cur,
 		     cur->uuid.s, p->uuid.s);
 	if (str_eq(p->req->addr, cur->addr))
 		fault_advise(&out->fault, ADVICE(SET_UUID, .ranks = rank),
-			     "if the rank was replaced after a restored backup, run: dmg system "
-			     "set-uuid %s %s",
+			     "if the rank was replaced after a restored backup, run: " CMD(
+				 "dmg system set-uuid " ARG " " ARG),
 			     rank, p->uuid.s);
 	return -EINVAL;
 }
@@ -405,8 +405,8 @@ refuse_other_address(const char *address, const struct sys_member *cur,
 			    "): control address changed from %s -> %s",
 		     cur->uuid.s, cur->rank, cur->addr, address);
 	fault_advise(&out->fault, ADVICE(SET_ADDRESS, .hosts = address),
-		     "if the host has moved, run: dmg system set-address %s %s", cur->addr,
-		     address);
+		     "if the host has moved, run: " CMD("dmg system set-address " ARG " " ARG),
+		     cur->addr, address);
 	return -EINVAL;
 }
 
@@ -503,7 +503,9 @@ static void
 advise_plain_format(const struct parsed *p, struct fault *f)
 {
 	fault_advise(f, ADVICE(FORMAT_HOSTS, .hosts = p->req->addr),
-		     "only if the host never had a rank, run dmg storage format without --replace");
+		     "only if the host never had a rank, format it without --replace: " CMD(
+			 "dmg storage format -l " HOST_ARG),
+		     p->req->addr);
 }
 
 /* A host that was formatted again matches its former ranks too. The one that started last counts. */
@@ -519,7 +521,7 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	}
 	if (ms->n == 0) {
 		(void)refuse(out, SYS_JOIN_NOTHING_TO_REPLACE, "empty system membership");
-		fault_advise(&out->fault, ADVICE(INSPECT), "see dmg system query -v");
+		fault_advise(&out->fault, ADVICE(INSPECT), "see " CMD("dmg system query -v"));
 		advise_plain_format(p, &out->fault);
 		return NULL;
 	}
@@ -543,7 +545,7 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	if (fewest > 1) {
 		fault_advise(&out->fault, ADVICE(INSPECT),
 			     "no member record resembles the engines of %s: compare its "
-			     "configuration with dmg system query -v",
+			     "configuration with " CMD("dmg system query -v"),
 			     p->req->addr);
 		advise_plain_format(p, &out->fault);
 	} else {

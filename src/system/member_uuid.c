@@ -22,17 +22,22 @@ uuid_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	struct sys_member        changed;
 
 	if (member == NULL)
-		return fault_plain(f, -ENOENT, "there is no rank %u; see dmg system query -v",
-				   u->rank);
+		return fault_plain(
+		    f, -ENOENT, "there is no rank %u; " MARK_FIX "see " CMD("dmg system query -v"),
+		    u->rank);
 	if (owner == member && (member->state & SYS_MEMBERS_AVAILABLE) != 0)
 		return 0;
 	if (owner != NULL && owner != member)
 		return fault_plain(f, -EEXIST, "rank %u has the UUID %s", owner->rank, u->uuid.s);
 	if ((member->state & SYS_MEMBERS_AVAILABLE) != 0)
-		return fault_plain(f, -EPERM,
-				   "rank %u has joined with the UUID %s; stop it first: dmg system "
-				   "stop --ranks %u",
-				   u->rank, member->uuid.s, u->rank);
+		return fault_plain(
+		    f, -EPERM,
+		    "rank %u has joined with the UUID %s; " MARK_FIX "check the rank: " CMD(
+			"dmg system query -v") "; " MARK_OR
+					       "only if other storage is to take its place, stop "
+					       "it first: " CMD_HARM(STOP_RANKS,
+								     "dmg system stop --ranks %u"),
+		    u->rank, member->uuid.s, u->rank);
 	changed      = *member; /* borrows the strings */
 	changed.uuid = u->uuid;
 	if (owner == member) /* without its last start, an older copy of the storage may join */

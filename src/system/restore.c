@@ -15,6 +15,7 @@ struct evidence {
 	bool     lists_engine; /* this host's database has one of the backup's */
 	bool     has_pools;
 	bool     is_new_system; /* a format has started its database, which has no pool */
+	bool     is_unclaimed;  /* its database is a restored one that nothing depends on */
 };
 
 static bool
@@ -26,6 +27,33 @@ have_common_engine(const struct sys_members *a, const struct sys_members *b)
 	return false;
 }
 
+/* No member of the backup is on this host or has joined since the restore, and no pool is new. */
+static bool
+is_unclaimed(const struct sys_restore_host *host, const struct sys_state *local)
+{
+	_cleanup_(sys_state_fini) struct sys_state seed = {0};
+	struct sys_members                         former, now = sys_state_members(local);
+	struct sys_pools                           pools;
+
+	if (sys_state_load_seed(host->dir, &seed) < 0)
+		return false;
+	former = sys_state_members(&seed);
+	pools  = sys_state_pools(&seed);
+	for (size_t i = 0; i < host->n_engines; i++)
+		if (sys_members_by_uuid(&former, &host->engines[i]) != NULL)
+			return false;
+	for (size_t i = 0; i < former.n; i++) {
+		const struct sys_member *m = sys_members_by_rank(&now, former.v[i]->rank);
+
+		if (m != NULL && m->incarnation != former.v[i]->incarnation)
+			return false;
+	}
+	vec_foreach (&local->pools, p)
+		if (sys_pools_by_uuid(&pools, &(*p)->uuid) == NULL)
+			return false;
+	return true;
+}
+
 static struct evidence
 collect_evidence(const struct sys_members *saved, const struct sys_restore_host *host)
 {
@@ -34,8 +62,9 @@ collect_evidence(const struct sys_members *saved, const struct sys_restore_host 
 	struct sys_generation                      generation = {0};
 	struct evidence                            e          = {0};
 	enum sys_copy_kind                         kind;
+	bool is_loaded = sys_state_load(host->dir, &local, NULL) == 0;
 
-	if (sys_state_load(host->dir, &local, NULL) == 0)
+	if (is_loaded)
 		listed = sys_state_members(&local);
 	(void)sys_generation_read(host->dir, &generation, NULL); /* else the superblocks tell */
 	e.identity      = generation.system_id != 0 ? generation.system_id : host->identity;
@@ -45,6 +74,9 @@ collect_evidence(const struct sys_members *saved, const struct sys_restore_host 
 	e.is_new_system = sys_copy_classify(host->dir, &kind, NULL) == 0 &&
 			  (kind == SYS_COPY_NEW_SYSTEM ||
 			   (kind == SYS_COPY_EMPTY && generation.origin == SYS_ORIGIN_FORMAT));
+	/* A copy of the backup's own system, made by --other-system, must stay a copy. */
+	e.is_unclaimed = is_loaded && generation.origin == SYS_ORIGIN_RESTORE && !e.lists_engine &&
+			 is_unclaimed(host, &local);
 	for (size_t i = 0; i < host->n_engines; i++)
 		e.has_engine |= sys_members_by_uuid(saved, &host->engines[i]) != NULL;
 	return e;
@@ -102,11 +134,18 @@ choose_identity(const struct sys_backup *b, const struct sys_restore_host *host,
 		return 0;
 	if (!e->knows_engines && !conflict)
 		return 0;
-	/* After a reformat, while no pool is at stake. */
+	/* The storage is as blank as before the wrong backup. */
+	if (e->is_unclaimed && host->n_engines == 0 && host->identity == 0) {
+		ret->identity = theirs;
+		return 0;
+	}
+	/* After a reformat, or the restore of a wrong backup, while no pool is at stake. */
 	ret->resets_engines = b->kind != SYS_BACKUP_SNAPSHOT;
-	if ((ret->resets_engines && (!e->is_new_system || saved.n == 0)) ||
-	    (saved.n > 0 && (e->has_pools || !has_member_at(&saved, host->replicas))))
+	if ((ret->resets_engines && (!(e->is_new_system || e->is_unclaimed) || saved.n == 0)) ||
+	    (saved.n > 0 &&
+	     ((e->has_pools && !e->is_unclaimed) || !has_member_at(&saved, host->replicas))))
 		return refuse(b, e, f);
+	ret->was_restored = e->is_unclaimed;
 	if (theirs != 0 && saved.n > 0)
 		ret->identity = theirs;
 	return 0;

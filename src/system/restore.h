@@ -21,6 +21,7 @@ struct sys_restore_plan {
 	bool     is_copy;  /* it is a new system, beside that of the backup */
 	uint32_t followed_number;
 	bool resets_engines; /* this host's ranks are those of an empty system, and are dropped */
+	bool was_restored; /* that system is another backup, which none of its members has joined */
 };
 
 /*

@@ -57,6 +57,21 @@ sys_state_load(const char *dir, struct sys_state *ret, struct fault *f)
 }
 
 int
+sys_state_load_seed(const char *dir, struct sys_state *ret)
+{
+	struct rep_dir_content c;
+	int                    r = rep_dir_read(dir, &c, NULL);
+
+	if (r < 0)
+		return r;
+	r = c.info.snapshot_index == REP_SEED_INDEX
+		? sys_snapshot_unpack(c.snapshot, c.snapshot_len, ret, NULL)
+		: -ENOENT;
+	rep_dir_content_fini(&c);
+	return r;
+}
+
+int
 sys_generation_complete(const char *dir, struct sys_generation *g, struct fault *f)
 {
 	struct sys_state s;

@@ -14,6 +14,9 @@
  */
 int sys_state_load(const char *dir, struct sys_state *ret, struct fault *f);
 
+/* The state with which a seeded database began. -ENOENT: a later snapshot has replaced it. */
+int sys_state_load_seed(const char *dir, struct sys_state *ret);
+
 struct sys_seed {
 	const char             *dir;
 	const char             *address; /* of the only voter */

@@ -175,6 +175,45 @@ format_host() {
 	dmg_json system query | jq -e '[.response.members[].rank] | .[0] == 1 and .[1] > 255'
 }
 
+@test "the restore of a wrong backup does not block the right one, until a member has joined" {
+	new_hosts_system 2 1
+	filled_pool trial 2
+	dmg system backup "$H/trial"
+	dmg system stop
+	dmg system erase
+	wait_until 30 dmg storage format --wait
+	filled_pool tank 2
+	dmg system backup "$H/right"
+	dmg storage format --force -l "$NET.1" --wait
+	each_host stop_server
+	on 1 ms restore -f -p "$H/trial"
+	each_host start_server
+	on 1 wait_until 30 engines_ready 1
+	each_host stop_server
+	run -0 on 1 ms restore -f -p "$H/right"
+	[[ $output == *"none of its members has joined"* ]]
+	each_host start_server
+	is_back tank
+	each_host stop_server
+	run -1 on 1 ms restore -f -p "$H/trial"
+	[[ $output == *"backup is of another system"* ]]
+}
+
+@test "after a restore on blank storage, the first replacement waits for an engine that can ask the pools" {
+	local rank
+	new_hosts_system 3
+	rank=$(rank_of 1)
+	filled_pool far 2 3
+	dmg system backup "$H/backup"
+	each_host stop_server
+	on 1 lose_storage
+	rm -r "$H"/[23]/scm0/control_raft
+	on 1 ms restore -f -p "$H/backup"
+	each_host start_server
+	dmg storage format --replace -l "$NET.1" --wait
+	[ "$(rank_of 1)" = "$rank" ]
+}
+
 @test "a backup is restored on a reinstalled replica, before or after its format" {
 	new_hosts_system 2 1
 	filled_pool tank 2

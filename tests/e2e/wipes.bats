@@ -28,8 +28,7 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	run -1 dmg_json storage format --force -l "$NET.[1-3]"
 	[[ $output == *force-format-hosts*erase-system* ]]
 	run -1 dmg storage format -l "$NET.2"
-	names_both_ways "$NET.2:$PORT is a running replica, and none of its engines"
-	[[ $output != *"format -l"* ]]
+	[[ $output == *"$NET.2:$PORT is a running replica, and none of its engines"*'"Erase a system"'* && $output != *"dmg s"* ]]
 	run -1 dmg storage format --force -l "$NET.[1-3]"
 	names_both_ways 'must be named alone'
 	run -1 dmg storage format --discard-database -l "$NET.3"
@@ -42,6 +41,13 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	wait_until 60 converged 3
 	on 1 wait_until 30 engines_ready 1
 	[ "$(on 1 attr v)" = prod ]
+
+	on 2 stop_server
+	on 3 stop_server
+	advises_quorum() { [[ $(dmg storage format "$@" 2>&1) == *"has no quorum"*"systemctl start daos_server"* ]]; }
+	wait_until 20 advises_quorum
+	run -1 dmg storage format --force
+	[[ $output == *"has no quorum"*"health --verbose"* && $output != *"system erase"* ]]
 }
 
 @test "the only replica is wiped, and another host restores what it has saved" {
@@ -91,6 +97,8 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	on 2 start_server
 	wipe 2
 	[[ $output == *"saved the older database $H/2/scm0/control_raft.old as"* ]]
+	"$BIN/daos_server" ms verify "$H"/2/run/backups/*-final-*-system-????????????????-older.backup | grep 'a later database had replaced'
+	[[ $(saved_by 2) == *-system-????????????????.backup ]]
 	on 2 stop_server
 
 	on 1 list_replicas 2

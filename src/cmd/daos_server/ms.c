@@ -6,8 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/table.h"
+#include "common/advice.h"
+#include "common/diagnostic.h"
 #include "common/escape.h"
 #include "common/hostlist.h"
 #include "common/str.h"
@@ -54,6 +57,17 @@ find_database(struct ds_ms *ms, struct cli_error *e)
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
+static void
+advise_running(struct fault *f)
+{
+	fault_advise(f, ADVICE(INSPECT),
+		     "while the server runs, this shows the database of each replica: " CMD(
+			 "dmg system replica list"));
+	fault_advise(f, ADVICE(STOP_SERVER, .hosts = ADVICE_THIS_HOST),
+		     "For a recovery, stop daos_server on this host, then repeat the command; that "
+		     "kills its engines: see docs/recovery.md");
+}
+
 int
 ds_ms_open(const struct ds_config_args *args, struct ds_ms *ret, struct cli_error *e)
 {
@@ -64,12 +78,26 @@ ds_ms_open(const struct ds_config_args *args, struct ds_ms *ret, struct cli_erro
 	if (r < 0)
 		return r;
 	r = srv_check_idle(ms.cfg->socket_dir, &f);
+	if (r == -EADDRINUSE)
+		advise_running(&f);
 	r = r < 0 ? ds_error_from_fault(e, r, &f) : find_database(&ms, e);
 	if (r < 0)
 		ds_ms_close(&ms);
 	else
 		*ret = ms;
 	return r;
+}
+
+void
+ds_ms_add_paragraph(struct strbuf *out, const char *fmt, ...)
+{
+	char    text[2048];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)marks_vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	diag_advice(&(struct diag_layout){.out = out, .width = diag_width(STDOUT_FILENO)}, text);
 }
 
 int

@@ -37,3 +37,6 @@ void ds_ms_others_fini(struct ds_ms_others *others);
 /* The lines about a snapshot of dir. */
 void ds_ms_add_snapshot(const struct sys_ms_snapshot *s, const char *dir, unsigned indent,
 			struct strbuf *b);
+
+/* Appends a paragraph, which may have marks, wrapped for standard output. */
+void ds_ms_add_paragraph(struct strbuf *out, const char *fmt, ...) _printf_(2, 3);

@@ -40,6 +40,10 @@ ds_ms_read_backup(const char *path, bool members, struct sys_backup **ret, struc
 	if (upstream != NULL)
 		strbuf_add(out, "  Format: upstream's daos_server\n");
 	sys_backup_describe(*ret, members, out);
+	if (str_ends(path, SYS_BACKUP_OLDER_TAG ".backup"))
+		strbuf_add(
+		    out,
+		    "  Warning: a later database had replaced this copy before it was saved\n");
 	if (upstream != NULL && upstream->warnings.len > 0)
 		escape_addf(out, "  Warning: %s\n", strbuf_str(&upstream->warnings));
 	return 0;
@@ -99,10 +103,12 @@ ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args
 	if (r == -EXDEV)
 		return cli_error_set(
 		    e, r,
-		    "%s: %s. Nothing was changed. daos_server ms verify FILE shows what it holds. "
-		    "With --other-system it becomes a separate system, or replaces the database of "
-		    "this host's system",
-		    args->path, f.description);
+		    "%s: %s. Nothing was changed. " MARK_FIX "This shows what it holds: " CMD(
+			"daos_server ms verify " ARG) ". " MARK_OR
+						      "With --other-system it becomes a separate "
+						      "system, or replaces the database of "
+						      "this host's system",
+		    args->path, f.description, args->path);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
@@ -113,11 +119,11 @@ add_rank_numbers(const struct sys_image *image, struct strbuf *out)
 
 	strbuf_addf(out, "New ranks are numbered from %u.\n", first);
 	if (first > image->next_rank)
-		strbuf_addf(
+		ds_ms_add_paragraph(
 		    out,
-		    "  The numbers %u to %u are skipped, because ranks that this database does "
-		    "not know may have them.\n"
-		    "  Existing ranks keep their numbers, and the gap needs no action.\n",
+		    "The numbers %u to %u are skipped, because ranks that this database does "
+		    "not know may have them. Existing ranks keep their numbers, and the gap needs "
+		    "no action.",
 		    image->next_rank, first - 1);
 }
 
@@ -132,29 +138,31 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 		return r;
 	vec_foreach (&image.pools, p)
 		if (sys_pool_is_held(*p))
-			escape_addf(
+			ds_ms_add_paragraph(
 			    out,
 			    "Pool %s (%s) was in state %s. Its data is kept, and it becomes "
-			    "Ready if its ranks serve it.\n",
+			    "Ready if its ranks serve it.",
 			    (*p)->label, (*p)->uuid.s, sys_pool_state_name((*p)->state));
 	add_rank_numbers(&image, out);
 	ds_ms_read_storage(ms, &storage);
 	if (storage.is_erased)
-		strbuf_addf(out, "%s\n", DS_MS_UNDO_ERASE);
+		ds_ms_add_paragraph(out, DS_MS_UNDO_ERASE);
 	else if (storage.is_blank)
-		escape_addf(
+		ds_ms_add_paragraph(
 		    out,
 		    "This host's storage is blank, and the database opens only after a format. If "
-		    "it is merely not\nmounted, mount it and repeat the command. Otherwise start "
-		    "daos_server and run\ndmg storage format -l %s\n",
+		    "it is merely not mounted, mount it and repeat the command. " MARK_OR
+		    "Otherwise start "
+		    "daos_server and run: " CMD("dmg storage format -l " HOST_ARG),
 		    ms->local);
 	if (storage.n_engines == 0 && !storage.is_erased)
-		strbuf_add(out, "This host has no rank. For those that it had, see \"Finish the "
-				"repair\" in docs/recovery.md.\n");
+		ds_ms_add_paragraph(
+		    out, "This host has no rank. For those that it had, see \"Finish the "
+			 "repair\" in docs/recovery.md.");
 	if (!ms->cfg->transport_config.allow_insecure)
-		strbuf_add(out,
-			   "Later revocations of certificates stay in force only if some host has "
-			   "kept its files.\nCheck them with dmg system revoke --list.\n");
+		ds_ms_add_paragraph(
+		    out, "Later revocations of certificates stay in force only if some host has "
+			 "kept its files. Check them: " CMD("dmg system revoke --list"));
 	sys_image_fini(&image);
 	return 0;
 }

@@ -21,16 +21,16 @@
 #define SERVICE_BACKUP_DIR "/var/lib/daos_server/backups"
 
 #define WHAT_IS_LOST                                                                               \
-	"The hosts bring their ranks when they join, and the leader then lists their pools. Not\n" \
-	"recovered: system attributes and properties, maintenance, drains, exclusions by an\n"     \
+	"The hosts bring their ranks when they join, and the leader then lists their pools. Not "  \
+	"recovered: system attributes and properties, maintenance, drains, exclusions by an "      \
 	"administrator, removed hosts, replicas that only a command has added, muted health "      \
-	"checks,\nrecords of data loss, and the checker's findings. A backup has those: "          \
-	"daos_server ms restore\nalso works afterwards.\n"
+	"checks, records of data loss, and the checker's findings. A backup has those, "           \
+	"and " CMD_NAME("daos_server ms restore") " also works afterwards."
 
 #define NEXT_STEPS                                                                                 \
 	"Start daos_server here first, then on all other hosts. The pools exclude no rank for "    \
-	"now,\nbecause the database cannot know which hosts are late. When all are back, run\n"    \
-	"dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'\n"
+	"now, because the database cannot know which hosts are late. When all are back, "          \
+	"run: " CMD("dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'")
 
 const struct cli_option ds_ms_rebuild_options[] = {
     DS_OPTION_CONFIG,
@@ -141,9 +141,9 @@ take_answer(const char *host, const struct srv_host_answer *a, struct plan *p, s
 		(void)fault_plain(f, -EEXIST, "%s has a system database", host);
 		fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST),
 			     "start daos_server here if that replica leads");
-		fault_advise(
-		    f, ADVICE(RECOVER, .hosts = host),
-		    "otherwise stop it and run daos_server ms recover there (docs/recovery.md)");
+		fault_advise(f, ADVICE(RECOVER, .hosts = host),
+			     "otherwise stop it and run " CMD_HARM(
+				 RECOVER, "daos_server ms recover") " there (docs/recovery.md)");
 		return -EEXIST;
 	}
 	if (a->has_ready_engine)
@@ -165,8 +165,9 @@ refuse_own_copy(const struct ds_ms *ms, enum sys_copy_kind copy, struct fault *f
 {
 	(void)fault_plain(f, -EEXIST, "this replica has a system database, in %s", ms->dir);
 	fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST), "start daos_server");
-	fault_advise(f, ADVICE(RECOVER, .hosts = ADVICE_THIS_HOST),
-		     "if the other replicas are lost, run daos_server ms recover");
+	fault_advise(
+	    f, ADVICE(RECOVER, .hosts = ADVICE_THIS_HOST),
+	    "if the other replicas are lost, run " CMD_HARM(RECOVER, "daos_server ms recover"));
 	if (copy == SYS_COPY_NEW_SYSTEM)
 		fault_advise(f, ADVICE(REBUILD, .hosts = ADVICE_THIS_HOST),
 			     "If a format has started it in place of the lost one, name a running "
@@ -202,8 +203,9 @@ make_plan(const struct ds_ms *ms, const char *hosts, struct plan *p, struct faul
 		(void)fault_plain(f, -EEXIST,
 				  "this replica has a database of the other hosts' system");
 		fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST),
-			     "start daos_server. If dmg system health then reports unlisted pools, "
-			     "list them with dmg pool import");
+			     "start daos_server. If " CMD_NAME(
+				 "dmg system health") " then reports unlisted pools, "
+						      "list each: " CMD("dmg pool import UUID"));
 		return -EEXIST;
 	}
 	if (p->resets_engines) {
@@ -245,10 +247,12 @@ warn_of_backups(const struct cfg_server *cfg, struct plan *p)
 	glob_t                 found   = {0};
 
 	if (pattern != NULL && glob(pattern, GLOB_NOSORT, NULL, &found) == 0)
-		escape_addf(
+		ds_ms_add_paragraph(
 		    &p->warnings,
-		    "%s holds backups, and daos_server ms restore loses less than a "
-		    "rebuild. Copy them\nnow: backups of the new database will displace them.\n",
+		    "%s holds backups, and " CMD_NAME(
+			"daos_server ms restore") " loses less than a "
+						  "rebuild. Copy them now: backups of the new "
+						  "database will displace them.",
 		    dir);
 	globfree(&found);
 }
@@ -275,26 +279,30 @@ rebuild(const struct ds_ms *ms, const struct plan *p, struct strbuf *out, struct
 		    sys_identity_text(g.system_id, identity), sys_generation_text(&g, name));
 	if (!str_empty(kept.path))
 		escape_addf(out, "The database as it was is in %s\n", kept.path);
-	strbuf_add(out, WHAT_IS_LOST NEXT_STEPS);
+	ds_ms_add_paragraph(out, WHAT_IS_LOST);
+	ds_ms_add_paragraph(out, NEXT_STEPS);
 	return ds_ms_add_precautions(ms, out, f);
 }
 
 int
 ds_ms_run_rebuild(const struct ds_ms *ms, const char *hosts, bool force, struct cli_error *e)
 {
-	_cleanup_(plan_fini) struct plan     plan = {.warnings = STRBUF_INIT};
-	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
-	struct fault                         f    = FAULT_INIT;
-	int                                  r    = make_plan(ms, hosts, &plan, &f);
+	_cleanup_(plan_fini) struct plan     plan     = {.warnings = STRBUF_INIT};
+	_cleanup_(strbuf_fini) struct strbuf out      = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf question = STRBUF_INIT;
+	struct fault                         f        = FAULT_INIT;
+	int                                  r        = make_plan(ms, hosts, &plan, &f);
 
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
 	warn_of_backups(ms->cfg, &plan);
 	(void)fputs(strbuf_str(&plan.warnings), stderr);
-	if (!force &&
-	    ds_ms_confirm("\nThis replica starts a new database for its system. Go on only "
-			  "if no replica has a good copy.\n" WHAT_IS_LOST "\n",
-			  e) != 0)
+	strbuf_add_char(&question, '\n');
+	ds_ms_add_paragraph(&question,
+			    "This replica starts a new database for its system. Go on only "
+			    "if no replica has a good copy. " WHAT_IS_LOST);
+	strbuf_add_char(&question, '\n');
+	if (!force && ds_ms_confirm(strbuf_str(&question), e) != 0)
 		return -ECANCELED;
 	r = rebuild(ms, &plan, &out, &f);
 	(void)fputs(strbuf_str(&out), stdout);

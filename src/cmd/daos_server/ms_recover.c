@@ -56,14 +56,35 @@ const struct cli_option ds_ms_restore_options[] = {
 };
 
 #define AFTERWARDS                                                                                 \
-	"Afterwards this server leads the management service, alone. Start it first; the others get " \
-	"the\ndatabase from it as they are started. Their own copies are set aside. What was there "  \
-	"before is kept\nbeside the directory.\n"
+	"Afterwards this server leads the management service, alone. Start it first. The others "  \
+	"get the database from it when they start, and set their own copies aside. This server's " \
+	"present database is kept beside its directory."
+
+#define REPLACED    "The database of this server is replaced by that of a snapshot. "
+#define STOP_OTHERS "All other servers must be stopped (docs/recovery.md)."
 
 /* For a result with a new identity, which succeeds no other copy. */
 #define OTHERS_CONFLICT                                                                            \
-	"Other replicas that have a database keep it. If they list this host, a conflict results,\n" \
-	"which dmg system replica choose settles.\n"
+	"Other replicas that have a database keep it. If they list this host, a conflict "         \
+	"results, which " CMD_NAME("dmg system replica choose") " settles."
+
+/* Asks whether to go on. The parts may be NULL; details are laid out already. */
+static int
+confirm(const char *action, const char *afterwards, const char *details, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	strbuf_add_char(&text, '\n');
+	ds_ms_add_paragraph(&text, "%s", action);
+	strbuf_add_char(&text, '\n');
+	if (afterwards != NULL) {
+		ds_ms_add_paragraph(&text, "%s", afterwards);
+		strbuf_add_char(&text, '\n');
+	}
+	if (details != NULL)
+		strbuf_addf(&text, "%s\n", details);
+	return ds_ms_confirm(strbuf_str(&text), e);
+}
 
 /* -EBUSY if the other replicas serve. *ret_has_leader is set also then. */
 static int
@@ -93,24 +114,47 @@ check_others(const struct ds_ms *ms, bool *ret_has_leader, struct fault *f)
 	return -EBUSY;
 }
 
-/* The new group consists of the configured replicas. */
+static bool
+is_configured(const struct ds_ms *ms, const char *address)
+{
+	_cleanup_(freep) char *list = str_format(",%s,%s,", ms->local, ms->peers);
+	_cleanup_(freep) char *item = str_format(",%s,", address);
+
+	return list == NULL || item == NULL || strstr(list, item) != NULL;
+}
+
+/*
+ * The new group consists of the configured replicas. If the configuration has addresses that the
+ * database lacks, hosts have moved or were replaced, and the old addresses are left out on purpose.
+ */
 static void
 warn_of_dropped_replicas(const struct ds_ms *ms)
 {
-	struct sys_ms_status   st    = {0};
-	_cleanup_(freep) char *peers = str_format(",%s,", ms->peers);
+	_cleanup_(strbuf_fini) struct strbuf dropped      = STRBUF_INIT;
+	struct sys_ms_status                 st           = {0};
+	size_t                               n_kept       = 0;
+	size_t                               n_configured = str_empty(ms->peers) ? 1 : 2;
 
-	if (peers == NULL || sys_ms_status_read(ms->dir, &st, NULL) < 0)
+	if (sys_ms_status_read(ms->dir, &st, NULL) < 0)
 		return;
-	for (size_t i = 0; i < st.n_servers; i++) {
-		const char            *address = st.servers[i].address;
-		_cleanup_(freep) char *item    = str_format(",%s,", address);
-
-		if (item != NULL && !str_eq(address, ms->local) && strstr(peers, item) == NULL)
-			log_notice("replica %s is not in this host's mgmt_svc_replicas and will be left "
-				   "out; to keep it, add it there before you start this server",
-				   address);
-	}
+	for (const char *c = ms->peers; !str_empty(c); c++)
+		n_configured += *c == ',';
+	for (size_t i = 0; i < st.n_servers; i++)
+		if (is_configured(ms, st.servers[i].address))
+			n_kept++;
+		else
+			strbuf_addf(&dropped, "%s%s", dropped.len > 0 ? "," : "",
+				    st.servers[i].address);
+	if (dropped.len > 0 && n_kept == n_configured)
+		log_notice("replica %s is not in this host's mgmt_svc_replicas and will be left "
+			   "out; to keep it, add it there before you start this server",
+			   strbuf_str(&dropped));
+	else if (dropped.len > 0)
+		log_notice(
+		    "the replicas will be those in this host's mgmt_svc_replicas, in place of %s; "
+		    "when the servers run, give each host that has moved its new address: " CMD(
+			"dmg system set-address OLD NEW"),
+		    strbuf_str(&dropped));
 	sys_ms_status_fini(&st);
 }
 
@@ -130,12 +174,16 @@ report(const struct ds_ms *ms, const char *what, bool is_copy,
 	if (!str_empty(backup->path))
 		escape_addf(&b, "The database as it was is in %s\n", backup->path);
 	escape_addf(&b, "New generation: %s\n", sys_generation_text(&st.generation, generation));
-	strbuf_add(&b,
-		   is_copy ? OTHERS_CONFLICT :
-		   "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
-		   "If one has a change by an administrator that this command has not seen, both\n"
-		   "are kept until you run dmg system replica choose. Then check dmg system query and\n"
-		   "dmg pool list; ranks that were excluded from pools need dmg system reintegrate.\n");
+	ds_ms_add_paragraph(&b, "%s",
+			    is_copy ? OTHERS_CONFLICT
+				    : "Start daos_server here first, then on the other hosts. "
+				      "Their databases are set aside. "
+				      "If one has a change by an administrator that this command "
+				      "has not seen, both "
+				      "are kept until you run " CMD_NAME(
+					  "dmg system replica choose") ". Then see what is left to "
+								       "repair: " CMD("dmg system "
+										      "health"));
 	r = ds_ms_add_precautions(ms, &b, f);
 	(void)fputs(strbuf_str(&b), stdout);
 	strbuf_fini(&b);
@@ -173,12 +221,15 @@ recover(const struct ds_ms *ms, enum sys_copy_kind copy, struct fault *f)
 		? ds_ms_recover_upstream(ms, &backup, f)
 		: sys_ms_recover(ms->dir, ms->local, &backup, f);
 	if (r < 0 && copy <= SYS_COPY_DAMAGED) {
+		f->advice[0] = '\0'; /* the advice for a damaged copy names this very command */
 		fault_advise(f, ADVICE(RECOVER, .hosts = "?"),
 			     "run the command on a replica that has a good copy");
 		fault_advise(f, ADVICE(RESTORE, .hosts = ADVICE_THIS_HOST),
-			     "Only if none has one: daos_server ms restore");
+			     "Only if none has one, go back to a backup, which forgets later "
+			     "changes: " CMD_HARM(RESTORE, "daos_server ms restore -p FILE"));
 		fault_advise(f, ADVICE(REBUILD, .hosts = ADVICE_THIS_HOST),
-			     "without a backup, daos_server ms rebuild (docs/recovery.md)");
+			     "without a backup, run " CMD_HARM(
+				 REBUILD, "daos_server ms rebuild") " (docs/recovery.md)");
 	}
 	return r < 0 ? r : report(ms, "recovered", false, &backup, f);
 }
@@ -201,20 +252,23 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 		return ds_ms_run_rebuild(&ms, NULL, a->force, e);
 	warn_of_dropped_replicas(&ms);
 	if (!a->force &&
-	    ds_ms_confirm(copy == SYS_COPY_DAMAGED ? "\nThe database of this server is damaged. If the other replicas have a leader, it is set aside.\n\n" :
-		     "\nThe management service is recovered with the database of this server. A replica "
-		     "with changes that\nthis one lacks keeps them, as a conflict. All other servers must be "
-		     "stopped\n(docs/recovery.md).\n\n" AFTERWARDS
-		     "\n", e) != 0)
+	    (copy == SYS_COPY_DAMAGED ? confirm("The database of this server is damaged. If the "
+						"other replicas have a leader, it is set aside.",
+						NULL, NULL, e)
+				      : confirm("The management service is recovered with the "
+						"database of this server. If another replica "
+						"has changes that this one lacks, it keeps them, "
+						"and a conflict results. " STOP_OTHERS,
+						AFTERWARDS, NULL, e)) != 0)
 		return -ECANCELED;
 	r = recover(&ms, copy, &f);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
 #define OTHER_SYSTEM_WARNING                                                                       \
-	"The result is a separate system. The backup names hosts that may be live, and they will\n"  \
-	"refuse this system. Hosts that run upstream's server or release 0.2 check no identity:\n"   \
-	"keep this host off their network, or its dmg system stop and erase will reach them."
+	"The result is a separate system. The backup names hosts that may be live, and they will " \
+	"refuse this system. Hosts that run upstream's server or release 0.2 check no identity: "  \
+	"keep this host off their network, or a stop or an erase of this system will reach them."
 
 static void
 warn_of_other_system(const struct sys_restore_plan *plan)
@@ -224,15 +278,17 @@ warn_of_other_system(const struct sys_restore_plan *plan)
 	(void)sys_identity_text(plan->identity, identity);
 	cli_print_notice(OTHER_SYSTEM_WARNING);
 	if (plan->is_copy)
-		(void)snprintf(text, sizeof(text),
-			       "This host's superblocks get the new identity %s, so a system that the\n"
-			       "host belongs to now will refuse its engines.",
-			       identity);
+		(void)snprintf(
+		    text, sizeof(text),
+		    "This host's superblocks get the new identity %s, so a system that the "
+		    "host belongs to now will refuse its engines.",
+		    identity);
 	else
-		(void)snprintf(text, sizeof(text),
-			       "The result takes the identity of this host's system, %s, and replaces\n"
-			       "that system's database on all its replicas.",
-			       identity);
+		(void)snprintf(
+		    text, sizeof(text),
+		    "The result takes the identity of this host's system, %s, and replaces "
+		    "that system's database on all its replicas.",
+		    identity);
 	cli_print_notice(text);
 }
 
@@ -251,7 +307,6 @@ static int
 restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_error *e)
 {
 	_cleanup_(sys_backup_freep) struct sys_backup *saved = NULL;
-	_cleanup_(strbuf_fini) struct strbuf           text  = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf           contents = STRBUF_INIT;
 	struct sys_ms_backup                           kept  = {""};
 	struct fault                                   f     = FAULT_INIT;
@@ -261,8 +316,8 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 
 	if (!a->force && is_stdin(a->path))
 		return cli_error_set(e, -EINVAL,
-				     "a backup on standard input needs --force; daos_server ms "
-				     "verify shows what it holds");
+				     "a backup on standard input needs --force; " MARK_FIX
+				     "this shows what it holds: " CMD("daos_server ms verify -"));
 	r = ds_ms_read_backup(a->path, false, &saved, &contents, e);
 	if (r == 0)
 		r = ds_ms_plan_restore(ms, a, saved, &plan, e);
@@ -270,17 +325,20 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 		return r;
 	if (a->other_system)
 		warn_of_other_system(&plan);
-	if (plan.resets_engines)
+	if (plan.was_restored)
+		cli_print_notice(
+		    "This host has a restored database of another system, which none of its "
+		    "members has joined. The backup's system replaces it.");
+	else if (plan.resets_engines)
 		cli_print_notice("This host was formatted as a new system, which has no pool. The "
 				 "backup's system replaces it.");
-	strbuf_addf(&text, "\nThe database of this server is replaced by that of a snapshot. %s\n%s\n",
-		    plan.is_copy ? "The other replicas must be stopped.\n\n" OTHERS_CONFLICT
-				 : "All that happened since it was taken is\nforgotten. A replica with changes "
-				   "that this server's database lacks keeps them, as a\nconflict. All "
-				   "other servers must be stopped (docs/recovery.md).\n\n" AFTERWARDS,
-		    strbuf_str(&contents));
 	if (!a->force)
-		r = ds_ms_confirm(strbuf_str(&text), e);
+		r = confirm(plan.is_copy ? REPLACED "The other replicas must be stopped."
+					 : REPLACED "All that happened since it was taken is "
+						    "forgotten. If another replica has changes "
+						    "that this server's database lacks, it keeps "
+						    "them, and a conflict results. " STOP_OTHERS,
+			    plan.is_copy ? OTHERS_CONFLICT : AFTERWARDS, strbuf_str(&contents), e);
 	if (r < 0)
 		return r;
 	r = check_others(ms, &has_leader, &f);

@@ -90,10 +90,12 @@ ds_ms_check_storage(const struct ds_ms *ms, struct fault *f)
 	(void)fault_plain(f, -ENOENT, "the device for %s is not formatted: %s", ms->dir,
 			  need.reason);
 	fault_advise(f, ADVICE(START_SERVER, .hosts = ms->local), "start daos_server here");
-	fault_advise(f, ADVICE(FORMAT_HOSTS, .hosts = ms->local),
-		     "Only if the device is new: run dmg storage format -l %s, stop the server and "
-		     "repeat the command",
-		     ms->local);
+	fault_advise(
+	    f, ADVICE(FORMAT_HOSTS, .hosts = ms->local),
+	    "Only if the device is new, format it: " CMD_HARM(
+		FORMAT_HOSTS, "dmg storage format -l " HOST_ARG) "; then stop the server and "
+								 "repeat the command",
+	    ms->local);
 	return -ENOENT;
 }
 

@@ -30,7 +30,8 @@ warn_of_overridden_pool(const char *pool, const char *attribute)
 {
 	Admin__SavedPoolPolicy *saved = (Admin__SavedPoolPolicy *)sys_attr_to_message(
 	    &admin__saved_pool_policy__descriptor, attribute);
-	_cleanup_(freep) char *value = NULL;
+	_cleanup_(freep) char *value   = NULL;
+	_cleanup_(freep) char *setting = NULL;
 
 	if (saved != NULL) {
 		value = pool_prop_text(pool_prop_find("self_heal"),
@@ -38,10 +39,12 @@ warn_of_overridden_pool(const char *pool, const char *attribute)
 								 .number = saved->self_heal});
 		admin__saved_pool_policy__free_unpacked(saved, NULL);
 	}
-	log_notice("the self_heal of pool %s is overridden for absent ranks, and upstream's server "
-		   "will not restore it: bring the ranks back under this server, or afterwards run "
-		   "dmg pool set-prop %s 'self_heal:%s'",
-		   pool, pool, value != NULL ? value : "VALUE");
+	setting = value != NULL ? str_format("self_heal:%s", value) : NULL;
+	log_notice(
+	    "the self_heal of pool %s is overridden for absent ranks, and upstream's server "
+	    "will not restore it: bring the ranks back under this server, or afterwards run " CMD(
+		"dmg pool set-prop " ARG " " ARG),
+	    pool, pool, setting != NULL ? setting : "self_heal:VALUE");
 }
 
 static void
@@ -152,7 +155,7 @@ note_unmounted_database(const struct cfg_server *cfg, const char *dir)
 		device = stor_unmounted_device(storage, 0);
 	if (device != NULL)
 		log_notice("%s was not checked for a takeover: %s is not mounted; if it is "
-			   "formatted, daos_server ms status mounts it",
+			   "formatted, " CMD_NAME("daos_server ms status") " mounts it",
 			   dir, device);
 	(void)stor_host_free(storage); /* always NULL */
 }

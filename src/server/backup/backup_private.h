@@ -41,8 +41,8 @@ struct srv_series {
 
 /* The default directory, below the state directory or else fallback. NULL: there is none. */
 char *srv_series_default_dir(const char *fallback);
-/* Creates the directory, and returns the path for the next backup. */
-int srv_series_next(const struct srv_series *s, bool is_damaged, char **ret);
+/* Creates the directory, and returns the path for the next backup. tag follows its time. */
+int srv_series_next(const struct srv_series *s, const char *tag, bool is_damaged, char **ret);
 /* Removes all but the newest. */
 int srv_series_prune(const struct srv_series *s, int64_t keep, struct fault *f);
 

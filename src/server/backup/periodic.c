@@ -52,7 +52,7 @@ save(void *arg)
 {
 	struct job *j = arg;
 
-	j->result = srv_series_next(&j->series, false, &j->path);
+	j->result = srv_series_next(&j->series, "", false, &j->path);
 	if (j->result == 0)
 		j->result = private_file_write(j->path, j->data, j->len, &j->fault);
 	j->saved = j->result == 0;

@@ -33,6 +33,8 @@ struct copy {
 	uint8_t     *data; /* a backup file; NULL: it cannot be read */
 	size_t       len;
 	struct fault damage;
+	uint64_t     identity; /* of its system; 0: not known */
+	bool         is_set_aside;
 };
 
 /* ---- where ---- */
@@ -96,8 +98,10 @@ read_copy(struct copy *c, const char *system)
 
 	if (r == 0 && upstream != NULL)
 		r = sys_backup_from_upstream(&upstream->image, &b, &c->damage);
-	return r < 0 ? r
-		     : sys_backup_repack(b, system, (uint64_t)time(NULL) * 1000, &c->data, &c->len);
+	if (r < 0)
+		return r;
+	c->identity = sys_backup_identity(b);
+	return sys_backup_repack(b, system, (uint64_t)time(NULL) * 1000, &c->data, &c->len);
 }
 
 static void
@@ -144,8 +148,13 @@ static int
 write_copy(struct saver *s, const struct copy *c, const char *what)
 {
 	_cleanup_(freep) char *path = NULL;
-	int                    r    = srv_series_next(&s->series, c->data == NULL, &path);
+	char                   identity[SYS_IDENTITY_TEXT_SIZE], tag[64];
+	int                    r;
 
+	(void)snprintf(tag, sizeof(tag), "%s%s%s", c->identity != 0 ? "-system-" : "",
+		       c->identity != 0 ? sys_identity_text(c->identity, identity) : "",
+		       c->is_set_aside ? SYS_BACKUP_OLDER_TAG : "");
+	r = srv_series_next(&s->series, tag, c->data == NULL, &path);
 	if (r < 0)
 		return r;
 	r = c->data != NULL ? private_file_write(path, c->data, c->len, NULL)
@@ -171,7 +180,7 @@ save_copy(struct saver *s, const char *dir, bool is_set_aside)
 	_cleanup_(strbuf_fini) struct strbuf why  = STRBUF_INIT;
 	_cleanup_(freep) char               *name = str_format("the older database %s", dir);
 	const char *what = is_set_aside && name != NULL ? name : "the system database";
-	struct copy c    = {.dir = dir};
+	struct copy c    = {.dir = dir, .is_set_aside = is_set_aside};
 	int         r    = sys_db_exists(dir) ? read_copy(&c, s->system) : -ENOENT;
 
 	if (r == -ENOENT) /* at most a replica has waited there for the database */

@@ -10,9 +10,11 @@
 #include "common/state_dir.h"
 #include "common/str.h"
 #include "server/backup/backup_private.h"
+#include "system/backup.h"
 
 #define NUMBER_PATTERN "n[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]-"
 #define TIME_PATTERN   "????????T??????Z"
+#define TAG_PATTERN    "?(-system-+([0-9a-f]))?(" SYS_BACKUP_OLDER_TAG ")"
 #define BACKUP_SUFFIX  ".backup"
 #define DAMAGED_SUFFIX ".damaged"
 
@@ -51,8 +53,10 @@ number_of(const struct srv_series *s, const char *name)
 	if (!str_starts(name, s->prefix))
 		return -1;
 	name += strlen(s->prefix);
-	if (fnmatch(NUMBER_PATTERN TIME_PATTERN BACKUP_SUFFIX, name, 0) != 0 &&
-	    fnmatch(NUMBER_PATTERN TIME_PATTERN DAMAGED_SUFFIX, name, 0) != 0)
+	if (fnmatch(NUMBER_PATTERN TIME_PATTERN TAG_PATTERN BACKUP_SUFFIX, name, FNM_EXTMATCH) !=
+		0 &&
+	    fnmatch(NUMBER_PATTERN TIME_PATTERN TAG_PATTERN DAMAGED_SUFFIX, name, FNM_EXTMATCH) !=
+		0)
 		return fnmatch(TIME_PATTERN BACKUP_SUFFIX, name, 0) == 0 ? 0 : -1;
 	while (*++name != '-')
 		number = number * 10 + (uint64_t)(*name - '0');
@@ -68,7 +72,7 @@ srv_series_default_dir(const char *fallback)
 }
 
 int
-srv_series_next(const struct srv_series *s, bool is_damaged, char **ret)
+srv_series_next(const struct srv_series *s, const char *tag, bool is_damaged, char **ret)
 {
 	_cleanup_(listing_fini) struct listing l    = {0};
 	time_t                                 now  = time(NULL);
@@ -85,7 +89,7 @@ srv_series_next(const struct srv_series *s, bool is_damaged, char **ret)
 		return -ERANGE;
 	for (int i = 0; i < l.n; i++)
 		last = MAX(last, number_of(s, l.v[i]->d_name));
-	*ret = str_format("%s/%sn%010" PRId64 "-%s%s", s->dir, s->prefix, last + 1, when,
+	*ret = str_format("%s/%sn%010" PRId64 "-%s%s%s", s->dir, s->prefix, last + 1, when, tag,
 			  is_damaged ? DAMAGED_SUFFIX : BACKUP_SUFFIX);
 	return *ret != NULL ? 0 : -ENOMEM;
 }
