@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <sys/file.h>
 
+#include "common/advice.h"
 #include "common/fs.h"
 #include "migrate/migrate_private.h"
 #include "replica/replica.h"
@@ -242,14 +243,17 @@ mig_db_read(const char *dir, struct mig_db **ret, struct fault *f)
 
 	if (r == -EACCES)
 		fault_resolve(f, "run daos_server as the user that owns %s", dir);
-	else if (r == -EPROTO || r == -ENOENT || r == -EIO)
-		fault_resolve(f,
-			      "if other replicas are intact, stop this server safely "
-			      "(docs/maintenance.md), move %s away and "
-			      "start it again; otherwise run daos_server ms restore -p with a "
-			      "backup or an intact snapshot"
-			      "; see dmg system replica list first",
-			      dir);
+	if (r != -EPROTO && r != -ENOENT && r != -EIO)
+		return r;
+	fault_advise(
+	    f, ADVICE(INSPECT),
+	    "see whether other replicas are intact: " CMD(
+		"dmg system replica list") ". If so, stop this server safely "
+					   "(docs/maintenance.md), move %s away and start it again",
+	    dir);
+	fault_advise(f, ADVICE(RESTORE, .hosts = ADVICE_THIS_HOST),
+		     "Otherwise go back to a backup or an intact snapshot: " CMD_HARM(
+			 RESTORE, "daos_server ms restore -p FILE"));
 	return r;
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/log.h"
 #include "server/db/db_jobs.h"
 #include "server/db/db_private.h"
@@ -135,10 +136,14 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 		if (i == 0 || srv_life_find(&s->life, r->copies[i].host)->in_conflict)
 			add_group(s, r, &r->copies[i], b);
 	if (!was_one)
-		report(s, "database_conflict", true,
-		       "the replicas have different system databases, and all are kept: %s. Choose "
-		       "one: dmg system replica choose HOST",
-		       strbuf_str(b));
+		report(
+		    s, "database_conflict", true,
+		    "the replicas have different system databases, and all are kept: %s. " MARK_FIX
+		    "Compare them: " CMD(
+			"dmg system health") ". " MARK_OR "Choose "
+					     "one, which sets the others aside: " CMD_HARM(
+						 CHOOSE_REPLICA, "dmg system replica choose HOST"),
+		    strbuf_str(b));
 }
 
 const char *
@@ -174,7 +179,8 @@ describe_superseded(struct srv_db *s, const struct srv_poll_result *r)
 	if (h != NULL)
 		strbuf_addf(b,
 			    "this replica accepts no requests: its database %s is superseded, "
-			    "because members such as %s follow database %s; see dmg system health",
+			    "because members such as %s follow database %s; " MARK_FIX
+			    "see " CMD("dmg system health"),
 			    db_ref_text(srv_db_ref(s), own), h->address,
 			    db_ref_text(h->follows, theirs));
 	if (!was_one && b->len > 0)
@@ -341,24 +347,36 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 		    &f, -ENOENT,
 		    "this host has been part of a system, but no replica that it knows "
 		    "has the system database");
-		fault_resolve(
-		    &f,
-		    "check mgmt_svc_replicas and start the replicas; if the database is "
-		    "lost, stop all servers and run daos_server ms restore or, without a backup, "
-		    "daos_server ms rebuild (docs/recovery.md)%s",
-		    e->host.has_rank || s->life.view.had_database
-			? ""
-			: ". Only if the system is new, and --replace was a mistake: "
-			  "name this host in dmg storage format --force -l");
+		fault_advise(&f, ADVICE(START_SERVER, .hosts = "?"),
+			     "check mgmt_svc_replicas and start the replicas");
+		fault_advise(
+		    &f, ADVICE(RESTORE, .hosts = ADVICE_THIS_HOST),
+		    "if the database is lost, stop all servers and run " CMD_HARM(
+			RESTORE, "daos_server ms restore -p FILE") " or, without a "
+								   "backup, " CMD_HARM(REBUILD,
+										       "daos_"
+										       "server ms "
+										       "rebuild") " (docs/recovery.md)");
+		if (!e->host.has_rank && !s->life.view.had_database)
+			fault_advise(
+			    &f, ADVICE(WIPE_STORAGE, .hosts = s->host->net.replica_addr),
+			    "Only if the system is new, and --replace was a mistake: " CMD_HARM(
+				WIPE_STORAGE, "dmg storage format --force -l " HOST_ARG),
+			    s->host->net.replica_addr);
 	} else {
 		(void)fault_plain(&f, -EXDEV,
 				  "this host belongs to system %s, and %s leads system %s",
 				  sys_identity_text(e->host.system_id, ours), a->peer->address,
 				  sys_identity_text(a->peer->copy->generation.system_id, theirs));
-		fault_resolve(&f,
-			      "correct mgmt_svc_replicas on this host; if it is to change systems "
-			      "and its data is not needed, run dmg storage format --force -l HOST"
-			      "; see dmg system health first");
+		fault_advise(
+		    &f, ADVICE(EDIT_CONFIG, .hosts = s->host->net.replica_addr),
+		    "correct mgmt_svc_replicas on this host; this shows both systems: " CMD(
+			"dmg system health"));
+		fault_advise(
+		    &f, ADVICE(FORCE_FORMAT_HOSTS, .hosts = s->host->net.replica_addr),
+		    "Only if it is to change systems and its data is not needed, run " CMD_HARM(
+			FORCE_FORMAT_HOSTS, "dmg storage format --force -l " HOST_ARG),
+		    s->host->net.replica_addr);
 	}
 	srv_cause_set_fault(&s->cause, &f);
 	if (is_new_message(s, f.description))
@@ -374,10 +392,12 @@ report_takeover(struct srv_db *s, const struct mig_decision *d, uint64_t now_ms)
 
 	strbuf_add(&text, "the takeover of upstream's database waits for ");
 	if (d->step == MIG_WAIT_MAJORITY)
-		strbuf_addf(&text,
-			    "a majority: %zu of %zu replicas report a log, and %zu are needed; "
-			    "start the others, or run daos_server ms recover if they are lost",
-			    d->n_logs, v->n_replicas, v->n_replicas / 2 + 1);
+		strbuf_addf(
+		    &text,
+		    "a majority: %zu of %zu replicas report a log, and %zu are needed; " MARK_FIX
+		    "start the others, " MARK_OR
+		    "or run " CMD_HARM(RECOVER, "daos_server ms recover") " if they are lost",
+		    d->n_logs, v->n_replicas, v->n_replicas / 2 + 1);
 	else if (v->own.ballot != 0 && !v->own.is_candidate)
 		strbuf_addf(&text,
 			    "%s, which was elected to convert it; if that host is lost, restart "
@@ -418,10 +438,20 @@ report_poll(struct srv_db *s, const struct srv_life_event *e, const struct srv_l
 	case SRV_NOTICE_DISPUTED:
 		if (is_new_message(s, "disputed"))
 			log_error(
-			    "the replicas have different system databases at the same log index; "
-			    "compare them with dmg system replica list, stop all servers and run "
-			    "daos_server ms recover on the one whose copy is right "
-			    "(docs/recovery.md)");
+			    "the replicas have different system databases at the same log "
+			    "index; " MARK_FIX "compare them with " CMD(
+				"dmg system replica list") ", " MARK_OR
+							   "then stop all servers and "
+							   "run " CMD_HARM(
+							       RECOVER,
+							       "daos_server ms recover") " on the "
+											 "one "
+											 "whose "
+											 "copy is "
+											 "right "
+											 "(docs/"
+											 "recovery."
+											 "md)");
 		break;
 	case SRV_NOTICE_WAITING:
 		srv_cause_set_fault(&s->cause, NULL);
@@ -505,9 +535,10 @@ report_move(struct srv_db *s, enum srv_life_state from)
 		log_info("this replica has no system database; it waits for %s to send it",
 			 l->winner);
 	else if (l->state == SRV_LIFE_RETIRED && from != SRV_LIFE_UNMOUNTED)
-		log_notice("this host is no longer a replica of the management service: it was "
-			   "removed by command. To add it again: dmg system replica add %s",
-			   s->host->net.replica_addr);
+		log_notice(
+		    "this host is no longer a replica of the management service: it was "
+		    "removed by command. To add it again: " CMD("dmg system replica add " ARG),
+		    s->host->net.replica_addr);
 	else if (from == SRV_LIFE_RETIRED && l->state == SRV_LIFE_EXAMINING)
 		log_notice("this host is a replica of the management service again");
 	else if (l->state == SRV_LIFE_UNMOUNTED || l->state == SRV_LIFE_BLANK ||

@@ -29,10 +29,15 @@ separate(const char *dir, struct sys_ms_backup *kept, struct fault *f)
 							   : "unreadable",
 		   kept->path);
 	if (db != NULL && db->image.pools.n > 0)
-		log_error("the unused database has pools; if it is the right one, stop all servers "
-			  "and run daos_server ms restore -p %s"
-			  "; compare its pools with dmg pool list first, and see docs/recovery.md",
-			  kept->path);
+		log_error(
+		    "the unused database has pools; " MARK_FIX "compare them with " CMD(
+			"dmg pool list") ". " MARK_OR
+					 "Only if it is the right one, stop all servers "
+					 "and run " CMD_HARM(
+					     RESTORE,
+					     "daos_server ms restore -p " OPT_ARG) " (docs/"
+										   "recovery.md)",
+		    kept->path);
 	return 0;
 }
 

@@ -171,8 +171,10 @@ srv_leadership_update(struct srv_db *s)
 	}
 	sys_step("elected", "leader");
 	if (awaits_majority(s))
-		log_notice("the takeover accepts no changes until a majority of the replicas has "
-			   "the database; if the others are lost, run daos_server ms recover");
+		log_notice(
+		    "the takeover accepts no changes until a majority of the replicas has "
+		    "the database; " MARK_FIX "start the others; " MARK_OR
+		    "if the others are lost, run " CMD_HARM(RECOVER, "daos_server ms recover"));
 	step_up(s);
 }
 

@@ -92,9 +92,11 @@ check(struct loop_timer *t, void *arg)
 		(void)fault_plain(&f, -ETIMEDOUT,
 				  "the choice is not complete: members still follow another "
 				  "database, which has a leader");
-		fault_resolve(&f, "stop daos_server on the replicas of that database, then repeat "
-				  "the command; dmg system health names the hosts. That kills "
-				  "their engines: see docs/maintenance.md");
+		fault_advise(&f, ADVICE(INSPECT),
+			     "find the replicas of that database: " CMD("dmg system health"));
+		fault_advise(&f, ADVICE(STOP_SERVER, .hosts = "?"),
+			     "Then stop daos_server on them, and repeat the command. That kills "
+			     "their engines: see docs/maintenance.md");
 		finish(c, -ETIMEDOUT, &f);
 	} else if (loop_now_ms(s->loop) >= c->end_ms) {
 		(void)fault_plain(&f, -ETIMEDOUT,
@@ -132,16 +134,26 @@ refuse(const struct srv_db *s, struct rpc_call *call)
 				   : "has no system database open");
 	/* The replicas that discarded their copies for this one have no log, so they cannot elect it. */
 	if (has_copy && str_empty(sys_db_leader(s->db)))
-		fault_advise(&f, ADVICE(RECOVER, .hosts = s->host->net.replica_addr),
-			     "its database has no leader. If it was chosen already, stop all "
-			     "servers and run daos_server ms recover on %s "
-			     "(docs/recovery.md); the other copies stay set aside",
-			     s->host->net.replica_addr);
+		fault_advise(
+		    &f, ADVICE(RECOVER, .hosts = s->host->net.replica_addr),
+		    "its database has no leader. " MARK_FIX "See which replicas answer: " CMD(
+			"dmg system replica list") ". " MARK_OR
+						   "If it was chosen already, stop all "
+						   "servers and run " CMD_HARM(
+						       RECOVER,
+						       "daos_server ms recover") " on %s "
+										 "(docs/"
+										 "recovery.md); "
+										 "the other copies "
+										 "stay set aside",
+		    s->host->net.replica_addr);
 	else
 		fault_resolve(
-		    &f, "dmg system health names the hosts of each database; for hosts that the "
-			"database does not list, see \"Settle a conflict\" in "
-			"docs/recovery.md");
+		    &f,
+		    "this names the hosts of each database: " CMD(
+			"dmg system health") "; for hosts that the "
+					     "database does not list, see \"Settle a conflict\" in "
+					     "docs/recovery.md");
 	srv_call_fail(call, -ENOENT, &f);
 }
 

@@ -264,7 +264,7 @@ change_late(struct change *c)
 		: "replica %s is still in the group: too few of the others answer to confirm "
 		  "its removal, which is repeated until they do",
 	    c->address);
-	fault_resolve(&f, "see which replicas answer with dmg system replica list");
+	fault_resolve(&f, "see which replicas answer with " CMD("dmg system replica list"));
 	change_fail(c, -ETIMEDOUT, &f);
 }
 
@@ -372,7 +372,7 @@ hand_over(struct loop_timer *t, void *arg)
 	if (s->host->stopping || loop_now_ms(s->loop) >= c->end_ms) {
 		fault_plain(&f, -ETIMEDOUT, "no other replica took over from %s, which leads",
 			    c->address);
-		fault_resolve(&f, "see which replicas answer with dmg system replica list");
+		fault_resolve(&f, "see which replicas answer with " CMD("dmg system replica list"));
 		change_fail(c, -ETIMEDOUT, &f);
 		return;
 	}
@@ -399,11 +399,13 @@ check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
 		    c->address, leads ? "leads a system of its own" : "belongs to another system",
 		    sys_identity_text(theirs, their_text), sys_identity_text(ours, our_text));
 	fault_advise(&c->fault, ADVICE(INSPECT), "check the address");
-	fault_advise(&c->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = c->address),
-		     "only if that host's data is not needed, name this system's replicas in its "
-		     "mgmt_svc_replicas, wipe it with dmg storage format --force -l %s, and repeat "
-		     "the command",
-		     c->address);
+	fault_advise(
+	    &c->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = c->address),
+	    "only if that host's data is not needed, name this system's replicas in its "
+	    "mgmt_svc_replicas, wipe it with " CMD_HARM(
+		FORCE_FORMAT_HOSTS, "dmg storage format --force -l " HOST_ARG) ", and repeat "
+									       "the command",
+	    c->address);
 }
 
 static void
@@ -420,21 +422,26 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 		srv_resolve_peer_failure(&c->fault, c->address, status);
 	} else if (m->state == REPLICAS__STATE__NO_REPLICA) {
 		fault_plain(&c->fault, -EINVAL, "%s is not configured as a replica", c->address);
-		fault_resolve(
-		    &c->fault,
-		    "add its address %s to mgmt_svc_replicas of its own configuration, restart "
-		    "daos_server there in maintenance (docs/maintenance.md), then repeat the "
-		    "command",
-		    c->address);
+		fault_resolve(&c->fault,
+			      "add its address " VERBATIM(
+				  "%s") " to mgmt_svc_replicas of its own configuration, restart "
+					"daos_server there in maintenance (docs/maintenance.md), "
+					"then repeat the "
+					"command",
+			      c->address);
 	} else if (m->awaits_format) {
 		fault_plain(&c->fault, -EINVAL,
 			    "%s cannot be a replica: its storage is not formatted", c->address);
 		fault_advise(&c->fault, ADVICE(MOUNT_STORAGE, .hosts = c->address),
 			     "check that its storage is mounted");
-		fault_advise(&c->fault, ADVICE(FORMAT_HOSTS, .hosts = c->address),
-			     "if it is new or was wiped, run dmg storage format -l %s, with "
-			     "--replace if the host had ranks; then repeat the command",
-			     c->address);
+		fault_advise(
+		    &c->fault, ADVICE(FORMAT_HOSTS, .hosts = c->address),
+		    "if it is new or was wiped, run " CMD_HARM(
+			FORMAT_HOSTS,
+			"dmg storage format -l " HOST_ARG) ", with "
+							   "--replace if the host had ranks; then "
+							   "repeat the command",
+		    c->address);
 	} else if (c->s->db != NULL) {
 		check_system(c, m);
 		c->supersedes = m->fenced && m->history != NULL &&
@@ -511,8 +518,8 @@ voters_asked(void *arg)
 			    c->address, quorum, c->n_remaining, strbuf_str(&c->down));
 		if (c->has_reserved)
 			fault_resolve(&c->fault,
-				      "a reserved host may be shut down at any time: run "
-				      "dmg system maintenance exit first");
+				      "a reserved host may be shut down at any time, so first end "
+				      "its maintenance: " CMD("dmg system maintenance exit HOST"));
 		else
 			fault_resolve(&c->fault, "start or remove the unavailable replicas first");
 	}

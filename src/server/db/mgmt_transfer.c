@@ -33,7 +33,7 @@ step(struct loop_timer *timer, void *arg)
 	else if (r != -EAGAIN && loop_now_ms(t->s->loop) >= t->end_ms)
 		r = fault_plain(&f, -ETIMEDOUT, "replica %s did not take over", t->address);
 	if (f.set)
-		fault_resolve(&f, "see dmg system replica list");
+		fault_resolve(&f, "see " CMD("dmg system replica list"));
 	if (r == 0 || r == -EBUSY) {
 		loop_timer_start(timer, STEP_MS, 0);
 		return;
@@ -81,7 +81,9 @@ check_reservation(const struct srv_db *s, const char *address, struct fault *f)
 	if (r < 0 || !srv_replica_is_reserved(&table, address))
 		return r;
 	r = fault_plain(f, -EINVAL, "%s is reserved for maintenance or removal", address);
-	fault_resolve(f, "name another replica, or run dmg system maintenance exit %s first",
+	fault_resolve(f,
+		      "name another replica, or first end its maintenance: " CMD(
+			  "dmg system maintenance exit " HOST_ARG),
 		      address);
 	return r;
 }

@@ -6,15 +6,15 @@
 void
 srv_cause_set(struct srv_cause *cause, const char *text)
 {
-	(void)snprintf(cause->text, sizeof(cause->text), "%s", text);
+	(void)marks_snprintf(cause->text, sizeof(cause->text), "%s", text);
 }
 
 void
 srv_cause_set_fault(struct srv_cause *cause, const struct fault *f)
 {
 	if (f != NULL && fault_has_resolution(f))
-		(void)snprintf(cause->text, sizeof(cause->text), "%s; %s", f->description,
-			       f->resolution);
+		(void)marks_snprintf(cause->text, sizeof(cause->text), "%s; " MARK_FIX "%s",
+				     f->description, f->resolution);
 	else
 		srv_cause_set(cause, f != NULL ? f->description : "");
 }

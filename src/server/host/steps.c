@@ -40,7 +40,8 @@ check_endpoint(const struct cfg_engine *e, size_t index, const struct hw_netif *
 		(void)fault_plain(f, -ENODEV,
 				  "engine %zu: fabric interface \"%s\" has no RDMA device for %s",
 				  index, nif->name, provider);
-		fault_resolve(f, "set a fabric_iface and provider of daos_server network scan");
+		fault_resolve(f, "set a fabric_iface and provider that this lists: " CMD(
+				     "daos_server network scan"));
 		return -ENODEV;
 	}
 	if (nif->n_addrs > 0 || !(verbs || str_starts(provider, "ofi+tcp")))
