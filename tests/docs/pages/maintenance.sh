@@ -2,9 +2,9 @@
 new_system 3
 # The cluster of install.md: a pool of the embedded engine on all three hosts.
 new_value
-fails block reboot-a-host 2
+fails block reboot-a-host
 printed 'allow-unavailable'
-block reboot-a-host
+block reboot-a-host 2
 [[ $(dmg system health) == WARN* ]]
 ssh host3 systemctl restart daos_server
 block reboot-a-host 3
@@ -20,7 +20,7 @@ dmg system replica transfer host3
 kv cont create tank box
 kv put -v hello tank box greeting
 
-block reboot-a-host 2
+block reboot-a-host
 dmg system maintenance list | grep 'new kernel'
 ssh host3 systemctl restart daos_server
 block reboot-a-host 3

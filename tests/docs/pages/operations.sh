@@ -8,13 +8,15 @@ joined 3
 new_value
 
 eventually replicas_agree 3
-# As install.md does with bundles. These hosts share a network, so their files differ from the template.
-install -d -m 0700 -o daos_server -g daos_server /var/backups/daos
-echo 'ms_backup_dir: /var/backups/daos' >>/etc/daos/daos_server.yml
+# The directory is the default one. Only the wait for the first backup is shortened.
+echo 'ms_backup_interval: 1' >>/etc/daos/daos_server.yml
 daos_server reexec
+has_backup() { compgen -G '/var/lib/daos_server/backups/*.backup'; }
+eventually has_backup
 eventually dmg system health
 block check-regularly
 printed '^OK$'
+printed '\.backup$'
 
 # Each program must write to the file of the configured name again after each rotation.
 mkdir /etc/logrotate.d
