@@ -16,11 +16,13 @@
 #include "replicas/replicas.pb-c.h"
 
 #define RESULT_GOOD "CTL_SUCCESS"
+#define STOP_COMMAND  CMD_HARM(STOP_RANKS, "dmg system stop")
+#define ERASE_COMMAND CMD_HARM(ERASE_SYSTEM, "dmg system erase")
 #define WAITS_FOR_REPLICAS                                                                         \
 	"the format has not ended; if a device is not blank, its host waits until the replicas "   \
 	"run"
 
-/* Without a quorum, a stop and an erase cannot work. A replica stops answering when it restarts. */
+/* Without a quorum, a stop and an erase cannot work. */
 static void
 advise_quorum(bool reformat, struct fault *f)
 {
@@ -56,13 +58,9 @@ refuse_running(struct daosctl *c, bool reformat, const char *subject, struct adv
 			     "To wipe one host with its pool data, run " CMD_HARM(
 				 FORCE_FORMAT_HOSTS, "dmg storage format --force -l HOST"));
 	if (reformat)
-		fault_advise(
-		    &f, ADVICE(ERASE_SYSTEM),
-		    "For a blank system, which loses all pools, run " CMD_HARM(
-			STOP_RANKS,
-			"dmg system stop") " and " CMD_HARM(ERASE_SYSTEM,
-							    "dmg system erase") ", then retry the "
-										"format operation");
+		fault_advise(&f, ADVICE(ERASE_SYSTEM),
+			     "For a blank system, which loses all pools, run " STOP_COMMAND
+			     " and " ERASE_COMMAND ", then retry the format operation");
 	else
 		fault_advise(&f, ADVICE(INSPECT),
 			     "To start again without the data, see \"Erase a system\" in "

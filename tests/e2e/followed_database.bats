@@ -212,7 +212,7 @@ teardown() { end_hosts; }
 	on 4 start_server
 	run on 5 dmg storage format --force -l "$NET.[4-5]"
 	kill -CONT "${HOSTS[1]}" "${HOSTS[2]}" "${HOSTS[3]}"
-	[[ $status = 1 && $output == *"the host list names two systems"* ]]
+	[[ $status = 1 && $output == *"the host list names two systems"*"an erase has skipped a host"*"--force -l HOST"* ]]
 }
 
 @test "a copy that its own host has left serves nothing while the successor is off" {

@@ -11,11 +11,14 @@ teardown() { end_hosts; }
 	new_hosts_system 3
 	dmg system set-attr v:old
 	wait_until 20 converged 3
+	run -1 on 2 ms status
+	[[ $output == *"dmg system replica list"*"stop daos_server"* ]]
 	each_host stop_server KILL
 	run on 2 ms status
 	[[ $output == *"Generation: 2"*"DB Version: "*"No snapshot"* ]]
 	run on 2 ms recover </dev/null
 	[ "$status" = 1 ]
+	grep -x 'Afterwards this server leads .* beside its directory.' <<<"$output" # only a terminal wraps it
 	cp "$(on 2 ms recover -f | sed -n 's/^  Path: //p')" "$H/snapshot"
 
 	on 1 start_server

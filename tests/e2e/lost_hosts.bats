@@ -36,14 +36,14 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	wait_until 20 replicas_added 3
 	kill_host 3
 	run dmg system erase
-	[[ $status = 1 && $output == *"nothing was erased"*$'\n'"    dmg system exclude --ranks $rank"* ]]
+	[[ $status = 1 && $output == *"nothing was erased"*"start its server"*"run dmg system exclude --ranks $rank"* ]]
 	dmg system exclude --ranks "$rank"
 	run dmg system erase
 	[[ $status = 1 && $output == *"nothing was erased"*"replica remove $NET.3"* ]]
 	[ -e "$H/1/scm0/superblock" ]
 	dmg system replica remove "$NET.3:$PORT"
 	run dmg system erase
-	[[ $status = 0 && $output == *"rank $rank: skipped"* ]]
+	[[ $status = 0 && $output == *"rank $rank: skipped"*"dmg storage format --force -l $NET.3"* ]]
 	write_control "'$NET.[1-2]'"
 	dmg storage format --wait
 	all_joined 2

@@ -135,7 +135,7 @@ format_host() {
 	on 1 wait_until 60 converged 2
 	on 3 start_server
 	wait_until 60 dmg system replica choose "$NET.3"
-	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep -B 1 'ms recover$' | grep "on $NET.3"; }
+	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep "daos_server ms recover on $NET.3"; }
 	wait_until 60 names_recovery
 }
 
