@@ -6,6 +6,7 @@
 
 #include "common/escape.h"
 #include "common/host_names.h"
+#include "common/manual.h"
 
 #define MIN_WIDTH  40
 #define SEPARATORS ",;.:"
@@ -25,10 +26,12 @@ static char *
 prepare(const struct diag_layout *l, const char *text)
 {
 	_cleanup_(strbuf_fini) struct strbuf whole = STRBUF_INIT, named = STRBUF_INIT;
+	_cleanup_(freep) char               *resolved = NULL;
 
 	if (str_empty(text))
 		return NULL;
-	strbuf_add(&whole, text);
+	resolved = manual_resolve(text);
+	strbuf_add(&whole, resolved ?: text);
 	if (whole.len > 0)
 		host_names_add_text(&named, diag_make_plain(whole.s));
 	if (strbuf_error(&whole) != 0 || strbuf_error(&named) != 0)
@@ -222,6 +225,16 @@ diag_reason(const struct diag_layout *l, const char *text)
 
 	if (shown != NULL)
 		add_prose(l, "", shown, strchr(shown, '\0'));
+}
+
+void
+diag_paragraph(const struct diag_layout *l, const char *text)
+{
+	_cleanup_(freep) char *resolved = manual_resolve(text);
+
+	text = resolved ?: text;
+	strbuf_pad(l->out, ' ', l->indent);
+	add_wrapped(l, l->margin + l->indent, text, strchr(text, '\0'));
 }
 
 void

@@ -40,6 +40,8 @@ unsigned diag_width(int fd);
 void diag_verdict(const struct diag_layout *l, const char *text);
 void diag_reason(const struct diag_layout *l, const char *text);
 void diag_fix(const struct diag_layout *l, const char *text);
+/* A notice or an event: escaped and wrapped between words, but not reworded. */
+void diag_paragraph(const struct diag_layout *l, const char *text);
 /* Like a fix, but without the label. */
 void diag_advice(const struct diag_layout *l, const char *text);
 

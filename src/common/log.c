@@ -16,6 +16,7 @@
 
 #include "common/diagnostic.h"
 #include "common/escape.h"
+#include "common/manual.h"
 #include "common/str.h"
 #include "common/user_file.h"
 
@@ -340,12 +341,16 @@ void
 log_write(enum log_level level, const char *file, int line, const char *fmt, ...)
 {
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT, shown = STRBUF_INIT;
+	_cleanup_(freep) char               *resolved = NULL;
+	const char                          *words;
 	va_list				     ap;
 
 	va_start(ap, fmt);
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
-	escape_add_part(&shown, strbuf_str(&text), text.len - str_ends(strbuf_str(&text), "\n"));
+	resolved = manual_resolve(strbuf_str(&text));
+	words    = resolved ?: strbuf_str(&text);
+	escape_add_part(&shown, words, strlen(words) - str_ends(words, "\n"));
 	if (!is_detailed(level) && shown.s != NULL)
 		(void)diag_make_plain(shown.s);
 	emit(level, file, line, strbuf_str(&text), strbuf_str(&shown));

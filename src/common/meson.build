@@ -24,6 +24,7 @@ room_sources = files(
   'keyval.c',
   'log.c',
   'logmask.c',
+  'manual.c',
   'marks.c',
   'names.c',
   'open_files.c',

@@ -17,6 +17,7 @@ unit_tests = [
   'inherit', 'keyval',
   'log',
   'logmask',
+  'manual',
   'memory',
   'names',
   'pci',
