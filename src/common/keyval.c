@@ -214,9 +214,16 @@ static int
 refuse_key(const char *key, const struct keyval_rules *rules, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf valid = STRBUF_INIT;
+	const char                          *near =
+            strlen(key) > 1 ? str_nearest(key, rules->allowed, rules->n_allowed) : NULL;
 
 	for (size_t i = 0; i < rules->n_allowed; i++)
 		strbuf_addf(&valid, "%s%s", i > 0 ? "," : "", rules->allowed[i]);
+	if (near != NULL)
+		return fault_plain(f, -EINVAL,
+				   "\"%s\" is not a %s property (valid: %s); " MARK_FIX
+				   "did you mean %s?",
+				   key, rules->what, strbuf_str(&valid), near);
 	return fault_plain(f, -EINVAL, "\"%s\" is not a %s property (valid: %s)", key, rules->what,
 			   strbuf_str(&valid));
 }

@@ -55,10 +55,12 @@ self_heal(const char *value, char **ret, struct fault *f)
 			rest = rest[n] == ';' ? rest + n + 1 : NULL;
 	}
 	if (rest != NULL && !str_eq(value, "none"))
-		return fault_plain(f, -EINVAL,
-				   "invalid value \"%.64s\" (valid: none, or of %s some in this "
-				   "order)",
-				   value, ALL_FLAGS);
+		return fault_plain(
+		    f, -EINVAL,
+		    "invalid value \"%.64s\" (valid: none, or one or more of exclude, "
+		    "pool_exclude and pool_rebuild, in this order and separated by "
+		    "';')",
+		    value);
 	*ret = strdup(value);
 	return *ret == NULL ? -ENOMEM : 0;
 }
@@ -87,6 +89,16 @@ sysprop_find(const char *key)
 		if (str_eq_nocase(table[i].p.key, key))
 			return &table[i].p;
 	return NULL;
+}
+
+const char *
+sysprop_nearest(const char *key)
+{
+	const char *keys[ARRAY_SIZE(table)];
+
+	for (size_t i = 0; i < ARRAY_SIZE(table); i++)
+		keys[i] = table[i].p.key;
+	return str_nearest(key, keys, ARRAY_SIZE(keys));
 }
 
 int

@@ -18,6 +18,8 @@ struct sysprop {
 const struct sysprop *sysprop_at(size_t i);
 /* By key in any case; NULL when there is none. */
 const struct sysprop *sysprop_find(const char *key);
+/* The key that a mistyped one was probably meant to be, or NULL. */
+const char *sysprop_nearest(const char *key);
 /*
  * Checks a value and gives its canonical form in fresh memory. -EINVAL with a plain fault that names what
  * is accepted, -EROFS for a computed property, -ENOMEM.

@@ -101,6 +101,17 @@ daosctl_pairs_fini(struct daosctl_pairs *p)
 
 /* ---- properties ---- */
 
+static int
+refuse_prop_key(const char *key, struct daosctl_error *e)
+{
+	const char *near = sysprop_nearest(key);
+
+	if (near == NULL)
+		return ctl_error_set(e, -EINVAL, "invalid system property key: %s", key);
+	return ctl_error_set(
+	    e, -EINVAL, "invalid system property key: %s; " MARK_FIX "did you mean %s?", key, near);
+}
+
 /* The key as the service has it and the value in canonical form, owned by the arena. */
 static int
 check_prop(struct ctl_arena *a, const struct daosctl_pair *from, const char **ret_key,
@@ -112,7 +123,7 @@ check_prop(struct ctl_arena *a, const struct daosctl_pair *from, const char **re
 	int                   r;
 
 	if (p == NULL)
-		return ctl_error_set(e, -EINVAL, "invalid system property key: %s", from->key);
+		return refuse_prop_key(from->key, e);
 	r = sysprop_value(p, from->value, &value, &f);
 	if (r != 0) {
 		fault_wrap(&f, "invalid system property value for %s", p->key);
@@ -216,8 +227,7 @@ daosctl_system_get_props(struct daosctl *c, const char *const *keys, size_t n,
 		const struct sysprop *p = sysprop_find(keys[i]);
 
 		if (p == NULL)
-			return ctl_error_set(e, -EINVAL, "invalid system property key: %s",
-					     keys[i]);
+			return refuse_prop_key(keys[i], e);
 		list[i] = ctl_readonly(p->key);
 	}
 	m.n_keys = n;

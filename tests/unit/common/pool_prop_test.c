@@ -146,6 +146,8 @@ test_settings_add_up(void **state)
 	assert_int_equal(pool_settings_add(&s, "space_rb:1,space:2", &f), -EINVAL);
 	assert_non_null(
 	    strstr(f.description, "\"space\" is not a settable property (valid: checkpoint,"));
+	assert_int_equal(pool_settings_add(&s, "rdfac:1", &f), -EINVAL);
+	assert_true(str_ends(f.description, "); did you mean rd_fac?"));
 	assert_int_equal(s.list.n, 3);
 	pool_settings_fini(&s);
 	assert_int_equal(pool_settings_add(&s, "rf:1,rd_fac:1", &f), -EINVAL);
