@@ -30,6 +30,7 @@ struct cli_error {
 	char         *verdict; /* owned; shown in the place of `text`; NULL for none */
 	struct strbuf details; /* lines between the verdict and the fix */
 	bool          is_told; /* the command's output has said it all: only the exit code remains */
+	bool          is_searched; /* scripts search `text` for what `verdict` lacks */
 };
 void cli_error_fini(struct cli_error *e);
 /* Overwrites *e. Returns err. */
@@ -111,7 +112,7 @@ struct cli_command {
 	/* Returns 0, or a negative errno with *e set. */
 	int (*run)(struct cli_call *call, void *args, struct cli_error *e);
 	bool        hidden;
-	bool        addition; /* not in DAOS 2.8; errors that list commands leave it out */
+	bool        addition; /* not in DAOS 2.8; suggested only if it is the nearest */
 	const void *data;     /* the program's own */
 	const char *hint;     /* of a group: shown for an unknown command below it; may be NULL */
 };
@@ -145,6 +146,8 @@ struct cli_app {
 	 * NULL. `call->globals` is filled. Returns 0 or a negative errno with *e set.
 	 */
 	int (*setup)(struct cli_call *call, void *args, struct cli_error *e);
+	/* Runs after a command has failed, to make its error clearer to people. May be NULL. */
+	void (*explain)(struct cli_call *call, struct cli_error *e);
 	/* Runs after the command, always when setup was entered. May be NULL. */
 	void (*teardown)(struct cli_call *call);
 };
@@ -203,6 +206,8 @@ void cli_print(const struct cli_call *call, const char *text);
 /* `ERROR: <text>` and `NOTICE: <text>` to stderr, in JSON mode too. */
 void cli_print_error(const char *text);
 void cli_print_notice(const char *text);
+/* Like log_notice(). Both kinds of notice are wrapped between words on a terminal. */
+void cli_notice(const char *fmt, ...) _printf_(1, 2);
 /* A notice of one unescaped line that may end in advice, in the layout of an error. */
 void cli_print_problem(const char *text);
 

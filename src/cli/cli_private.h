@@ -45,6 +45,13 @@ const char *cli_word_value(const struct cli_word *w);
 /* " POOL [FILE]": the words of a command as a usage line has them. */
 void cli_words_usage(const struct cli_word *words, struct strbuf *out);
 
+/* The long option that `word`, which may end in "=VALUE", was probably meant to be; or NULL. */
+const char *cli_nearest_option(const struct cli_app *app, const struct cli_path *path,
+			       const char *word);
+/* Sets the error for a word that is no command of the group, or for none (NULL). */
+int cli_refuse_command(const struct cli_app *app, const struct cli_command *group, const char *word,
+		       struct cli_error *e);
+
 /* The page of a command (NULL: of the program), or NULL. */
 const struct cli_page *cli_page_find(const struct cli_app *app, const struct cli_command *c);
 
@@ -61,6 +68,9 @@ struct cli_listing {
 int  cli_listing_init(struct cli_listing *list, const struct cli_app *app,
 		      const struct cli_command *parent);
 void cli_listing_fini(struct cli_listing *list);
+
+/* Prints the error that ends the program. */
+void cli_report_error(const struct cli_app *app, struct cli_error *e);
 
 /* Text of -h at a level. */
 int cli_help(const struct cli_app *app, const struct cli_path *path, unsigned width,

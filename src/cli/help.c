@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/cli_private.h"
+#include "common/manual.h"
 
 #define WIDTH_MAX 100 /* longer lines are hard to read */
 #define NAME_MAX_WIDTH 28 /* the text of a longer name begins on the next line */
@@ -43,9 +44,11 @@ word_length(const char *text)
 static void
 add_wrapped(struct strbuf *out, const char *text, size_t column, unsigned width)
 {
+	_cleanup_(freep) char *resolved = manual_resolve(text);
 	size_t room = width > column + 10 ? width - column : 10;
 	size_t used = 0;
 
+	text = resolved ?: text;
 	while (*text != '\0') {
 		bool   paragraph = *text == '\n';
 		size_t n;

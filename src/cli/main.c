@@ -10,7 +10,6 @@
 #include "cli/json.h"
 #include "common/escape.h"
 #include "common/fd_io.h"
-#include "common/host_names.h"
 #include "common/log.h"
 
 #define DEFAULT_WIDTH 80
@@ -52,50 +51,6 @@ cli_print(const struct cli_call *call, const char *text)
 		put_line(stdout, "", text);
 }
 
-/* Through the log, so that a log file gets it too. What was printed before must be seen before. */
-static void
-put_stderr(enum log_level level, const char *text)
-{
-	_cleanup_(freep) char *named = host_names_text(text);
-
-	(void)fflush(stdout);
-	log_lines(level, named != NULL ? diag_make_plain(named) : text);
-}
-
-void
-cli_print_error(const char *text)
-{
-	put_stderr(LOG_LEVEL_ERROR, text);
-}
-
-void
-cli_print_notice(const char *text)
-{
-	put_stderr(LOG_LEVEL_NOTICE, text);
-}
-
-static struct diag_layout
-stderr_layout(struct strbuf *out, enum log_level level)
-{
-	return (struct diag_layout){.out    = out,
-				    .width  = diag_width(STDERR_FILENO),
-				    .margin = (unsigned)(strlen(log_level_name(level)) + strlen(": "))};
-}
-
-void
-cli_print_problem(const char *text)
-{
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
-
-	(void)fflush(stdout);
-	diag_error(&l, text, NULL, NULL);
-	if (log_is_json() || strbuf_error(&out) != 0)
-		log_notice("%s", text);
-	else
-		log_lines(LOG_LEVEL_NOTICE, strbuf_str(&out));
-}
-
 void
 cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 		   const struct cli_error *e)
@@ -112,27 +67,6 @@ cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 		(void)fwrite(out.s, 1, out.len, stdout);
 }
 
-static void
-report(const struct cli_app *app, const struct cli_error *e)
-{
-	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
-	struct diag_layout                   l    = stderr_layout(&out, LOG_LEVEL_ERROR);
-	const char                          *text = e->verdict ?: e->text ?: "out of memory";
-
-	(void)fflush(stdout);
-	strbuf_add(&out, app->error_prefix);
-	l.margin += (unsigned)out.len;
-	diag_error(&l, text, strbuf_str(&e->details), e->resolution);
-	if (!log_is_json() && strbuf_error(&out) == 0) {
-		if (!e->is_told)
-			log_lines(LOG_LEVEL_ERROR, strbuf_str(&out));
-		return;
-	}
-	log_error("%s%s", app->error_prefix, e->text ? e->text : "out of memory");
-	if (e->resolution != NULL)
-		log_error("%s%s", app->error_prefix, e->resolution);
-}
-
 static int
 run_command(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -143,6 +77,8 @@ run_command(struct cli_call *call, void *args, struct cli_error *e)
 		r = app->setup(call, args, e);
 	if (r == 0)
 		r = call->command->run(call, args, e);
+	if (r != 0 && app->explain != NULL)
+		app->explain(call, e);
 	if (app->teardown != NULL)
 		app->teardown(call);
 	return r;
@@ -195,7 +131,7 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 			(void)cli_error_set(&e, r, "%s", strerror(-r));
 		cli_print_envelope(&call, NULL, NULL, &e);
 		if (r != 0)
-			report(app, &e);
+			cli_report_error(app, &e);
 	}
 	r = finish_output(app, r);
 	cli_error_fini(&e);

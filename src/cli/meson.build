@@ -7,6 +7,8 @@ room_sources = files(
   'manual.c',
   'pages.c',
   'parse.c',
+  'report.c',
+  'suggest.c',
   'table.c',
   'tree.c',
 )

@@ -23,6 +23,7 @@ struct parser {
 	const struct cli_word *word; /* next row for a word that is no command */
 	VEC(const struct cli_option *) seen;
 	bool help;
+	bool help_word; /* `help` stood for a command; the command that it asks about may follow */
 	bool unknown_command;
 	bool only_words; /* after "--": neither options nor commands */
 };
@@ -202,16 +203,47 @@ take_option(struct parser *p, const struct cli_option *o, void *base, const char
 }
 
 static int
+enter_command(struct parser *p, const struct cli_command *c)
+{
+	if (p->path.n == CLI_MAX_LEVELS)
+		return -E2BIG;
+	p->path.v[p->path.n++] = c;
+	p->word                = c->words;
+	if (!cli_command_has_children(p->app, c)) {
+		p->args = calloc(1, MAX(c->args_size, 1));
+		if (p->args == NULL)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+/* `name` is as it was typed; `word` is all that follows the dashes. */
+static int
+fail_unknown_option(struct parser *p, const char *name, size_t len, const char *word)
+{
+	const char *near = cli_nearest_option(p->app, &p->path, word);
+
+	if (near == NULL)
+		return cli_error_set(p->e, -EINVAL, "unknown flag `%.*s'", (int)len, name);
+	return cli_error_set(p->e, -EINVAL, "unknown flag `%.*s', did you mean `--%s'?", (int)len,
+			     name, near);
+}
+
+static int
 read_long(struct parser *p, const char *text)
 {
 	size_t                   len    = strcspn(text, "=");
 	const char              *value  = text[len] == '=' ? text + len + 1 : NULL;
 	void                    *base   = NULL;
 	const struct cli_option *option = find_option(p, 0, text, len, &base);
+	const struct cli_command *version;
 
-	if (option == NULL)
-		return cli_error_set(p->e, -EINVAL, "unknown flag `%.*s'", (int)len, text);
-	return take_option(p, option, base, value, true);
+	if (option != NULL)
+		return take_option(p, option, base, value, true);
+	version = cli_command_find(p->app, NULL, "version");
+	if (version != NULL && p->path.n == 0 && str_eq(text, "version"))
+		return enter_command(p, version);
+	return fail_unknown_option(p, text, len, text);
 }
 
 /* One word of short options: the first that takes a value takes the rest of the word. */
@@ -225,7 +257,7 @@ read_short(struct parser *p, const char *text)
 		const struct cli_option *o = find_option(p, *s, NULL, 0, &base);
 
 		if (o == NULL)
-			return cli_error_set(p->e, -EINVAL, "unknown flag `%c'", *s);
+			return fail_unknown_option(p, s, 1, text);
 		if (s == text && s[1] == '=')
 			return take_option(p, o, base, s + 2, false);
 		if (s == text && s[1] != '\0' && o != &help_option && o->type != CLI_BOOL)
@@ -244,21 +276,6 @@ push_word(struct cli_words *words, const char *word)
 		return -ENOMEM;
 	words->v             = v;
 	words->v[words->n++] = word;
-	return 0;
-}
-
-static int
-enter_command(struct parser *p, const struct cli_command *c)
-{
-	if (p->path.n == CLI_MAX_LEVELS)
-		return -E2BIG;
-	p->path.v[p->path.n++] = c;
-	p->word                = c->words;
-	if (!cli_command_has_children(p->app, c)) {
-		p->args = calloc(1, MAX(c->args_size, 1));
-		if (p->args == NULL)
-			return -ENOMEM;
-	}
 	return 0;
 }
 
@@ -294,6 +311,10 @@ read_word(struct parser *p, const char *word)
 
 		if (c != NULL)
 			return enter_command(p, c);
+		if (!p->only_words && str_eq(word, "help")) {
+			p->help_word = true;
+			return 0;
+		}
 		p->unknown_command = true;
 	}
 	return push_word(&p->call->extra, word);
@@ -402,106 +423,6 @@ check_required_words(struct parser *p)
 	return r;
 }
 
-static size_t
-drop_additions(const struct cli_command **v, size_t n)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < n; i++)
-		if (!v[i]->addition)
-			v[kept++] = v[i];
-	return kept;
-}
-
-/*
- * How far a word is from a command's, as users of 2.8.0 know it: changed, missing and needless letters count one each, but
- * a command that the word shares nothing with counts no more than the word's letters.
- */
-static unsigned
-word_distance(const char *word, const char *command)
-{
-	unsigned row[64];
-	size_t   n = strlen(command);
-
-	if (*word == '\0' || n >= ARRAY_SIZE(row))
-		return (unsigned)n;
-	for (size_t j = 0; j < n; j++)
-		row[j] = (unsigned)j;
-	row[n] = 0;
-	for (unsigned i = 0; word[i] != '\0'; i++) {
-		unsigned before = row[0]; /* of the letters up to here, without this one */
-
-		row[0] = i + 1;
-		for (size_t j = 0; j < n; j++) {
-			unsigned above = row[j + 1];
-
-			row[j + 1] =
-			    word[i] == command[j] ? before : MIN(before, MIN(above, row[j])) + 1;
-			before = above;
-		}
-	}
-	return row[n];
-}
-
-/* The command nearest to a word. One that is ours alone has to be nearer than all others. */
-static const struct cli_command *
-nearest_command(const char *word, const struct cli_command *const *v, size_t n,
-		unsigned *ret_distance)
-{
-	const struct cli_command *near = NULL;
-
-	for (unsigned additions = 0; additions < 2; additions++)
-		for (size_t i = 0; i < n; i++) {
-			unsigned d = word_distance(word, cli_command_word(v[i]));
-
-			if (v[i]->addition != (additions == 1) ||
-			    (near != NULL && d >= *ret_distance))
-				continue;
-			near          = v[i];
-			*ret_distance = d;
-		}
-	return near;
-}
-
-/* A word that is no command, or none where one is needed. */
-static int
-fail_command(struct parser *p)
-{
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-	const char               *word = p->call->extra.n > 0 ? p->call->extra.v[0] : NULL;
-	size_t                    n    = 0;
-	unsigned                  far  = 0;
-	const struct cli_command *group = cli_path_last(&p->path);
-	const struct cli_command *near = NULL;
-	_cleanup_(freep) const struct cli_command **children =
-	    cli_command_children(p->app, cli_path_last(&p->path), &n);
-
-	if (children == NULL)
-		return -ENOMEM;
-	if (word != NULL) {
-		strbuf_addf(&text, "Unknown command `%s'", word);
-		if (group != NULL && group->hint != NULL)
-			return cli_error_set(p->e, -EINVAL, "%s. %s", strbuf_str(&text), group->hint);
-		near = nearest_command(word, children, n, &far);
-	}
-	if (near != NULL && 2 * (size_t)far < strlen(cli_command_word(near)))
-		return cli_error_set(p->e, -EINVAL, "%s, did you mean `%s'?", strbuf_str(&text),
-				     cli_command_word(near));
-	n = drop_additions(children, n);
-	if (n == 1) {
-		strbuf_addf(&text,
-			    word ? ". You should use the %s command"
-				 : "Please specify the %s command",
-			    cli_command_word(children[0]));
-	} else {
-		strbuf_addf(&text, "%sPlease specify one command of: ", word ? ". " : "");
-		for (size_t i = 0; i < n; i++)
-			strbuf_addf(&text, "%s%s", i == 0 ? "" : (i + 1 == n ? " or " : ", "),
-				    cli_command_word(children[i]));
-	}
-	return cli_error_set(p->e, -EINVAL, "%s", strbuf_str(&text));
-}
-
 /* Frees the struct of a command that will not run. */
 static void
 drop_args(struct parser *p)
@@ -544,7 +465,7 @@ cli_parse(const struct cli_app *app, int argc, char *const *argv, unsigned width
 	if (app->json_offset != SIZE_MAX)
 		call->json = *(const bool *)((const char *)call->globals + app->json_offset);
 	call->command = cli_path_last(&p.path);
-	if (r == 0 && p.help) {
+	if (r == 0 && (p.help || (p.help_word && !p.unknown_command))) {
 		r        = cli_help(app, &p.path, width, help);
 		*ret_how = CLI_PARSED_HELP;
 		drop_args(&p);
@@ -557,7 +478,8 @@ cli_parse(const struct cli_app *app, int argc, char *const *argv, unsigned width
 	if (r == 0)
 		r = check_required_words(&p);
 	if (r == 0 && cli_command_has_children(app, call->command))
-		r = fail_command(&p);
+		r = cli_refuse_command(app, call->command,
+				       call->extra.n > 0 ? call->extra.v[0] : NULL, e);
 	vec_fini(&p.seen);
 	if (r != 0) {
 		drop_args(&p);

@@ -35,6 +35,14 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	"$BIN/daos_server" config check -o "$BATS_TEST_TMPDIR/server.yml"
 }
 
+@test "the help names the installed page of the manual" {
+	local docs
+	docs=$(realpath "$INSTALLED/share/doc/daos")
+	"$INSTALLED/bin/dmg" help | grep -F "$docs/glossary.md"
+	run "$INSTALLED/bin/daos_server" ms recover --help
+	[[ $output == *"$docs/recovery.md"* && $output != *' docs/'* ]]
+}
+
 @test "no link in the installed documentation is dead" {
 	cp -r "$INSTALLED/share/doc/daos" "$BATS_TEST_TMPDIR/"
 	rm "$BATS_TEST_TMPDIR/daos/examples/example.c" # another package has it

@@ -358,14 +358,30 @@ print_text(const char *title, const char *text)
 	}
 }
 
+/* A file also gets the error as scripts know it: in a last line, or in a command's line of failure. */
+static size_t
+length_for_people(const char *text)
+{
+	const char *last = memrchr(text, '\n', strlen(text) - (text[0] != '\0'));
+
+	if (last != NULL)
+		return str_starts(last, "\nERROR: ") && strstr(text, "ERROR: ") < last
+			   ? (size_t)(last - text)
+			   : strlen(text);
+	return !str_starts(text, "ERROR: ") && strcasestr(text, " command failed: ") != NULL
+		   ? 0
+		   : strlen(text);
+}
+
 /* What is for programs must not reach a person, whatever a case expects. */
 static bool
 is_for_people(const char *text)
 {
 	static const char *const marks[] = {"rpc error:", ": code = ", "desc = ", "*mgmt.", "*ctl.", "Req "};
+	size_t len = length_for_people(text);
 
 	for (size_t i = 0; i < ARRAY_SIZE(marks); i++)
-		if (strstr(text, marks[i]) != NULL) {
+		if (memmem(text, len, marks[i], strlen(marks[i])) != NULL) {
 			printf("# \"%s\" in a text for people\n", marks[i]);
 			return false;
 		}

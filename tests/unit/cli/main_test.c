@@ -92,10 +92,24 @@ run_echo(struct cli_call *call, void *args, struct cli_error *e)
 	return cli_error_set(e, -ENOENT, "no file %s; see dmg system health", call->extra.v[0]);
 }
 
+static int
+run_status(struct cli_call *call, void *args, struct cli_error *e)
+{
+	int r =
+	    cli_error_set(e, -EBUSY, "x failed: DER_BUSY(-1012): resource in use: it has handles");
+
+	e->daos_status = -1012;
+	return r;
+}
+
 static const struct cli_command commands[] = {
-    {.path = "good", .run = run_good},     {.path = "bad", .run = run_bad},
-    {.path = "silent", .run = run_silent}, {.path = "json", .run = run_json},
-    {.path = "ask", .run = run_ask},       {.path = "echo", .run = run_echo, .hidden = true},
+    {.path = "status", .run = run_status, .hidden = true},
+    {.path = "good", .run = run_good},
+    {.path = "bad", .run = run_bad},
+    {.path = "silent", .run = run_silent},
+    {.path = "json", .run = run_json},
+    {.path = "ask", .run = run_ask},
+    {.path = "echo", .run = run_echo, .hidden = true},
 };
 static const struct cli_app app = {
     .name         = "tool",
@@ -175,7 +189,13 @@ test_streams_and_exit_codes(void **state)
 	    {"-j good", "", "{\n  \"response\": null,\n  \"error\": null,\n  \"status\": 0\n}\n",
 	     "", 0},
 	    {"bad", "", "partial\n",
-	     "NOTICE: look\nERROR: tool: bad failed: no hosts\n  Fix: name some\n", 1},
+	     "NOTICE: look\nERROR: tool: bad failed: no hosts\n  Fix: name some\n"
+	     "ERROR: tool: bad failed: client: code = 503 description = \"no hosts\"\n",
+	     1},
+	    {"status", "", "",
+	     "ERROR: tool: x failed: it has handles\n  status DER_BUSY(-1012): resource in use\n"
+	     "ERROR: tool: x failed: DER_BUSY(-1012): resource in use: it has handles\n",
+	     1},
 	    {"echo a", "", "", "ERROR: tool: no file a\n  Fix: see:\n    dmg system health\n", 1},
 	    {"echo a;~dmg~system~erase", "", "",
 	     "ERROR: tool: no file a; dmg system erase; see dmg system health\n", 1},
@@ -189,12 +209,12 @@ test_streams_and_exit_codes(void **state)
 		 "\"Unknown command `nope'. Please specify one command of: ask, bad, good, json or "
 		 "silent\""),
 	     "ERROR: tool: Unknown command `nope'. Please specify one command of: ask, bad, good, "
-	     "json or silent\n",
+	     "json or silent\n  Fix: see what each does:\n    tool --help\n",
 	     1},
 	    {"ask", "yes\n", "sure? (yes/no)\ndone\n", "", 0},
 	    {"ask", "maybe\nyes\n",
-	     "sure? (yes/no)\nPlease type yes or no and then press enter:\nsure? (yes/no)\ndone\n", "",
-	     0},
+	     "sure? (yes/no)\nPlease type yes or no and then press enter:\nsure? (yes/no)\ndone\n",
+	     "", 0},
 	    {"ask", "no\n", "sure? (yes/no)\n", "ERROR: tool: consent not given\n", 1},
 	    {"ask", "\n", "sure? (yes/no)\n",
 	     "ERROR: Error reading input: unexpected newline\nERROR: tool: consent not given\n", 1},

@@ -207,6 +207,13 @@ test_refusals(void **state)
 	    {"-j storage scan -x", "unknown flag `x'", true},
 	    {"storage scan -x -j", "unknown flag `x'", false},
 	    {"storage scan -vx", "unknown flag `x'", false},
+	    {"storage scan --verbos", "unknown flag `verbos', did you mean `--verbose'?", false},
+	    {"storage scan --host=a", "unknown flag `host', did you mean `--host-list'?", false},
+	    {"storage scan --jsno", "unknown flag `jsno', did you mean `--json'?", false},
+	    {"pool query --verbos", "unknown flag `verbos'", false},
+	    {"pool --version", "unknown flag `version'", false},
+	    {"scan", "Unknown command `scan', did you mean `storage scan'?", false},
+	    {"help pool querry", "Unknown command `querry', did you mean `query'?", false},
 	    {"-v storage scan", "unknown flag `v'", false},
 	    {"storage scan -l", "expected argument for flag `-l, --host-list'", false},
 	    {"storage scan -l -v",
@@ -345,6 +352,9 @@ test_help_at_every_level(void **state)
 	    {"storage scan -h", "[scan command options]\n"},
 	    {"storage scan -h", "  tool [OPTIONS] storage scan [scan-OPTIONS]\n"},
 	    {"pool create -h", "pool create [create-OPTIONS] <label> [more...]\n"},
+	    {"help", "Usage:\n  tool [OPTIONS] <command>\n"},
+	    {"pool help", "  tool [OPTIONS] pool <create | destroy | query>\n"},
+	    {"help pool create", "pool create [create-OPTIONS] <label> [more...]\n"},
 	    {"srv slm -h --nope", "set-logmasks [set-logmasks-OPTIONS]"},
 	};
 
@@ -359,6 +369,21 @@ test_help_at_every_level(void **state)
 				 strbuf_str(&p.help));
 		drop(&p);
 	}
+}
+
+static void
+test_version_is_also_an_option_and_help_may_be_a_label(void **state)
+{
+	struct parsed p;
+
+	parse(&p, "-j --version");
+	assert_int_equal(p.r, 0);
+	assert_string_equal(p.call.command->path, "version");
+	drop(&p);
+	parse(&p, "pool create help");
+	assert_int_equal(p.how, CLI_PARSED_RUN);
+	assert_string_equal(p.args->name, "help");
+	drop(&p);
 }
 
 static void
@@ -390,6 +415,7 @@ main(void)
 	    cmocka_unit_test(test_inner_option_wins_over_global),
 	    cmocka_unit_test(test_custom_values_and_numbers),
 	    cmocka_unit_test(test_help_at_every_level),
+	    cmocka_unit_test(test_version_is_also_an_option_and_help_may_be_a_label),
 	    cmocka_unit_test(test_errors_wrap_and_carry_resolutions),
 	};
 

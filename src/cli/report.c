@@ -1,0 +1,150 @@
+/*
+ * Errors and notices on standard error. All go through the log, so that a log file gets them too.
+ * Standard output is flushed first: what was printed before must be seen before.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/cli_private.h"
+#include "common/der.h"
+#include "common/escape.h"
+#include "common/host_names.h"
+#include "common/log.h"
+#include "common/manual.h"
+
+static struct diag_layout
+stderr_layout(struct strbuf *out, enum log_level level)
+{
+	return (struct diag_layout){.out   = out,
+				    .width = diag_width(STDERR_FILENO),
+				    .margin =
+					(unsigned)(strlen(log_level_name(level)) + strlen(": "))};
+}
+
+/* ---- notices ---- */
+
+/* Returns false if the caller has to print the notice: only a terminal gets it wrapped. */
+static bool
+put_wrapped_notice(const char *text)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
+
+	if (l.width == 0 || log_is_json() || strchr(text, '\n') != NULL)
+		return false;
+	diag_paragraph(&l, text);
+	if (strbuf_error(&out) != 0)
+		return false;
+	log_lines(LOG_LEVEL_NOTICE, strbuf_str(&out));
+	return true;
+}
+
+static void
+put_stderr(enum log_level level, const char *text)
+{
+	_cleanup_(freep) char *resolved = manual_resolve(text);
+	_cleanup_(freep) char *named    = host_names_text(resolved ?: text);
+
+	if (named != NULL)
+		text = diag_make_plain(named);
+	(void)fflush(stdout);
+	if (level != LOG_LEVEL_NOTICE || !put_wrapped_notice(text))
+		log_lines(level, text);
+}
+
+void
+cli_print_error(const char *text)
+{
+	put_stderr(LOG_LEVEL_ERROR, text);
+}
+
+void
+cli_print_notice(const char *text)
+{
+	put_stderr(LOG_LEVEL_NOTICE, text);
+}
+
+void
+cli_notice(const char *fmt, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, fmt);
+	strbuf_vaddf(&text, fmt, ap);
+	va_end(ap);
+	(void)fflush(stdout);
+	if (!put_wrapped_notice(strbuf_str(&text)))
+		log_notice("%s", strbuf_str(&text));
+}
+
+void
+cli_print_problem(const char *text)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
+
+	(void)fflush(stdout);
+	diag_error(&l, text, NULL, NULL);
+	if (log_is_json() || strbuf_error(&out) != 0)
+		log_notice("%s", text);
+	else
+		log_lines(LOG_LEVEL_NOTICE, strbuf_str(&out));
+}
+
+/* ---- the error that ends a command ---- */
+
+/* "DER_BUSY(-1012): resource in use: REASON": the reason says more, so the status goes below it. */
+static void
+put_reason_first(struct cli_error *e)
+{
+	char        status[256];
+	const char *found, *reason;
+
+	if (e->daos_status == 0 || e->verdict != NULL || e->text == NULL)
+		return;
+	found = strstr(e->text, der_format(e->daos_status, status, sizeof(status)));
+	if (found == NULL || !str_starts(found + strlen(status), ": "))
+		return;
+	reason = found + strlen(status) + strlen(": ");
+	cli_error_reword(e, "%.*s%s", (int)(found - e->text), e->text, reason);
+	cli_error_add_reason(e, "status %s", status);
+	e->is_searched = true;
+}
+
+/* Scripts of DAOS 2.8 and of earlier releases match codes and contexts that people do not get. */
+static void
+put_text_for_scripts(const struct cli_app *app, const struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, line = STRBUF_INIT;
+
+	if (e->text == NULL || isatty(STDERR_FILENO))
+		return;
+	diag_add_plain(&plain, e->text);
+	if (!e->is_searched && str_eq(strbuf_str(&plain), e->text))
+		return;
+	strbuf_add(&line, app->error_prefix);
+	escape_add(&line, e->text);
+	log_lines(LOG_LEVEL_ERROR, strbuf_str(&line));
+}
+
+void
+cli_report_error(const struct cli_app *app, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_ERROR);
+
+	(void)fflush(stdout);
+	put_reason_first(e);
+	strbuf_add(&out, app->error_prefix);
+	diag_error(&l, e->verdict ?: e->text ?: "out of memory", strbuf_str(&e->details),
+		   e->resolution);
+	if (log_is_json() || strbuf_error(&out) != 0) {
+		log_error("%s%s", app->error_prefix, e->text ?: "out of memory");
+		if (e->resolution != NULL)
+			log_error("%s%s", app->error_prefix, e->resolution);
+	} else if (!e->is_told) {
+		log_lines(LOG_LEVEL_ERROR, strbuf_str(&out));
+		put_text_for_scripts(app, e);
+	}
+}
