@@ -1,6 +1,7 @@
 /* Looks the host list up on a loop of its own, since any thread may need the names first. */
 #include "control/hostlist_names.h"
 
+#include <arpa/inet.h>
 #include <string.h>
 
 #include "common/host_names.h"
@@ -8,11 +9,13 @@
 #include "config/config.h"
 #include "control/control_private.h"
 
-#define LOOKUP_MS 200
+#define LOOKUP_MS  200
+#define ADDRESS_MS 2000
 
 struct lookups {
 	struct loop         *loop;
 	struct loop_resolve *job; /* NULL when it has ended */
+	struct loop_ip      *ips; /* gets the results; may be NULL */
 };
 
 static void
@@ -20,6 +23,8 @@ on_resolved(const struct loop_ip *ips, size_t n, void *arg)
 {
 	struct lookups *x = arg;
 
+	if (x->ips != NULL)
+		memcpy(x->ips, ips, n * sizeof(*ips));
 	x->job = NULL;
 	loop_stop(x->loop);
 }
@@ -32,14 +37,14 @@ on_late(struct loop_timer *t, void *arg)
 
 /* The loop module records each name as soon as it is resolved. */
 static void
-look_up(const char *const *names, size_t n)
+look_up(const char *const *names, size_t n, uint64_t limit_ms, struct loop_ip *ret)
 {
-	struct lookups     x     = {0};
+	struct lookups     x     = {.ips = ret};
 	struct loop_timer *timer = NULL;
 
 	if (loop_new(&x.loop) == 0 && loop_timer_new(x.loop, on_late, x.loop, &timer) == 0 &&
 	    loop_resolve_start(x.loop, names, n, on_resolved, &x, &x.job) == 0) {
-		loop_timer_start(timer, LOOKUP_MS, 0);
+		loop_timer_start(timer, limit_ms, 0);
 		loop_run(x.loop);
 	}
 	(void)loop_resolve_free(x.job);
@@ -66,9 +71,46 @@ learn_hostlist(void *arg)
 			(void)vec_push(&names, hosts[i]); /* else the host keeps its address */
 	}
 	if (names.n > 0)
-		look_up(names.v, names.n);
+		look_up(names.v, names.n, LOOKUP_MS, NULL);
 	vec_fini(&names);
 	hostlist_free_hosts(hosts, n);
+}
+
+static int
+add_addresses(const struct loop_ip *ip, const char *port, struct hostset *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ip->n_all; i++) {
+		char                   text[INET_ADDRSTRLEN];
+		_cleanup_(freep) char *address =
+		    str_format("%s%s", inet_ntop(AF_INET, &ip->all[i], text, sizeof(text)), port);
+
+		r = address != NULL ? hostset_insert(out, address, NULL) : -ENOMEM;
+	}
+	return r;
+}
+
+int
+ctl_add_host_addresses(const char *const *hosts, size_t n, struct hostset *out)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *a = NULL;
+	const char                                 **names;
+	struct loop_ip                              *ips;
+	int                                          r = n > 0 ? ctl_arena_new(&a) : 0;
+
+	if (n == 0 || r < 0)
+		return r;
+	names = ctl_arena_alloc(a, n, sizeof(*names));
+	ips   = ctl_arena_alloc(a, n, sizeof(*ips));
+	for (size_t i = 0; names != NULL && i < n; i++)
+		names[i] = ctl_arena_take(a, strndup(hosts[i], strcspn(hosts[i], ":")));
+	r = ctl_arena_error(a);
+	if (r == 0)
+		look_up(names, n, ADDRESS_MS, ips);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = add_addresses(&ips[i], strchrnul(hosts[i], ':'), out);
+	return r;
 }
 
 void

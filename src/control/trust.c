@@ -5,9 +5,11 @@
 #include <daos_control/trust.h>
 
 #include "admin/revocation.pb-c.h"
+#include "common/hostlist.h"
 #include "common/ranks.h"
 #include "common/user_file.h"
 #include "control/control_private.h"
+#include "control/hostlist_names.h"
 #include "mgmt/system.pb-c.h"
 #include "security/revocation.h"
 
@@ -23,7 +25,9 @@ struct survey {
 	uint64_t                        digest;   /* of a replica's list */
 	struct rank_set                 ranks;    /* of the hosts that have answered */
 	VEC(const char *) others;                 /* addresses of the other ranks */
-	const char *unchecked;
+	VEC(const char *) failed;                 /* hosts with an error, as they were asked */
+	struct hostset *failed_addresses;
+	const char     *unchecked;
 };
 
 /* One host's answer, while it is judged. */
@@ -40,6 +44,8 @@ survey_fini(struct survey *s)
 	vec_fini(&s->expected_cas.list);
 	rank_set_fini(&s->ranks);
 	vec_fini(&s->others);
+	vec_fini(&s->failed);
+	(void)hostset_free(s->failed_addresses);
 }
 
 /* ---- one host ---- */
@@ -184,7 +190,11 @@ take_host(const char *host, const struct rpc_status *status, const ProtobufCMess
 		for (size_t i = 0; i < m->n_ranks; i++)
 			(void)rank_set_add(&s->ranks, m->ranks[i]); /* it may be no rank */
 		fold_answer(s, host, m);
+		return;
 	}
+	/* Without memory, the host is asked again by its address. */
+	if (status->fault.code != FAULT_CLIENT_CONNECTION_BAD_HOST)
+		(void)vec_push(&s->failed, ctl_arena_text(ctl_fold_memory(s->fold), host));
 }
 
 /* ---- the replicas ---- */
@@ -202,6 +212,14 @@ take_digest(const ProtobufCMessage *message, void *arg)
 	return r;
 }
 
+static bool
+has_failed(const struct survey *s, const char *address)
+{
+	bool failed = false;
+
+	return hostset_within(s->failed_addresses, address, &failed, NULL) == 0 && failed;
+}
+
 /* A retired host may be gone for good. */
 static int
 take_members(const ProtobufCMessage *message, void *arg)
@@ -212,6 +230,7 @@ take_members(const ProtobufCMessage *message, void *arg)
 
 	for (size_t i = 0; r == 0 && i < m->n_members; i++)
 		if (!rank_set_has(&s->ranks, m->members[i]->rank) &&
+		    !has_failed(s, m->members[i]->addr) &&
 		    !str_eq_nocase(m->members[i]->state, "adminexcluded"))
 			r = vec_push(&s->others,
 				     ctl_arena_text(ctl_fold_memory(s->fold), m->members[i]->addr));
@@ -319,6 +338,11 @@ daosctl_system_trust(struct daosctl *c, const struct daosctl_trust_req *req,
 		    "the revoked certificates");
 	r                = ask_hosts(c, &s, e);
 	query.state_mask = DAOSCTL_STATE_ALL;
+	/* A host that has failed under its name has not told its ranks, but must count once. */
+	if (r == 0 && req->all_members &&
+	    (hostset_new(&s.failed_addresses)
+		 ?: ctl_add_host_addresses(s.failed.v, s.failed.n, s.failed_addresses)) < 0)
+		r = ctl_error_set(e, -ENOMEM, "out of memory");
 	if (r == 0 && req->all_members)
 		ask_replica(c, &s,
 			    (struct ctl_sync_opts){
