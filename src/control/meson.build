@@ -64,6 +64,7 @@ room_sources = files(
   'rolling_restart.c',
   'rollout.c',
   'server.c',
+  'server_release.c',
   'smd.c',
   'storage.c',
   'support.c',

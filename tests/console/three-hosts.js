@@ -32,7 +32,7 @@ await withBrowser(origin, async (context) => {
     await see(page, '#devices .summary', '3 on 3 hosts');
     await see(page, '.events li', /pool_create.*tank/);
     await see(page, '#user', 'Signed in as admin');
-    await see(page, '#overview .facts', /Namedaos_serverVersion2\.8\.\d/);
+    await see(page, '#overview .facts', /Namedaos_serverDAOS version2\.8\.\dControl plane\d+\.\d+\.\d/);
     await see(page, '.replicas li', 'Leader');
     assert.equal(await page.locator('.replicas li').count(), 3);
     await see(page, '#capacity .facts', /Total\d.*SCM\d.*NVMe6\.\d GB/);

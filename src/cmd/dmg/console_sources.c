@@ -16,6 +16,7 @@
 #include "common/host_names.h"
 #include "common/hostlist.h"
 #include "common/timestamp.h"
+#include "control/server_release.h"
 #include "event_text.h"
 #include "health.h"
 #include "members.h"
@@ -290,6 +291,17 @@ write_version(struct daosctl *c, struct cli_json *j)
 	cli_json_set_string(j, "version", text);
 }
 
+/* Of the leader. Health reports servers with another one. */
+static void
+write_release(struct daosctl *c, const char *leader, struct cli_json *j)
+{
+	_cleanup_(strbuf_fini) struct strbuf release = STRBUF_INIT;
+
+	if (!str_empty(leader))
+		ctl_add_server_release(c, leader, &release);
+	cli_json_set_string(j, "release", strbuf_str(&release));
+}
+
 static int
 read_overview(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
 {
@@ -302,6 +314,7 @@ read_overview(struct dmg_console_reader *reader, struct console_read *read, stru
 	cli_json_object(j);
 	cli_json_set_string(j, "name", daosctl_system_name(reader->control));
 	write_version(reader->control, j);
+	write_release(reader->control, resp.leader, j);
 	cli_json_set_string(j, "leader", resp.leader);
 	cli_json_key(j, "replicas");
 	cli_json_array(j);

@@ -9,9 +9,10 @@ function renderReplica({ address, up }, leader) {
 }
 
 export function createOverview(root) {
-  return ({ name, version, leader, replicas }) => fill(root.querySelector('.content'), facts({
+  return ({ name, version, release, leader, replicas }) => fill(root.querySelector('.content'), facts({
     Name: name,
-    Version: version || 'Unknown',
+    'DAOS version': version || 'Unknown',
+    'Control plane': release !== '' && release,
     [leader ? 'Replicas' : 'Replicas, without a leader']:
       el('ul.replicas', replicas.map((replica) => renderReplica(replica, leader))),
   }));

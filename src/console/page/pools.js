@@ -6,17 +6,19 @@ import { List } from './list.js';
 
 const TIER_NAMES = { SCM: 'SCM', NVME: 'NVMe' };
 const MD_ON_SSD_NAMES = { SCM: 'Meta', NVME: 'Data' };
+const STATES_SHOWN_OTHERWISE = ['Ready', 'TargetsExcluded'];
 const FULLNESS = new Map([['POOL_FULL', ['bad', 'Full']], ['POOL_NEARLY_FULL', ['warn', 'Nearly full']]]);
 
 /** [tone, text] for everything about the pool that is not as usual. */
 function conditions(pool) {
+  const hasDisabledTargets = pool.disabled_targets > 0 || pool.state === 'TargetsExcluded';
   const rebuild = pool.rebuild?.derived_state;
   return [
     pool.error && ['bad', 'No answer'],
-    pool.state !== 'Ready' && [['Creating', 'Destroying'].includes(pool.state) ? 'busy' : 'warn', pool.state],
+    !STATES_SHOWN_OTHERWISE.includes(pool.state) && [['Creating', 'Destroying'].includes(pool.state) ? 'busy' : 'warn', pool.state],
     pool.values?.lost.ranks.length > 0 && ['bad', 'Values lost'],
     pool.values?.unavailable.ranks.length > 0 && ['bad', 'Values unavailable'],
-    pool.rebuild?.degraded ? ['warn', 'Degraded'] : pool.disabled_targets > 0 && ['warn', 'Targets disabled'],
+    pool.rebuild?.degraded ? ['warn', 'Degraded'] : hasDisabledTargets && ['warn', 'Targets disabled'],
     pool.fullness,
     rebuild && !['idle', 'done'].includes(rebuild) && [rebuild === 'busy' ? 'busy' : 'warn', `Rebuild ${rebuild}`],
   ].filter(Boolean);
