@@ -13,6 +13,9 @@
 #define FOREIGN_UNINITIALIZED    "system is uninitialized (storage format required?)"
 #define FOREIGN_EMPTY_GROUP      "empty group map (all ranks excluded?)"
 
+/* The same file: the text of a pool that is not found, which the library passes on without a code. */
+#define FOREIGN_NO_SUCH_LABEL "unable to find pool service with label "
+
 /* DAOS 2.8, src/control/server/mgmt_pool.go: refusals without a fault code. */
 #define FOREIGN_NO_TARGET_RANKS  "pool request contains zero target ranks"
 #define FOREIGN_NO_SERVICE_RANKS "unable to find any available service ranks"

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "common/str.h"
 #include "status_private.h"
 #include "text_private.h"
@@ -228,7 +229,7 @@ set_pool_message(struct rpc_status *s)
 	else if (s->pool_uuid != NULL)
 		s->message = str_format("unable to find pool service with uuid %s", s->pool_uuid);
 	else
-		s->message = str_format("unable to find pool service with label \"%s\"",
+		s->message = str_format(FOREIGN_NO_SUCH_LABEL "\"%s\"",
 					s->pool_label != NULL ? s->pool_label : "");
 }
 
@@ -472,7 +473,7 @@ raise_failure(struct fault *f, enum rpc_failure failure, const char *host, unsig
 	case RPC_FAILURE_LOOKUP_TIMED_OUT:
 		(void)fault_set(f, FAULT_CLIENT_CONNECTION_TIMED_OUT,
 				"the name lookup for the server at %s:%u timed out", host, port);
-		fault_resolve(f, "check the name service with getent hosts %s", host);
+		fault_resolve(f, "check the name service: " CMD("getent hosts " ARG), host);
 		return;
 	case RPC_FAILURE_NO_FILES:
 	case RPC_FAILURE_SILENT:

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Joins that must not affect other ranks, and the names by which servers know each other.
+bats_require_minimum_version 1.5.0
 load lib
 
 teardown() {
@@ -78,6 +79,21 @@ start_refused() {
 	start_server --auto-format
 	wait_until 15 engines_ready 1
 	[ "$(dmg_json system query --rank-hosts "several:$PORT" | jq '.response.members[0].rank')" = 0 ]
+}
+
+@test "a host that is listed by name has that name on a terminal, and counts once when it is down" {
+	new_hosts_system 2 1
+	private_hosts_file "$NET.1 host1" "$NET.2 host2"
+	write_control "'host[1-2]'"
+	named() { nsenter --mount -t "$HOST_NS" script -qec "stty cols 60; $DMG -o $H/conf/control.yml system $*" /dev/null </dev/null; }
+	named query -v | grep -E "$NET.2:$PORT .* Joined +host2"
+	named replica list | grep -E "^$NET.1:$PORT .* host1"
+	named leader-query | grep -F "Current Leader: $NET.1:$PORT (host1)"
+	run -0 named events
+	[[ ${#lines[@]} -gt 1 && $(tr -d '\r' <<<"$output" | wc -L) -le 60 ]]
+	on 2 stop_server
+	run -1 named certificates
+	[[ $output == *'1 host had errors'* ]]
 }
 
 @test "a server does not start when it would disagree with the others on a replica's address" {

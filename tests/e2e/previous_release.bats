@@ -342,6 +342,33 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	[ -z "$(find "$H"/?/scm0 -name superblock.erased -o -name '????????-????-????-????-????????????')" ]
 }
 
+# ---- what scripts search for: with the dmg of 0.4.0, in which it worked, and with this one ----
+
+# on_terminal DMG ARGUMENT…: as through ssh -t.
+on_terminal() { script -qec "stty cols 80 rows 24; $(printf '%q ' "$1" -o "$H/conf/control.yml" "${@:2}")" /dev/null </dev/null; }
+
+@test "0.4.0: a terminal keeps a verdict whole, and a pipe gets the code and the reason" {
+	local program
+	use_release 0.4.0
+	new_host
+	start_server
+	for program in "$PREVIOUS_BIN/dmg" "$DMG"; do
+		run -1 on_terminal "$program" system query
+		[[ $output == *'system is uninitialized (storage format required?)'* ]]
+	done
+	dmg storage format --wait
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	dmg pool create --scm-size=32MB tank
+	kv cont create tank box
+	for program in "$PREVIOUS_BIN/dmg" "$DMG"; do
+		DMG=$program dmg pool create --scm-size=32MB tank 2>&1 >/dev/null |
+			grep '^ERROR: dmg: pool create failed: server: code = 609 description = '
+		DMG=$program dmg pool destroy tank 2>/dev/null | grep '^Pool-destroy command failed: .*existing containers'
+	done
+	run -1 on_terminal "$DMG" pool destroy tank
+	[[ $output != *'code = '* && $output != *'existing containers'*'existing containers'* ]]
+}
+
 # ---- ways to start again: each runs with the releases in which it worked, and with these programs ----
 
 # run_programs_of VERSION

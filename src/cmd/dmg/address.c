@@ -56,7 +56,9 @@ dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 	if (resp.replica_changed)
 		strbuf_add(&out,
 			   "The replica has moved too: update mgmt_svc_replicas on all hosts.\n");
-	escape_addf(&out, "If pools have excluded them, run: dmg system reintegrate --ranks %s\n",
+	escape_addf(&out,
+		    "If pools have excluded them, run: " CMD(
+			"dmg system reintegrate --ranks " OPT_ARG) "\n",
 		    resp.ranks);
 	r = dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_result, &resp, NULL);
@@ -95,9 +97,10 @@ dmg_system_set_uuid(struct cli_call *call, void *args, struct cli_error *e)
 		cli_error_wrap(e, "system set-uuid failed");
 		return r;
 	}
-	escape_addf(&out,
-		    "Rank %u now has the UUID %s\n"
-		    "If pools have excluded it, run: dmg system reintegrate --ranks %u\n",
-		    rank, a->uuid, rank);
+	escape_addf(
+	    &out,
+	    "Rank %u now has the UUID %s\n"
+	    "If pools have excluded it, run: " CMD("dmg system reintegrate --ranks %u") "\n",
+	    rank, a->uuid, rank);
 	return dmg_print_text(call, &out, e);
 }

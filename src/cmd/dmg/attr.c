@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "common/keyval.h"
-#include "common/log.h"
 #include "dmg.h"
 
 #define MISSING_SHOWN 8
@@ -147,7 +146,7 @@ dmg_system_del_attr(struct cli_call *call, void *args, struct cli_error *e)
 	r     = pairs == NULL ? no_memory(&error)
 			      : daosctl_system_set_attrs(dmg_control(call), pairs, kv.list.n, &error);
 	if (r == 0 && unset.len > 0)
-		log_notice("not set, so not deleted: %s", strbuf_str(&unset));
+		cli_notice("not set, so not deleted: %s", strbuf_str(&unset));
 	return finish(call, r, &error, e);
 }
 

@@ -177,7 +177,7 @@ dmg_console(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return cli_error_set(e, r, "unable to start the console: %s%s",
 				     f.set ? f.description : strerror(-r),
-				     r == -EADDRINUSE ? "; choose another --port" : "");
+				     r == -EADDRINUSE ? "; " MARK_FIX "choose another --port" : "");
 	if (loop_post(c.loop, print_link, &c) != 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	loop_run(c.loop);

@@ -9,7 +9,6 @@
 
 #include "common/escape.h"
 #include "common/hostlist.h"
-#include "common/log.h"
 #include "common/ranks.h"
 #include "control/pool_size.h"
 #include "control/unmatched.h"
@@ -86,8 +85,8 @@ list(struct cli_call *call, const struct daosctl_smd_query_req *req, const struc
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	if (req->rank != DAOSCTL_ANY_RANK && resp.n_hosts > 0 && !any_rank)
-		log_notice("rank %u does not run on the hosts that answered; dmg system query -v "
-			   "lists the ranks and their hosts",
+		cli_notice("rank %u does not run on the hosts that answered; " CMD_NAME(
+			       "dmg system query -v") " lists the ranks and their hosts",
 			   req->rank);
 	r = dmg_host_errors(e, &resp.errors);
 	if (call->json) {
@@ -270,12 +269,12 @@ warn_of_failure(struct cli_call *call, const char *uuid)
 	if (!find_owner(call, uuid, &owner))
 		return;
 	if (owner.is_system)
-		log_notice("this drive has the engine's own metadata (SysXS): the whole of rank %u "
+		cli_notice("this drive has the engine's own metadata (SysXS): the whole of rank %u "
 			   "fails with it, and returns only after a format. To move its data "
 			   "first, follow \"Replace a drive by a format\" in docs/repair.md",
 			   owner.rank);
 	else
-		log_notice(
+		cli_notice(
 		    "the pools exclude its targets, which closes containers without redundancy");
 }
 
@@ -288,7 +287,7 @@ confirm_return(struct cli_call *call, const char *uuid, struct cli_error *e)
 
 	if (call->json || !isatty(STDIN_FILENO) || !find_owner(call, uuid, &owner))
 		return 0;
-	log_notice(
+	cli_notice(
 	    "the engine erases the drive's data, and the pools rebuild it from other copies; to "
 	    "avoid that, see \"Keep the data of a faulty drive\" in docs/repair.md");
 	(void)snprintf(rank, sizeof(rank), "%u", owner.rank);

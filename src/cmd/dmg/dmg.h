@@ -51,6 +51,13 @@ int dmg_parse_nonempty_hosts(const char *value, void *target, struct strbuf *why
 /* Prints a table and what stands behind it; the error of one that ran out of memory, or NULL. */
 int dmg_print_table(const struct cli_call *call, const struct cli_table *t, const char *after,
 		    struct cli_error *e);
+/*
+ * The name to show beside a control address on standard output, in fresh memory. NULL if it has none,
+ * and for anything but a terminal: scripts read these lines.
+ */
+char *dmg_host_name(const char *address);
+bool  dmg_has_host_name(const char *address);
+void  dmg_host_name_cell(struct cli_table *t, size_t column, const char *address);
 /* Prints a text, or fails when it ran out of memory. */
 int dmg_print_text(const struct cli_call *call, const struct strbuf *text, struct cli_error *e);
 /* `1.6 TB` in one of some buffers that are used in turn: for up to eight sizes of one text. */

@@ -155,7 +155,7 @@ add_json_line(const struct daosctl_events *events, struct strbuf *out)
 
 /* `TIME warning admin  pool_destroy (pool tank) failed: MESSAGE [by alice (admin) from 10.0.0.9]` */
 static void
-add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
+add_event(const struct daosctl_events *events, size_t index, struct strbuf *out)
 {
 	_cleanup_(dmg_event_text_fini) struct dmg_event_text text = {0};
 	const struct daosctl_event                          *e    = &events->v[index];
@@ -178,7 +178,17 @@ add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
 	if (text.caller.len > 0)
 		escape_addf(out, " [%s%s%s]", strbuf_str(&text.caller),
 			    serial[0] != '\0' ? ", certificate " : "", serial);
-	strbuf_add_char(out, '\n');
+}
+
+static void
+add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
+{
+	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
+
+	add_event(events, index, &line);
+	out->error = out->error ?: line.error;
+	diag_paragraph(&(struct diag_layout){.out = out, .width = diag_width(STDOUT_FILENO)},
+		       strbuf_str(&line));
 }
 
 static void
@@ -187,22 +197,22 @@ print_notices(const struct daosctl_events *events, bool was_stale, bool was_stal
 	_cleanup_(freep) char *replica = host_names_text(events->replica);
 
 	if (events->stale && !was_stale)
-		log_notice(
+		cli_notice(
 		    "no leader answered with the event history; these events are from replica "
 		    "%s and may lack the newest",
 		    replica ?: events->replica);
 	if (!events->stale && was_stale)
-		log_notice("the leader answers again");
+		cli_notice("the leader answers again");
 	if (events->stalled && !was_stalled)
-		log_notice("the leader %s cannot store events, so the newest are missing; check "
+		cli_notice("the leader %s cannot store events, so the newest are missing; check "
 			   "its free space and its log",
 			   replica ?: events->replica);
 	if (events->reset)
-		log_notice(
+		cli_notice(
 		    "the event history was replaced by an erase or a recovery; events may be "
 		    "missing here");
 	if (events->missed > 0)
-		log_notice("%" PRIu64 " events are missing here: they left the history before they "
+		cli_notice("%" PRIu64 " events are missing here: they left the history before they "
 			   "were read",
 			   events->missed);
 }
@@ -262,9 +272,10 @@ read_first(struct cli_call *call, const struct daosctl_events_req *req, struct d
 		return r;
 	ctl_event_unknown_ids(req->ids, &ids);
 	if (ids.len > 0)
-		log_notice("--id %s matches no event id that this dmg knows", strbuf_str(&ids));
+		cli_notice("--id %s matches no event id that this dmg knows", strbuf_str(&ids));
 	if (hosts.len > 0)
-		log_notice("the system has no rank on %s; dmg system query -v lists the hosts",
+		cli_notice("the system has no rank on %s; " CMD_NAME(
+			       "dmg system query -v") " lists the hosts",
 			   strbuf_str(&hosts));
 	return 0;
 }
@@ -345,7 +356,7 @@ dmg_system_events(struct cli_call *call, void *args, struct cli_error *e)
 		return fail(e, r, &error);
 	print_notices(&events, false, false);
 	if (!a->has_count && !a->follow && !call->json && req.count != 0 && events.n == req.count)
-		log_notice("showing the newest %u events; use --count all for the rest", req.count);
+		cli_notice("showing the newest %u events; use --count all for the rest", req.count);
 	r = print_events(call, &events, a->follow, e);
 	if (r == 0 && a->follow)
 		r = follow(call, req, &events, e);

@@ -14,6 +14,7 @@
 #include "common/ranks.h"
 #include "control/hostlist_names.h"
 #include "dmg.h"
+#include "explain.h"
 #include "help.h"
 #include "pool_values.h"
 #include "security/openssl_init.h"
@@ -219,6 +220,7 @@ main(int argc, char **argv)
 	    .pages        = dmg_help,
 	    .json_offset  = offsetof(struct dmg_globals, json),
 	    .setup        = setup,
+	    .explain      = dmg_explain,
 	};
 	int rc;
 

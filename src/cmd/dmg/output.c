@@ -1,6 +1,9 @@
 /*
  * Output that many commands share: tables and texts, and lists of JSON.
  */
+#include <unistd.h>
+
+#include "common/host_names.h"
 #include "common/ranks.h"
 #include "common/size.h"
 #include "dmg.h"
@@ -24,6 +27,30 @@ dmg_print_table(const struct cli_call *call, const struct cli_table *t, const ch
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	strbuf_add(&out, after);
 	return dmg_print_text(call, &out, e);
+}
+
+char *
+dmg_host_name(const char *address)
+{
+	_cleanup_(freep) char *name = isatty(STDOUT_FILENO) ? host_names_text(address) : NULL;
+
+	return str_eq(name, address) ? NULL : TAKE_PTR(name);
+}
+
+bool
+dmg_has_host_name(const char *address)
+{
+	_cleanup_(freep) char *name = dmg_host_name(address);
+
+	return name != NULL;
+}
+
+void
+dmg_host_name_cell(struct cli_table *t, size_t column, const char *address)
+{
+	_cleanup_(freep) char *name = dmg_host_name(address);
+
+	cli_table_cell(t, column, "%s", name ?: "-");
 }
 
 const char *

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/acl.h"
-#include "common/log.h"
 #include "common/pool_prop.h"
 #include "pool.h"
 
@@ -221,7 +220,7 @@ warn_of_unused_nsvc(const struct dmg_pool_create_args *a)
 	given = pool_settings_find(&s, "svc_rf");
 	rf    = given != NULL ? (unsigned)given->value.number : MIN((a->n_svc - 1) / 2, SVC_RF_MAX);
 	if (2 * rf + 1 != a->n_svc)
-		log_notice("--nsvc %u is %s svc_rf:%u, which means %u pool service replica%s",
+		cli_notice("--nsvc %u is %s svc_rf:%u, which means %u pool service replica%s",
 			   a->n_svc, given != NULL ? "overridden by" : "rounded down to", rf,
 			   2 * rf + 1, rf == 0 ? "" : "s");
 }

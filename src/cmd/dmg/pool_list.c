@@ -303,7 +303,8 @@ dmg_pool_list(struct cli_call *call, void *args, struct cli_error *e)
 	} else {
 		if (a->no_query && a->rebuild_only)
 			cli_print_notice("--rebuild-only matches no pool with --no-query, because "
-					 "only a query returns the rebuild state; omit --no-query");
+					 "only a query returns the rebuild state; " MARK_FIX
+					 "omit --no-query");
 		shown.any = list.n > 0;
 		for (size_t i = 0; r == 0 && i < list.n; i++)
 			if (is_shown(call, a, &list.v[i]))

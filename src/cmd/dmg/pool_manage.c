@@ -2,16 +2,17 @@
  * dmg pool: destroy, evict, extend, upgrade, rebuild, and what is done to single ranks; dmg container set-owner.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "common/acl.h"
 #include "common/escape.h"
-#include "common/log.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "pool.h"
 
 /*
  * The end of a command that says on standard output, too, how it went: `WHAT command succeeded`, or `failed`.
+ * Scripts find the reason there. A terminal shows it once, in the error.
  */
 static int
 report(struct cli_call *call, const char *what, const char *good, const char *bad, int r,
@@ -19,7 +20,10 @@ report(struct cli_call *call, const char *what, const char *good, const char *ba
 {
 	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
 
-	escape_addf(&line, "%s command %s\n", what, r == 0 ? good : bad);
+	if (r != 0 && !isatty(STDOUT_FILENO))
+		escape_addf(&line, "%s command %s: %s\n", what, bad, error->text);
+	else
+		escape_addf(&line, "%s command %s\n", what, r == 0 ? good : bad);
 	cli_print(call, strbuf_str(&line));
 	return r == 0 ? 0 : dmg_error(e, r, error);
 }
@@ -96,10 +100,11 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 	daosctl_set_timeout(c, 0);
 	r = daosctl_pool_extend(c, a->pool.s, a->ranks, &error);
 	if (enabled != NULL)
-		log_notice("in the pool already, so not added: ranks %s", enabled);
+		cli_notice("in the pool already, so not added: ranks %s", enabled);
 	if (disabled != NULL)
-		log_notice("still excluded from the pool: ranks %s; use dmg pool reintegrate for them",
-			   disabled);
+		cli_notice("still excluded from the pool: ranks %s; to bring them back, run: " CMD(
+			       "dmg pool reintegrate --ranks " OPT_ARG " " ARG),
+			   disabled, disabled, a->pool.s);
 	return report(call, "Extend", "succeeded", "failed", r, &error, e);
 }
 

@@ -241,8 +241,9 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 		    p->state);
 	if (p->layout != p->newest_layout)
 		strbuf_addf(&out,
-			    "Pool layout out of date (%u < %u) -- see `dmg pool upgrade` for "
-			    "details.\n",
+			    "Pool layout out of date (%u < %u) -- see `" CMD_NAME(
+				"dmg pool upgrade") "` for "
+						    "details.\n",
 			    p->layout, p->newest_layout);
 	add_health(&out, p);
 	add_space(&out, p);

@@ -96,7 +96,7 @@ dmg_warn_pool_values(const struct daosctl_pool *p)
 
 	if (v == NULL || (str_empty(v->lost.ranks) && str_empty(v->unavailable.ranks)))
 		return;
-	escape_addf(&text, "pool %s has %s values; see `dmg pool query %s`", name,
+	strbuf_addf(&text, "pool %s has %s values; see `" CMD("dmg pool query " ARG) "`", name,
 		    str_empty(v->lost.ranks) ? "unavailable" : "lost", name);
 	print_warning(strbuf_str(&text), NULL);
 }

@@ -8,7 +8,6 @@
 
 #include "common/foreign_phrases.h"
 #include "pool.h"
-#include "common/log.h"
 #include "control/reintegration.h"
 
 /* Ends a command whose request failed. */
@@ -152,6 +151,45 @@ count_idle_beside_stopped(const struct daosctl_pool_results *r)
 	return done > 0 ? idle : 0;
 }
 
+/* Labels of the failed pools that have the reason of pool `first`. False if an earlier one has it. */
+static bool
+list_pools_with_reason(const struct daosctl_pool_results *r, size_t first, struct strbuf *out)
+{
+	for (size_t i = 0; i < r->n; i++) {
+		if (!r->v[i].errored || !str_eq(r->v[i].msg, r->v[first].msg))
+			continue;
+		if (i < first)
+			return false;
+		strbuf_addf(out, "%s%s", out->len > 0 ? ", " : "", r->v[i].pool);
+	}
+	return true;
+}
+
+/* People get each reason once, with its pools and its advice. */
+static void
+group_rebuild_errors(struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
+		     bool skip_idle)
+{
+	const struct diag_layout layout   = cli_error_details(e);
+	size_t                   n_failed = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		n_failed += r->v[i].errored && !(skip_idle && is_idle(&r->v[i]));
+	if (n_failed < 2)
+		return;
+	cli_error_reword(e, "%zu pools did not %s a rebuild", n_failed, op);
+	e->is_searched = true;
+	for (size_t i = 0; i < r->n; i++) {
+		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+		if (!r->v[i].errored || (skip_idle && is_idle(&r->v[i])) ||
+		    !list_pools_with_reason(r, i, &text))
+			continue;
+		strbuf_addf(&text, ": %s", r->v[i].msg);
+		diag_error(&layout, strbuf_str(&text), NULL, NULL);
+	}
+}
+
 static int
 rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
 	      bool skip_idle)
@@ -162,7 +200,11 @@ rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_res
 		if (r->v[i].errored && !(skip_idle && is_idle(&r->v[i])))
 			strbuf_addf(&text, "%spool-rebuild %s failed on pool %s: %s",
 				    text.len > 0 ? ", " : "", op, r->v[i].pool, r->v[i].msg);
-	return text.len == 0 ? 0 : cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	if (text.len == 0)
+		return 0;
+	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	group_rebuild_errors(e, op, r, skip_idle);
+	return -EREMOTEIO;
 }
 
 static void
@@ -291,7 +333,8 @@ note_no_handles(const char *machine, const struct daosctl_pool_results *r)
 		if (r->v[i].count > 0 || r->v[i].errored)
 			return;
 	if (r->n > 0)
-		log_notice("no pool had a handle of %s; spell the name as `hostname -s` prints it there",
+		cli_notice("no pool had a handle of %s; spell the name as " CMD_NAME(
+			       "hostname -s") " prints it there",
 			   machine);
 }
 

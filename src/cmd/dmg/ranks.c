@@ -106,8 +106,8 @@ print_partial_erase(const struct daosctl_rank_results *resp)
 	if (rank_set_empty(&set))
 		return;
 	ranks = rank_set_text(&set);
-	text  = str_format("erased ranks: %s; fix the failed ranks and repeat the erase",
-			   ranks == NULL ? "?" : ranks);
+	text = str_format("erased ranks: %s; " MARK_FIX "fix the failed ranks and repeat the erase",
+			  ranks == NULL ? "?" : ranks);
 	if (text != NULL)
 		cli_print_notice(text);
 }

@@ -64,9 +64,10 @@ add_age(struct cli_table *t, uint64_t ms)
 int
 dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 {
-	static const char *const titles[] = {"Replica", "Role", "State", "Data Version", "Leader Heard",
-					     "Generation"};
-	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+	static const char *const titles[] = {"Replica",      "Role",       "State", "Data Version",
+					     "Leader Heard", "Generation", "Host"};
+	_cleanup_(cli_table_freep) struct cli_table *t     = NULL;
+	bool                                         named = false;
 	struct daosctl_replica_list_resp             resp;
 	struct daosctl_error                         error;
 	int r = daosctl_replica_list(dmg_control(call), &resp, &error);
@@ -76,6 +77,9 @@ dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 		cli_error_wrap(e, "system replica list failed");
 		return r;
 	}
+	for (size_t i = 0; !named && i < resp.n_replicas; i++)
+		named = dmg_has_host_name(resp.replicas[i].address);
+	t = cli_table_new(titles, ARRAY_SIZE(titles) - !named);
 	for (size_t i = 0; t != NULL && i < resp.n_replicas; i++) {
 		const struct daosctl_replica *one = &resp.replicas[i];
 		const char                   *generation = daosctl_replica_generation(&resp, i);
@@ -87,6 +91,8 @@ dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 		cli_table_cell(t, 3, "-");
 		cli_table_cell(t, 4, "-");
 		cli_table_cell(t, 5, "%s", str_empty(generation) ? "-" : generation);
+		if (named)
+			dmg_host_name_cell(t, 6, one->address);
 		if (one->answers)
 			cli_table_cell(t, 3, "%" PRIu64, one->data_version);
 		if (one->answers && one->role != DAOSCTL_REPLICA_LEADER)

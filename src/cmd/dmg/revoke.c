@@ -9,7 +9,6 @@
 
 #include "common/fd_io.h"
 #include "common/hostlist.h"
-#include "common/log.h"
 #include "common/timestamp.h"
 #include "common/user_file.h"
 #include "security/revocation.h"
@@ -154,7 +153,7 @@ warn_of(const char *const *hosts, size_t n, const char *what)
 					     NULL); /* the JSON output has them all */
 		text = hostset_text(set);
 	}
-	log_notice("%s: %s", text != NULL ? text : hosts[0], what);
+	cli_notice("%s: %s", text != NULL ? text : hosts[0], what);
 	(void)hostset_free(set);
 }
 
@@ -268,7 +267,7 @@ record_arguments(const struct arguments *list, bool undo)
 		struct fault f = FAULT_INIT;
 
 		if (sec_revocations_record(list->v[i], undo, &f) < 0)
-			log_notice("the directory of the CA has no record of this change: %s",
+			cli_notice("the directory of the CA has no record of this change: %s",
 				   f.description);
 	}
 }
@@ -281,10 +280,10 @@ explain_timeout(const struct daosctl_error *error, bool undo, struct cli_error *
 			 error->brief);
 	cli_error_add_reason(e, "some hosts may have the change");
 	free(e->resolution);
-	e->resolution =
-	    str_format("without a quorum, run as root on a replica: daos_server cert %s "
-		       "CERT; then see dmg system health",
-		       undo ? "unrevoke" : "revoke");
+	e->resolution = str_format(
+	    "without a quorum, run as root on a replica: %s; then check the system: " CMD(
+		"dmg system health"),
+	    undo ? CMD("daos_server cert unrevoke CERT") : CMD("daos_server cert revoke CERT"));
 }
 
 static int
@@ -317,8 +316,8 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, const struct argu
 		strbuf_addf(
 		    &out,
 		    "A serial number alone cannot be checked: a mistyped one locks nobody out.\n"
-		    "Compare it with serial= in dmg system events, or with: openssl x509 -noout "
-		    "-serial -in FILE\n");
+		    "Compare it with serial= in " CMD_NAME("dmg system events") ", or with: " CMD(
+			"openssl x509 -noout -serial -in FILE") "\n");
 	r = dmg_print_text(call, &out, e);
 	warn_of(resp.unreached, resp.n_unreached,
 		"not confirmed; a host gets the change as soon as it reaches the replicas");
