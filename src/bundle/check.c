@@ -52,8 +52,8 @@ rename_fault(const struct bundle *b, const struct memory_files *m, int err, stru
 	(void)fault_plain(f, err, "%s", text != NULL ? text : "out of memory");
 	free(text);
 	fault_resolve(f,
-		      "check this host's clock. Then, where the CA is: daos_server cert show DIR, "
-		      "and create the bundles again");
+		      "check this host's clock. Then check the certificates where the CA is: " CMD(
+			  "daos_server cert show DIR") ", and create the bundles again");
 	return err;
 }
 
@@ -144,8 +144,9 @@ bundle_check(const struct bundle *b, struct fault *f)
 {
 	for (enum bundle_part i = 0; i < BUNDLE_KEY; i++)
 		if (b->texts[i] != NULL && strstr(b->texts[i], "PRIVATE KEY-----") != NULL)
-			return fault_plain(
-			    f, -EINVAL, "%s also holds a private key; move the key to its own file",
-			    bundle_layout(b->role)->paths[i]);
+			return fault_plain(f, -EINVAL,
+					   "%s also holds a private key; " MARK_FIX
+					   "move the key to its own file",
+					   bundle_layout(b->role)->paths[i]);
 	return check_certificates(b, f) ?: bundle_check_config(b, f);
 }

@@ -144,7 +144,8 @@ load_template(const struct creation *c, struct cfg_server **ret, struct fault *f
 		return r;
 	if ((*ret)->n_engines == 0)
 		return fault_plain(f, -EINVAL,
-				   "%s has no engines; leave out --template to generate them on "
+				   "%s has no engines; " MARK_FIX
+				   "leave out --template to generate them on "
 				   "each host",
 				   path);
 	if ((*ret)->transport_config.allow_insecure)
@@ -152,7 +153,8 @@ load_template(const struct creation *c, struct cfg_server **ret, struct fault *f
 				   path);
 	if (!str_empty((*ret)->control_addr) && c->servers.n > 1)
 		return fault_plain(f, -EINVAL,
-				   "%s: all servers would have the same control_addr; use "
+				   "%s: all servers would have the same control_addr; " MARK_FIX
+				   "use "
 				   "control_iface",
 				   path);
 	if (!str_empty((*ret)->fault_path) && c->servers.n > 1) {
@@ -258,9 +260,9 @@ check_ca_exists(const char *dir, struct fault *f)
 			return path != NULL ? 0 : -ENOMEM;
 	}
 	(void)fault_plain(f, -ENOENT, "%s has no daosCA.crt, and --force creates no CA", dir);
-	fault_resolve(f,
-		      "bring the directory of the system's CA back. Only for a new system, leave "
-		      "out --force");
+	fault_resolve(f, "bring the directory of the system's CA back. " MARK_OR
+			 "Only for a new system, leave "
+			 "out --force");
 	return -ENOENT;
 }
 
@@ -339,7 +341,8 @@ prepare_bundle(struct creation *c, enum bundle_role role, struct fault *f)
 	} else if (c->opts->force) {
 		c->actions[role] = "replaced";
 	} else {
-		r = fault_plain(f, -EEXIST, "%s exists and differs; no bundle was written",
+		r = fault_plain(f, -EEXIST,
+				"%s exists and differs; " MARK_REASON "no bundle was written",
 				c->paths[role]);
 		fault_resolve(f, "give --force to replace it. The CA and the keys stay the same");
 		return r;

@@ -51,7 +51,8 @@ damaged(struct fault *f, const char *why)
 {
 	int r = fault_plain(f, -EBADMSG, "not a bundle, or a damaged one: %s", why);
 
-	fault_resolve(f, "copy the file that daos_server bundle create wrote again");
+	fault_resolve(f,
+		      "copy the file that " CMD_NAME("daos_server bundle create") " wrote again");
 	return r;
 }
 
@@ -91,8 +92,9 @@ bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 	if (root == NULL)
 		return damaged(f, len == 0 ? "it is empty" : "it is cut short, or not JSON");
 	if (version > VERSION)
-		return fault_plain(
-		    f, -EBADMSG, "a later release has made this bundle; install that release here");
+		return fault_plain(f, -EBADMSG,
+				   "a later release has made this bundle; " MARK_FIX
+				   "install that release here");
 	if (version != VERSION || role == NULL)
 		return damaged(f, "it has no version or no role");
 	while (!str_eq(role, bundle_layout(b.role)->name)) {
@@ -141,7 +143,8 @@ bundle_read(const char *path, struct bundle *ret, struct fault *f)
 
 	if (is_input && isatty(STDIN_FILENO))
 		return fault_plain(f, -EINVAL,
-				   "standard input is a terminal; redirect it from the bundle");
+				   "standard input is a terminal; " MARK_FIX
+				   "redirect it from the bundle");
 	if (is_input) {
 		data = calloc(1, BUNDLE_MAX_BYTES + 1);
 		len  = data != NULL ? read_all(STDIN_FILENO, data, BUNDLE_MAX_BYTES) : -ENOMEM;

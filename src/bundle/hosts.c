@@ -61,7 +61,8 @@ add_name(const char *name, void *arg)
 		return expand(name, x);
 	if (strchr(name, ':') != NULL)
 		return fault_plain(x->f, -EINVAL,
-				   "\"%.200s\": give a host name or an IPv4 address; set the port "
+				   "\"%.200s\": give a host name or an IPv4 address; " MARK_FIX
+				   "set the port "
 				   "with --port",
 				   name);
 	if (name[strspn(name, NAME_CHARS)] != '\0')

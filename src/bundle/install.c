@@ -167,9 +167,9 @@ check_ca(struct plan *p, struct fault *f)
 			  "nothing was installed: the bundle has another CA than %s, so it may "
 			  "belong to another system",
 			  t->path);
-	fault_resolve(f,
-		      "use a bundle from the directory of this system's CA. Only if this host is "
-		      "to trust other CAs from now on, give --force --replace-ca");
+	fault_resolve(f, "use a bundle from the directory of this system's CA. " MARK_OR
+			 "Only if this host is "
+			 "to trust other CAs from now on, give --force --replace-ca");
 	return -EEXIST;
 }
 
@@ -180,7 +180,7 @@ refuse_unreadable(const char *path, mode_t mode, const char *wanted, struct faul
 			  "nothing was installed: the owner of the key cannot read %s, whose mode "
 			  "is %04o",
 			  path, (unsigned)(mode & 07777));
-	fault_resolve(f, "chmod %s %s", wanted, path);
+	fault_resolve(f, CMD("chmod " ARG " " ARG), wanted, path);
 	return -EPERM;
 }
 
@@ -388,6 +388,8 @@ install_part(struct plan *p, enum bundle_part part, struct fault *f)
 	return r < 0 ? path_fault(f, r, "write", t->path) : 0;
 }
 
+#define REEXEC CMD("daos_server reexec")
+
 static void
 advise_service(const struct plan *p)
 {
@@ -402,12 +404,21 @@ advise_service(const struct plan *p)
 		    "a running daos_server needs a restart: it refuses a reload or a reexec "
 		    "that replaces its CA in one step. A restart stops its engines "
 		    "(docs/certificates.md)");
-	else if (replaced && layout->user != NULL)
+	else if (!replaced || layout->user == NULL)
+		return;
+	else if (!overwrites(&p->targets[BUNDLE_CONFIG]))
 		bundle_notify(
 		    p->opts->notice,
-		    "a running %s needs a reload for new certificates, and a restart for a new "
-		    "configuration; a server's restart stops its engines (docs/maintenance.md)",
-		    layout->program);
+		    "if %s runs, load the new certificates: " CMD("systemctl reload " ARG),
+		    layout->program, layout->program);
+	else if (p->bundle->role == BUNDLE_SERVER)
+		bundle_notify(p->opts->notice,
+			      "if daos_server runs, apply the new files: " REEXEC
+			      ". Its engines keep running. If a changed key needs a restart, "
+			      "reexec names the key and changes nothing");
+	else
+		bundle_notify(p->opts->notice,
+			      "if daos_agent runs, restart it to apply the new configuration");
 }
 
 int

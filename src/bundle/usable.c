@@ -116,12 +116,13 @@ check_system(const struct bundle *b, const struct bundle_kept *k, const struct c
 		bundle_notify(k->notice, "%s; correct the one that is outdated", strbuf_str(&text));
 		return 0;
 	}
-	(void)fault_plain(f, -EEXIST,
-			  "nothing was installed: this host could form a second system. %s",
-			  strbuf_str(&text));
-	fault_resolve(f,
-		      "give --force without --keep-config, or correct the file. If the bundle is "
-		      "outdated, create it again with the system's --replicas");
+	(void)fault_plain(
+	    f, -EEXIST,
+	    "nothing was installed: this host could form a second system. " MARK_REASON "%s",
+	    strbuf_str(&text));
+	fault_resolve(f, "give --force without --keep-config, or correct the file. " MARK_OR
+			 "If the bundle is "
+			 "outdated, create it again with the system's --replicas");
 	return -EEXIST;
 }
 

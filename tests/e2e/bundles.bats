@@ -208,6 +208,17 @@ commits() {
 	[ "$(configs)" = "$before" ]
 }
 
+@test "a new setting is applied by a reexec, and new certificates by a reload" {
+	create own --servers 127.0.0.1 --template template.yml
+	put daos_server own/server.bundle
+	"$BIN/daos_server" cert renew --days 2000 own
+	create own --force
+	put daos_server --force own/server.bundle 2>&1 | grep 'systemctl reload daos_server'
+	echo 'telemetry_port: 9191' | cat template.yml - >changed.yml
+	create own --force --servers 127.0.0.1 --template changed.yml
+	put daos_server --force own/server.bundle 2>&1 | grep 'apply the new files: daos_server reexec'
+}
+
 @test "only --replace-ca changes the CAs of a host, and replaced files are saved" {
 	put daos_server ca/server.bundle
 	"$BIN/daos_server" cert renew --days 2000 ca
