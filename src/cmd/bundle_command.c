@@ -130,12 +130,13 @@ bundle_command_load(struct bundle_args *a, enum bundle_role role, struct bundle 
 	int          r;
 
 	if (a->start && a->opts.dir != NULL)
-		return cli_error_set(e, -EINVAL,
-				     "the service does not read --dir; leave out --start");
+		return cli_error_set(
+		    e, -EINVAL, "the service does not read --dir; " MARK_FIX "leave out --start");
 	r = resolve_dir(a, &f) ?: bundle_read(a->file, ret, &f);
 	if (r == 0 && ret->role != role)
 		return cli_error_set(e, -EINVAL,
-				     "this is the %s bundle, which %s installs; give %s.bundle",
+				     "this is the %s bundle, which %s installs; " MARK_FIX
+				     "give %s.bundle",
 				     bundle_layout(ret->role)->name,
 				     bundle_layout(ret->role)->program, bundle_layout(role)->name);
 	r = r ?: bundle_relocate(ret, a->opts.dir, &f);
@@ -217,10 +218,11 @@ start_service(const char *unit, struct fault *f)
 		r = -errno;
 	if (r == 0 && status == 0)
 		return 0;
-	r = fault_plain(f, r ?: -EIO,
-			"the files are installed, but systemctl enable --now %s failed%s%s", unit,
-			r < 0 ? ": " : "", r < 0 ? strerror(-r) : "");
-	fault_resolve(f, "see journalctl -u %s", unit);
+	r = fault_plain(
+	    f, r ?: -EIO,
+	    "the files are installed, but " CMD_NAME("systemctl enable --now " ARG) " failed%s%s",
+	    unit, r < 0 ? ": " : "", r < 0 ? strerror(-r) : "");
+	fault_resolve(f, "read its log: " CMD("journalctl -u " OPT_ARG), unit);
 	return r;
 }
 

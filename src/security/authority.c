@@ -114,8 +114,8 @@ check_key(const struct entry *e, struct fault *f)
 
 	if (key != NULL && X509_check_private_key(e->cert, key) != 1) {
 		r = fault_plain(f, -EINVAL, "%s is not the key of %s", e->key_path, e->cert_path);
-		fault_resolve(f, "restore the key, or move the certificate away and run "
-				 "daos_server cert create");
+		fault_resolve(f, "restore the key, or move the certificate away and run: " CMD(
+				     "daos_server cert create CA_DIR"));
 	}
 	EVP_PKEY_free(key);
 	return r;
@@ -179,8 +179,8 @@ check_not_revoked(const struct authority *a, const struct entry *e, struct fault
 			  e->cert_path);
 	fault_resolve(f,
 		      "put the certificate and the key that replaced it under that name, or move "
-		      "both files away to get a new key. If the revocation was a mistake: dmg "
-		      "system revoke --undo FILE");
+		      "both files away to get a new key. " MARK_OR
+		      "If the revocation was a mistake: " CMD("dmg system revoke --undo FILE"));
 	return -EKEYREVOKED;
 }
 
@@ -234,8 +234,8 @@ foreign(const struct entry *e, const struct entry *ca, struct fault *f)
 				 : fault_plain(f, -EINVAL, "%s was not issued by %s", e->cert_path,
 					       ca->cert_path);
 
-	fault_resolve(
-	    f, "restore the CA that issued it, or move it away and run daos_server cert create");
+	fault_resolve(f, "restore the CA that issued it, or move it away and run: " CMD(
+			     "daos_server cert create CA_DIR"));
 	return r;
 }
 
@@ -251,7 +251,7 @@ check_dates(const struct entry *e, bool may_be_expired, struct fault *f)
 	if (info.validity == SEC_VALIDITY_NOT_YET_VALID)
 		resolution = "check the clock of this host";
 	else if (info.validity == SEC_VALIDITY_EXPIRED && !may_be_expired)
-		resolution = "renew it with daos_server cert renew, or at your CA";
+		resolution = "renew it at your CA, or with: " CMD("daos_server cert renew CA_DIR");
 	else
 		return 0;
 	r = fault_plain(f, -EINVAL, "%s",
@@ -359,7 +359,8 @@ renew_entry(const struct authority *a, struct entry *e, bool keep_serial, struct
 		return r;
 	if (e->cert_file_has_key)
 		return fault_plain(f, -EINVAL,
-				   "%s also holds a private key; move the key to its own file",
+				   "%s also holds a private key; " MARK_FIX
+				   "move the key to its own file",
 				   e->cert_path);
 	e->cert_is_new = true;
 	return sec_issue_sign(e->cert, a->end, keep_serial, a->entries[CA].key, f);
@@ -449,7 +450,7 @@ name_files(const struct authority *a, const char *name, struct entry *e, struct 
 	(void)fault_plain(f, -EEXIST, "%s exists already",
 			  fs_exists(e->cert_path) ? e->cert_path : e->key_path);
 	fault_resolve(f, "choose another name, or move the old files away; an old certificate "
-			 "stays valid until dmg system revoke ends it");
+			 "stays valid until " CMD_NAME("dmg system revoke") " ends it");
 	return -EEXIST;
 }
 
@@ -487,7 +488,7 @@ sec_authority_issue(const struct sec_authority_opts *opts, const struct sec_issu
 
 	if (r == 0 && ca->cert == NULL) {
 		r = fault_plain(f, -ENOENT, "cannot sign: %s does not exist", ca->cert_path);
-		fault_resolve(f, "name the directory of daos_server cert create");
+		fault_resolve(f, "name the directory of " CMD_NAME("daos_server cert create"));
 	}
 	if (r == 0)
 		r = load_ca_key(ca, f) ?: check_dates(ca, false, f);

@@ -162,7 +162,8 @@ explain(X509_STORE_CTX *ctx, const char *ca_path, uint32_t usages, struct fault 
 		(void)fault_plain(f, -EINVAL, "no CA in %s has signed %s, whose issuer is %s (%s)",
 				  ca_path, who, name_text(X509_get_issuer_name(cert), buf), reason);
 		fault_resolve(f,
-			      "install a certificate and key of a CA in %s. Only if the system "
+			      "install a certificate and key of a CA in %s. " MARK_OR
+			      "Only if the system "
 			      "still uses the issuing CA, add its certificate to that file",
 			      ca_path);
 		break;

@@ -334,8 +334,9 @@ check_same_ca(const struct sec_tls *tls, const struct sec_tls *fresh, struct fau
 		      "certificate file %s is not usable: it has another CA in place of the loaded "
 		      "one, so this host would lose all that still use that one",
 		      tls->paths.ca_cert);
-	fault_resolve(f, "put the previous files back. Only to replace the CA, keep the old and the "
-			 "new one in that file for one systemctl reload daos_server. "
+	fault_resolve(f, "put the previous files back. " MARK_OR
+			 "Only to replace the CA, keep the old and the new one in that file for "
+			 "one reload of the server. " MARK_OR
 			 "If the other hosts have the new CA already, restart this server "
 			 "(docs/certificates.md)");
 	return r;

@@ -46,7 +46,7 @@ sec_fault_revoked(struct fault *f, const char *path, const char *serial)
 			  "servers would refuse this one",
 			  path, serial);
 
-	fault_resolve(f, "install the certificate and the key that replaced it; see dmg system "
-			 "revoke --list");
+	fault_resolve(f, "install the certificate and the key that replaced it; this lists what is "
+			 "revoked: " CMD("dmg system revoke --list"));
 	return r;
 }

@@ -136,7 +136,8 @@ sec_identity_of_file(const char *path, struct sec_identity *ret, struct fault *f
 				"%s is the certificate of a CA, which only ca_cert can distrust",
 				path);
 	else if (n_leaves > 1)
-		r = fault_plain(f, -EINVAL, "%s holds %d certificates; name a file with only one",
+		r = fault_plain(f, -EINVAL,
+				"%s holds %d certificates; " MARK_FIX "name a file with only one",
 				path, n_leaves);
 	else if (sec_identity_of_cert(leaf, ret) < 0)
 		r = fault_plain(f, -ENOMEM, "out of memory");
@@ -167,11 +168,11 @@ sec_identity_of_argument(const char *text, struct sec_identity *ret, struct faul
 				   "hexadecimal digits",
 				   text);
 	if (skip == 0 && may_be_a_name(text))
-		return fault_plain(
-		    f, -EINVAL,
-		    "\"%s\" is no file; name the certificate's file, or write " SERIAL_PREFIX
-		    "%s if this is a serial number",
-		    text, text);
+		return fault_plain(f, -EINVAL,
+				   "\"%s\" is no file; " MARK_FIX
+				   "name the certificate's file, or write " SERIAL_PREFIX
+				   "%s if this is a serial number",
+				   text, text);
 	*ret = id;
 	return 0;
 }

@@ -133,7 +133,9 @@ warn_of(X509 *cert, const char *key, const char *path, struct sec_report *report
 	sec_inspect_cert(cert, &info);
 	if (info.validity != SEC_VALIDITY_EXPIRING && info.validity != SEC_VALIDITY_EXPIRED)
 		return;
-	r = fault_plain(&f, -EKEYEXPIRED, "%s; renew it with daos_server cert renew, or at your CA",
+	r = fault_plain(&f, -EKEYEXPIRED,
+			"%s; " MARK_FIX
+			"renew it at your CA, or with: " CMD("daos_server cert renew CA_DIR"),
 			sec_inspect_warning(path, &info, text, sizeof(text)));
 	sec_report_add(report, SEC_PROBLEM_NOTICE, key, r, &f);
 }

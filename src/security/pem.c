@@ -17,9 +17,12 @@
 /* Blanks and the bytes of a UTF-8 byte order mark. */
 #define PADDING " \t\r\xef\xbb\xbf"
 
-#define WHY_PKCS7 "it is a PKCS#7 bundle; convert it with openssl pkcs7 -print_certs"
+#define WHY_PKCS7(form)                                                                            \
+	"it is a PKCS#7 bundle; " MARK_FIX                                                         \
+	"convert it: " CMD("openssl pkcs7 -print_certs" form " -in OLD -out NEW")
 #define WHY_ENCRYPTED                                                                              \
-	"the key is encrypted with a passphrase; decrypt it with openssl pkey -in OLD -out NEW"
+	"the key is encrypted with a passphrase; " MARK_FIX                                        \
+	"decrypt it: " CMD("openssl pkey -in OLD -out NEW")
 
 struct reader {
 	const char *next;
@@ -138,14 +141,17 @@ refuse_other_formats(const char *data, size_t len, struct fault *f)
 	if (len == 0)
 		return fault_plain(f, -EINVAL, "it is empty");
 	if (str_starts(data, "$ANSIBLE_VAULT"))
-		return fault_plain(f, -EINVAL, "it is encrypted; run ansible-vault decrypt on it");
+		return fault_plain(f, -EINVAL,
+				   "it is encrypted; " MARK_FIX
+				   "decrypt it: " CMD("ansible-vault decrypt FILE"));
 	if (!may_be_der(data))
 		return 0;
 	if (is_der_of(ASN1_ITEM_rptr(PKCS12), data, len))
 		return fault_plain(f, -EINVAL,
-				   "it is a PKCS#12 archive; unpack it with openssl pkcs12 -noenc");
+				   "it is a PKCS#12 archive; " MARK_FIX
+				   "unpack it: " CMD("openssl pkcs12 -noenc -in OLD -out NEW"));
 	if (is_der_of(ASN1_ITEM_rptr(PKCS7), data, len))
-		return fault_plain(f, -EINVAL, WHY_PKCS7 " -inform DER");
+		return fault_plain(f, -EINVAL, WHY_PKCS7(" -inform DER"));
 	if (is_der_of(ASN1_ITEM_rptr(X509_SIG), data, len))
 		return fault_plain(f, -EINVAL, WHY_ENCRYPTED);
 	return 0;
@@ -155,7 +161,7 @@ static int
 not_found(const struct reader *r, const char *what, struct fault *f)
 {
 	if (str_eq(r->label, "PKCS7"))
-		return fault_plain(f, -EINVAL, WHY_PKCS7);
+		return fault_plain(f, -EINVAL, WHY_PKCS7(""));
 	if (r->line == 0)
 		return fault_plain(f, -EINVAL, "it holds no %s in PEM or DER format", what);
 	return fault_plain(f, -EINVAL, "it holds no %s; the block at line %u is of type %s", what,
@@ -197,7 +203,7 @@ add_pem_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
 		/* Windows certificate services give PKCS#7 chains this label. */
 		if (r == -EBADMSG && result == 0)
 			result = der != NULL && is_der_of(ASN1_ITEM_rptr(PKCS7), der, (size_t)n)
-				     ? fault_plain(f, r, WHY_PKCS7)
+				     ? fault_plain(f, r, WHY_PKCS7(""))
 				     : damaged(&reader, r, f);
 		OPENSSL_free(der);
 		if (r == -ENOMEM)

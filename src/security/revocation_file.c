@@ -46,8 +46,8 @@ sec_revocations_of_directory(const char *cert_dir, struct sec_revocations *l, st
 	(void)fault_plain(f, r, "cannot read %s/" SEC_REVOCATIONS_FILE ": %s", cert_dir,
 			  r == -EBADMSG ? "it is damaged or of a later release" : strerror(-r));
 	if (r == -EBADMSG)
-		fault_resolve(f, "move it away, and repeat dmg system revoke for each revoked "
-				 "certificate of that directory");
+		fault_resolve(f, "move it away, and revoke each revoked certificate of that "
+				 "directory again: " CMD("dmg system revoke FILE"));
 	return r;
 }
 

@@ -56,7 +56,7 @@ check_probe(const struct cfg_agent *cfg, enum cfg_severity broken, struct cfg_pr
 	return report(
 	    cfg, problems, broken, "", "daos_hwprobe",
 	    "is neither beside daos_agent nor on PATH, so no client would get a libfabric "
-	    "interface; install it, or list the interfaces in fabric_ifaces");
+	    "interface; " MARK_FIX "install it, or list the interfaces in fabric_ifaces");
 }
 
 static int

@@ -63,8 +63,9 @@ report_slow_rank(uint32_t rank)
 {
 	char text[96];
 
-	(void)snprintf(text, sizeof(text),
-		       "still trying: rank %u does not answer; see dmg system query", rank);
+	(void)marks_snprintf(text, sizeof(text),
+			     "still trying: rank %u does not answer; see " CMD("dmg system query"),
+			     rank);
 	cli_print_notice(text);
 }
 

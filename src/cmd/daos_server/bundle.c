@@ -141,7 +141,8 @@ generate_engines(struct installation *x, struct cli_error *e)
 
 	if (x->args->bundle.opts.dry_run && !scan->nvme.skip_prep)
 		return cli_error_set(e, -EINVAL,
-				     "the scan for engines prepares and resets drives; add "
+				     "the scan for engines prepares and resets drives; " MARK_FIX
+				     "add "
 				     "--skip-prep to --dry-run");
 	r = ds_generate(scan, &found, e);
 	if (r < 0) {
@@ -209,7 +210,8 @@ complete_config(struct installation *x, struct cli_error *e)
 		return bundle_command_fail(e, r, &f);
 	if (x->system->n_engines > 0 && has_scan_option(&x->args->scan))
 		return cli_error_set(e, -EINVAL,
-				     "the bundle has a template; leave out the options of config "
+				     "the bundle has a template; " MARK_FIX
+				     "leave out the options of config "
 				     "generate");
 	if (!keep && x->system->n_engines == 0) {
 		r = find_engines(x, e);
@@ -326,7 +328,7 @@ check_not_revoked(const struct installation *x, struct cli_error *e)
 				r = cli_error_set(
 				    e, -EKEYREVOKED,
 				    "nothing was installed: the bundle's %s is revoked "
-				    "(serial %s); use a bundle with the key that "
+				    "(serial %s); " MARK_FIX "use a bundle with the key that "
 				    "replaced it",
 				    bundle_layout(BUNDLE_SERVER)->paths[parts[i]], id->serial);
 		vec_fini(&chain.list);

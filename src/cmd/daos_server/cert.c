@@ -219,9 +219,9 @@ add_configured(struct listing *l, const struct ds_config_args *args)
 		return;
 	t = &cfg->transport_config;
 	if (t->allow_insecure || str_empty(t->ca_cert) || str_empty(t->cert)) {
-		l->status =
-		    cli_error_set(l->error, -ENOENT,
-				  "%s uses no certificates; name a file or directory", cfg->path);
+		l->status = cli_error_set(
+		    l->error, -ENOENT,
+		    "%s uses no certificates; " MARK_FIX "name a file or directory", cfg->path);
 	} else {
 		srv_revocation_read_copies(cfg, &l->revoked);
 		if (srv_revocation_check_file(cfg, t->cert, &f) < 0)
@@ -374,10 +374,11 @@ change_locally(struct cli_call *call, const struct ds_cert_args *a, bool undo, s
 	if (undo && changed == 0)
 		return cli_error_set(e, -ENOENT, "the certificate %s is not revoked on this host",
 				     id.serial);
-	(void)snprintf(line, sizeof(line),
-		       "This host refuses the certificate %s, and passes that on to the replicas.\n"
-		       "Check the other hosts with dmg system certificates.\n",
-		       id.serial);
+	(void)marks_snprintf(
+	    line, sizeof(line),
+	    "This host refuses the certificate %s, and passes that on to the replicas.\n"
+	    "Check the other hosts with " CMD("dmg system certificates") ".\n",
+	    id.serial);
 	cli_print(call, undo ? "This host accepts the certificate again, and passes that on to the "
 			       "replicas.\n"
 			     : line);

@@ -125,9 +125,10 @@ compare_with_scan(unsigned index, const struct cfg_fabric *fabric)
 	vec_foreach (&scan.ifs, row)
 		found = found || str_eq(row->netdev, fabric->fabric_iface);
 	if (!found)
-		log_notice("engine %u may not start: the scan does not find provider %s on %s; see "
-			   "daos_server network scan",
-			   index, fabric->provider, fabric->fabric_iface);
+		log_notice(
+		    "engine %u may not start: the scan does not find provider %s on %s; see " CMD(
+			"daos_server network scan"),
+		    index, fabric->provider, fabric->fabric_iface);
 	hw_fabric_fini(&scan);
 }
 

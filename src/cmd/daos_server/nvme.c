@@ -442,11 +442,13 @@ tell_unreachable(size_t found)
 	size_t n = hw_count_nvme(NULL);
 
 	if (n > found)
-		log_notice("%zu more drive%s on the PCI bus cannot be reached: an engine uses %s, or "
-			   "the driver needs the module for SPDK; daos_server nvme reset gives %s "
-			   "back to the kernel",
-			   n - found, n - found == 1 ? "" : "s", n - found == 1 ? "it" : "them",
-			   n - found == 1 ? "it" : "them");
+		log_notice(
+		    "%zu more drive%s on the PCI bus cannot be reached: an engine uses %s, or "
+		    "the driver needs the module for SPDK; " CMD_NAME(
+			"daos_server nvme reset") " gives %s "
+						  "back to the kernel",
+		    n - found, n - found == 1 ? "" : "s", n - found == 1 ? "it" : "them",
+		    n - found == 1 ? "it" : "them");
 }
 
 /* The drives of the configuration, or all. */

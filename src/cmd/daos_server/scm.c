@@ -181,9 +181,10 @@ judge_prepare(struct cli_call *call, const struct pbin_scm_prepare_resp *resp, s
 		return 0;
 	}
 	vec_foreach (&resp->bare_sockets, socket)
-		log_notice("socket %d has PMem modules but no region, and was not prepared; if it is "
-			   "to be used, run daos_server scm prepare --socket %d",
-			   (int)*socket, (int)*socket);
+		log_notice(
+		    "socket %d has PMem modules but no region, and was not prepared; if it is "
+		    "to be used, run " CMD_NAME("daos_server scm prepare --socket %d"),
+		    (int)*socket, (int)*socket);
 	switch (state) {
 	case PBIN_SCM_UNKNOWN:
 		return cli_error_set(e, -EPROTO, "failed to report state");

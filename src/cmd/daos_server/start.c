@@ -220,7 +220,8 @@ refuse_restart_keys(const struct ds_start_args *a, const struct srv_resume *resu
 	if (r < 0 || keys.len == 0)
 		return r;
 	return cli_error_set(e, -EINVAL,
-			     "%s changes keys that need a restart: %s; undo that, or restart "
+			     "%s changes keys that need a restart: %s; " MARK_FIX
+			     "undo that, or restart "
 			     "daos_server in maintenance (docs/maintenance.md)",
 			     cfg->path, strbuf_str(&keys));
 }
