@@ -180,7 +180,7 @@ cli_manual(const struct cli_app *app, unsigned section, const char *version, str
 			"the command's own option of the same name takes precedence.\n");
 	add_options(out, app->globals);
 	strbuf_add(out, ".SH EXIT STATUS\n0 when all went well, 1 otherwise.\n");
-	strbuf_add(out, ".SH SEE ALSO\nThe manual is in " MANUAL_DIR " below the prefix in which "
-			"the program is installed. docs/NAME.md means the page NAME.md there.\n");
+	strbuf_add(out, ".SH SEE ALSO\nThe pages of the manual, such as docs/troubleshooting.md, "
+			"are in " MANUAL_DIR " below the prefix of the installation.\n");
 	return r < 0 ? r : strbuf_error(out);
 }

@@ -1,6 +1,6 @@
 /*
- * References to the manual. Messages say "docs/NAME.md", which is right in the source tree and the
- * same on every host. Where they are shown to a person, that becomes the page on this host.
+ * References to the manual. Messages name a page as the source tree has it, such as
+ * "docs/repair.md". Where they are shown to a person, that becomes the page on this host.
  */
 #pragma once
 

@@ -48,7 +48,7 @@ other_ca() { "$TOP/scripts/make-certificates" --key ec:P-256 "$H/other"; }
 	sed -i "s/admin\./agent./" "$H/conf/control.yml"
 	run dmg system query
 	[ "$status" = 1 ]
-	[ "$output" = 'ERROR: dmg: system query failed: wrong certificate: it has the role agent
+	[ "$(for_people <<<"$output")" = 'ERROR: dmg: system query failed: wrong certificate: it has the role agent
   Fix: set cert and key in transport_config to admin.crt and admin.key' ]
 	[[ $(dmg_json system query 2>/dev/null | jq -r .error) == *'rpc error: code = PermissionDenied desc = version check failed for *mgmt.SystemQueryReq: rpc error: code = PermissionDenied desc = component mismatch (req: "admin" != cert: "agent")'* ]]
 }

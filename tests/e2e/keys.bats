@@ -96,6 +96,7 @@ use() {
 		'system revoke 01' 'server set-logmasks'; do
 		# shellcheck disable=SC2086
 		fails 'viewer does not have permission' as eve $command
+		output=$(grep -v '^Pool-destroy command failed: ' <<<"$output" | for_people)
 		[[ $output != *'rpc error'* && $output != *mgmt.* && $output != *permission*permission* ]]
 	done
 
@@ -437,8 +438,8 @@ replicates() {
 	fails 'may be stale' dmg system certificates -l "$NET.2,$NET.4"
 	grep -x '  Revoked certificates: 1' <<<"$output"
 	wait_until 60 grep -x '    daos_server cert unrevoke CERT' "$H/gave-up"
-	[ "$(grep -c 'has no quorum' "$H/gave-up")" = 1 ]
-	[[ $(cat "$H/gave-up") != *'ms recover'* ]]
+	[ "$(for_people <"$H/gave-up" | grep -c 'has no quorum')" = 1 ]
+	[[ $(for_people <"$H/gave-up") != *'ms recover'* ]]
 	on 1 start_server
 	wait_until 30 refuses 1 bob
 	wait_until 30 holds 'length == 1' --id revocation_made_locally

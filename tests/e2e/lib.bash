@@ -215,6 +215,8 @@ stop_server() {
 run_server() { run timeout 30 "$BIN/daos_server" start -o "$H/conf/server.yml" "$@"; }
 
 dmg() { "$DMG" -o "$H/conf/control.yml" "$@"; }
+# for_people: an error on standard input without its last line, if that repeats it for scripts.
+for_people() { sed '1!{${/^ERROR: /d}}'; }
 dmg_json() { if [ -n "${polling:-}" ]; then normal_build dmg -j "$@"; else dmg -j "$@"; fi; }
 # normal_build COMMAND…: with the dmg and daos_kv of the normal build, unless the test has chosen others.
 normal_build() {

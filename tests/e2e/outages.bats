@@ -37,14 +37,14 @@ says() { wait_until 15 grep -q "$2" "$H/$1" || { cat "$H/$1"; return 1; }; }
 	run -1 bounded -j system cleanup client
 	[ "$(grep -c '"pool_id"' <<<"$output")" = 3 ]
 	run -1 bounded system cleanup client
-	[[ ${#lines[@]} = 1 && $output == *'until a majority of its service ranks run'* ]]
+	[[ $(for_people <<<"$output" | wc -l) = 1 && $output == *'until a majority of its service ranks run'* ]]
 	run -1 bounded pool get-prop alone
 	[[ $output == *"any available service ranks"*"rank $rank does not run"* ]]
 	run -1 bounded system set-prop pool_scrub_mode:lazy
 	[[ $output == *'all others did'* ]]
 	dmg pool get-prop tank scrub | grep lazy
 	run -1 bounded pool list
-	[ "$(grep -c 'Query on pool "alone"' <<<"$output")" = 1 ]
+	[ "$(for_people <<<"$output" | grep -c 'Query on pool "alone"')" = 1 ]
 
 	HUNG=${HOSTS[3]}
 	kill -STOP "$HUNG"
@@ -82,7 +82,7 @@ says() { wait_until 15 grep -q "$2" "$H/$1" || { cat "$H/$1"; return 1; }; }
 	kill_host $(((was + 1) % 3 + 1))
 	wait_until 20 grep -q 'no longer leads' "$H/$was/log/server.log"
 	run -1 bounded pool list
-	[ "$(grep -c 'no quorum' <<<"$output")" = 1 ]
+	[ "$(for_people <<<"$output" | grep -c 'no quorum')" = 1 ]
 	[[ ${lines[0]} == *'"tank", "vat"'*'the management service has no quorum: 1 of 3'* ]]
 }
 

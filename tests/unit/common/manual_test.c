@@ -15,7 +15,7 @@ static void
 only_references_to_installed_pages_change(void **state)
 {
 	static const char *const unchanged[] = {
-	    "see docs/absent.md",
+	    "see docs/backup.md",
 	    "cannot open /srv/docs/repair.md",
 	    "cannot open \"docs/repair.md\"",
 	    "run " CMD("dmg system backup docs/repair.md"),
