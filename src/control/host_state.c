@@ -32,6 +32,28 @@ ctl_host_read_contact(struct ctl_host_state *h, const struct rpc_status *status)
 	h->health.contact = HEALTH__HOST__CONTACT__UNSUPPORTED; /* unless it gives its facts */
 }
 
+static Health__Host__TlsFailure
+tls_failure_of(const struct rpc_status *status)
+{
+	/* A server refuses the calls on an open connection once it learns of a revocation. */
+	if (status->code == RPC_UNAUTHENTICATED && !status->local)
+		return HEALTH__HOST__TLS_FAILURE__TLS_OWN_REVOKED;
+	switch (status->tls) {
+	case RPC_TLS_NONE:
+		return HEALTH__HOST__TLS_FAILURE__TLS_NONE;
+	case RPC_TLS_PEER_UNTRUSTED:
+		return HEALTH__HOST__TLS_FAILURE__TLS_PEER_UNTRUSTED;
+	case RPC_TLS_PEER_REVOKED:
+		return HEALTH__HOST__TLS_FAILURE__TLS_PEER_REVOKED;
+	case RPC_TLS_OWN_UNTRUSTED:
+		return HEALTH__HOST__TLS_FAILURE__TLS_OWN_UNTRUSTED;
+	case RPC_TLS_OWN_REVOKED:
+		return HEALTH__HOST__TLS_FAILURE__TLS_OWN_REVOKED;
+	default:
+		return HEALTH__HOST__TLS_FAILURE__TLS_OTHER;
+	}
+}
+
 void
 ctl_host_set_failure(struct ctl_host_state *h, const struct rpc_status *status)
 {
@@ -59,6 +81,7 @@ ctl_host_set_failure(struct ctl_host_state *h, const struct rpc_status *status)
 			h->health.failure = HEALTH__HOST__FAILURE__NO_ROUTE;
 		}
 		h->health.error = ctl_readonly(ctl_arena_text(h->memory, text));
+		h->health.tls_failure = tls_failure_of(status);
 		if (code == FAULT_SECURITY_INVALID_CERT || status->tls != RPC_TLS_NONE)
 			h->health.failure = HEALTH__HOST__FAILURE__TLS;
 	}

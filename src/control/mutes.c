@@ -137,6 +137,7 @@ offer_finding(struct choice *x, const struct health_item *item)
 	mute->pool    = ctl_readonly(item->pool);
 	mute->summary = ctl_readonly(ctl_arena_text(x->memory, item->summary));
 	mute->level   = item->level;
+	mute->variant = item->variant;
 	return ctl_arena_error(x->memory) ?: offer(x, mute);
 }
 

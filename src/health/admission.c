@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "health/fix_commands.h"
 #include "health/pool_usage.h"
 
 #define POOL_NAMES_MAX 50
@@ -178,17 +179,19 @@ choose_treatment(struct request *x)
 			continue;
 		if (reservation_is_reintegrating(r))
 			return refuse_take(x, EBUSY,
-					   str_format("%s is being reintegrated; wait for that: "
-						      "dmg system maintenance exit %s",
+					   str_format("%s is being reintegrated; " MARK_FIX
+						      "wait for that: " CMD(
+							  "dmg system maintenance exit " HOST_ARG),
 						      r->name, r->name));
 		n_drained += reservation_is_drain(r);
 		n_degraded += reservation_is_degraded(r);
 	}
 	if (!drains && n_drained > 0 && n_drained < x->n_chosen)
-		return refuse_take(x, EINVAL,
-				   str_format("only some of %s are drained; name the others in a "
-					      "command of their own, or add --drain",
-					      x->asked->hosts));
+		return refuse_take(
+		    x, EINVAL,
+		    str_format("only some of %s are drained; " MARK_FIX
+			       "name the others in a command of their own, or add --drain",
+			       x->asked->hosts));
 	drains |= n_drained > 0;
 	if (drains && x->asked->degrade)
 		return refuse_take(x, EINVAL, strdup("--degrade does not apply to a drain"));
@@ -242,11 +245,10 @@ announce(struct request *x)
 					 noun, strbuf_str(&pools)));
 	else
 		add_note_take(
-		    x,
-		    str_format(
-			"Hold: %s %s will take no new client until dmg system maintenance exit, "
-			"and I/O that needs the ranks waits; --degrade or --drain keeps pools open",
-			noun, strbuf_str(&pools)));
+		    x, str_format("Hold: %s %s will take no new client until " NAME_MAINTENANCE_EXIT
+				  ", and I/O that needs the ranks waits; --degrade or --drain "
+				  "keeps pools open",
+				  noun, strbuf_str(&pools)));
 }
 
 /* ---- the verdict ---- */
@@ -289,14 +291,18 @@ attach_report(struct request *x)
 static void
 advise_allow_unavailable(const struct request *x, struct strbuf *text)
 {
-	const char *quote = strchr(x->asked->hosts, '[') != NULL ? "'" : "";
+	char duration[48] = "";
 
-	strbuf_addf(text,
-		    "; to accept that these pools are unavailable until the hosts are back: dmg "
-		    "system maintenance enter %s%s%s --allow-unavailable",
-		    quote, x->asked->hosts, quote);
 	if (x->asked->duration_s != 0)
-		strbuf_addf(text, " --duration %" PRIu64 "s", x->asked->duration_s);
+		(void)snprintf(duration, sizeof(duration), " --duration %" PRIu64 "s",
+			       x->asked->duration_s);
+	strbuf_addf(
+	    text,
+	    "; " MARK_FIX
+	    "to accept that these pools are unavailable until the hosts are back: " CMD_HARM(
+		ENTER_MAINTENANCE,
+		"dmg system maintenance enter " HOST_ARG " --allow-unavailable%s"),
+	    x->asked->hosts, duration);
 }
 
 static bool

@@ -95,17 +95,16 @@ withhold(struct health_item *item, unsigned known)
 {
 	for (size_t i = 0; i < HEALTH_MAX_STEPS; i++) {
 		const char *check = advice_check_first(item->steps[i].action, known);
-		int         kept  = item->steps[i].at;
-		char       *fix;
 
 		if (check == NULL)
 			continue;
-		fix = str_format("%.*s%s%s", kept, item->fix, kept > 0 ? "; " : "", check);
-		if (fix == NULL)
+		for (size_t k = i; k < HEALTH_MAX_STEPS; k++) {
+			free(item->steps[k].text);
+			item->steps[k] = (struct health_item_step){0};
+		}
+		item->steps[i].text = strdup(check);
+		if (item->steps[i].text == NULL)
 			return -ENOMEM;
-		free(item->fix);
-		item->fix = fix;
-		memset(&item->steps[i], 0, (HEALTH_MAX_STEPS - i) * sizeof(item->steps[0]));
 		item->steps[i].action = ADVICE_INSPECT;
 		break;
 	}

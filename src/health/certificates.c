@@ -2,23 +2,24 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/foreign_phrases.h"
 #include "health/health_private.h"
 
-#define DAY_S (24 * 60 * 60LL)
+#define DAY_S     (24 * 60 * 60LL)
+#define TLS(name) HEALTH__HOST__TLS_FAILURE__TLS_##name
 
 #define FIX_REVOKED_SERVER                                                                         \
 	FIX(RENEW_CERTIFICATES, "on these hosts, install a server certificate and key that are "   \
-				"not revoked (daos_server cert issue); then: systemctl reload "    \
-				"daos_server. To see who revoked it: dmg system revoke --list")
+				"not revoked (" NAME_CERT_ISSUE "); then: " RUN_SYSTEMCTL_RELOAD   \
+				". To see who revoked it: " RUN_REVOKE_LIST)
 #define FIX_REVOKED_COLLECTOR                                                                      \
-	FIX(RENEW_CERTIFICATES,                                                                    \
-	    "the server that made this report, usually the leader, needs a certificate and key "   \
-	    "that are not revoked (daos_server cert issue) and a reload. To see who revoked it: "  \
-	    "dmg system revoke --list")
+	FIX(RENEW_CERTIFICATES, "the server that made this report, usually the leader, needs a "   \
+				"certificate and key that are not revoked (" NAME_CERT_ISSUE       \
+				") and a reload. To see who revoked it: " RUN_REVOKE_LIST)
 #define FIX_REVOKED_CALLER                                                                         \
 	FIX(RENEW_CERTIFICATES,                                                                    \
-	    "your certificate is revoked: ask an administrator for a new one (daos_server cert "   \
-	    "issue); dmg system revoke --list shows them who revoked it")
+	    "your certificate is revoked: ask an administrator for a new one (" NAME_CERT_ISSUE    \
+	    "); " NAME_REVOKE " shows them who revoked it")
 
 static const char *
 kind_name(Health__Certificate__Kind kind)
@@ -48,7 +49,7 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 
 	if (!str_empty(cert->error)) {
 		finding.summary = cert->error;
-		finding.fix     = FIX(INSPECT, "on these hosts: daos_server cert show");
+		finding.fix     = FIX(INSPECT, "on these hosts: " RUN_CERT_SHOW);
 		health_add(run, HEALTH_CERT_UNCHECKED, finding);
 		return;
 	}
@@ -58,25 +59,60 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 		(void)strftime(date, sizeof(date), "%F %H:%M UTC", &utc);
 	(void)snprintf(summary, sizeof(summary), "%s %s %s %s on %s", host != NULL ? "the" : "your",
 		       kind_name(cert->kind), cert->path, expired ? "expired" : "expires", date);
+	finding.object = date;
 	finding.fix =
-	    host != NULL
-		? FIX(RENEW_CERTIFICATES, "daos_server cert renew CA_DIR; install the new file; "
-					  "then on these hosts: systemctl reload daos_server")
-		: FIX(RENEW_CERTIFICATES,
-		      "daos_server cert renew CA_DIR; install the new file here");
+	    host != NULL ? FIX(RENEW_CERTIFICATES,
+			       "where the CA is kept: " RUN_CERT_RENEW
+			       "; install the new file; then on these hosts: " RUN_SYSTEMCTL_RELOAD)
+			 : FIX(RENEW_CERTIFICATES, "where the CA is kept: " RUN_CERT_RENEW
+						   "; install the new file here");
 	health_add(run, expired ? HEALTH_CERT_EXPIRED : HEALTH_CERT_EXPIRING, finding);
 }
 
-bool
-health_revocation_fix(const struct health_run *run, const Health__Host *host,
-		      struct health_fix *ret)
+/* An older collector reports only the text of the TLS library. */
+static Health__Host__TlsFailure
+tls_failure_of(const Health__Host *host)
 {
-	if (str_empty(host->error) || strstr(host->error, "revoked") == NULL)
+	if (host->tls_failure != TLS(NOT_REPORTED))
+		return host->tls_failure;
+	if (strstr(host->error, FOREIGN_TLS_OWN_REVOKED) != NULL)
+		return TLS(OWN_REVOKED);
+	if (strstr(host->error, FOREIGN_TLS_REVOKED) != NULL)
+		return TLS(PEER_REVOKED);
+	if (strstr(host->error, FOREIGN_TLS_UNKNOWN_CA) != NULL)
+		return TLS(OWN_UNTRUSTED);
+	if (strstr(host->error, FOREIGN_TLS_NO_ISSUER) != NULL ||
+	    strstr(host->error, FOREIGN_TLS_SELF_SIGNED) != NULL)
+		return TLS(PEER_UNTRUSTED);
+	return TLS(NONE);
+}
+
+/* A server that fails the handshake is running. With no_answer, the peer was dmg, not the leader. */
+bool
+health_tls_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret)
+{
+	Health__Host__TlsFailure failure = tls_failure_of(host);
+
+	if (failure == TLS(NONE) && host->failure != HEALTH__HOST__FAILURE__TLS)
 		return false;
-	if (strstr(host->error, "certificate has been revoked") == NULL)
+	if (failure == TLS(PEER_REVOKED))
 		*ret = FIX_REVOKED_SERVER;
-	else /* the host has refused whoever collected the facts */
+	else if (failure == TLS(OWN_REVOKED))
 		*ret = run->facts->no_answer ? FIX_REVOKED_CALLER : FIX_REVOKED_COLLECTOR;
+	else if (!run->facts->no_answer)
+		*ret = FIX(INSPECT, "on these hosts: " RUN_CERT_SHOW
+				    "; check their clocks and allow_insecure");
+	else if (failure == TLS(OWN_UNTRUSTED))
+		*ret = FIX(RENEW_CERTIFICATES,
+			   "your certificate is of a CA that the servers do not trust; install a "
+			   "certificate and key of their CA here (docs/certificates.md)");
+	else if (failure == TLS(PEER_UNTRUSTED))
+		*ret = FIX(INSPECT, "the servers' certificate is of a CA that this host does not "
+				    "trust; check hostlist. If the system's CA was replaced, "
+				    "install its new admin.bundle here (docs/certificates.md)");
+	else
+		*ret = FIX(INSPECT, "on the servers: " RUN_CERT_SHOW
+				    "; compare their clocks and allow_insecure with this host's");
 	return true;
 }
 
@@ -88,17 +124,19 @@ check_revoked(struct health_run *run, const Health__Host *host, const Health__Ho
 	if (facts->certificate_revoked) {
 		finding.summary = "the server's certificate is revoked, so other servers refuse it";
 		finding.fix     = FIX_REVOKED_SERVER;
+		finding.kind    = HEALTH_KIND_SERVER_REVOKED;
 		health_add(run, HEALTH_CERT_REVOKED, finding);
 	}
 	if (facts->agents_revoked) {
+		finding.kind = HEALTH_KIND_AGENTS_REVOKED;
 		finding.summary =
 		    "all agent certificates in client_cert_dir are revoked, so clients "
 		    "cannot open pools";
 		finding.fix = FIX(
 		    RENEW_CERTIFICATES,
-		    "daos_server cert issue CA_DIR --role agent --name NAME; copy NAME.crt into "
-		    "client_cert_dir on these hosts; install it with its key on the client hosts "
-		    "and reload daos_agent. After a mistake: dmg system revoke --undo FILE");
+		    "where the CA is kept: " RUN_CERT_ISSUE_AGENT
+		    "; copy NAME.crt into client_cert_dir on these hosts; install it with its key "
+		    "on the client hosts and reload daos_agent. After a mistake: " RUN_REVOKE_UNDO);
 		health_add(run, HEALTH_CERT_REVOKED, finding);
 	}
 }
@@ -119,7 +157,7 @@ check_trusted_cas(struct health_run *run)
 	const Health__SystemFacts *facts = run->facts;
 	uint32_t                   first = 0;
 	bool                       mixed = false;
-	char                       summary[HEALTH_TEXT_SIZE];
+	char                       summary[HEALTH_TEXT_SIZE], set[16];
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		uint32_t digest = ca_digest(facts->hosts[i]);
@@ -132,16 +170,18 @@ check_trusted_cas(struct health_run *run)
 
 		if (ca_digest(host) == 0)
 			continue;
+		(void)snprintf(set, sizeof(set), "%08x", host->facts->ca_digest);
 		(void)snprintf(summary, sizeof(summary),
-			       "the servers trust different CAs; these have loaded %u (set %08x)",
-			       host->facts->ca_count, host->facts->ca_digest);
-		health_add(run, HEALTH_CERT_CA_MIXED,
-			   (struct health_finding){
-			       .summary = summary,
-			       .host    = host,
-			       .fix     = FIX(RENEW_CERTIFICATES,
-					      "install the same ca_cert on all servers; then on them: "
-						  "systemctl reload daos_server")});
+			       "the servers trust different CAs; these have loaded %u (set %s)",
+			       host->facts->ca_count, set);
+		health_add(
+		    run, HEALTH_CERT_CA_MIXED,
+		    (struct health_finding){.summary = summary,
+					    .object  = set,
+					    .host    = host,
+					    .fix     = FIX(RENEW_CERTIFICATES,
+							   "install the same ca_cert on all servers; "
+							       "then on them: " RUN_SYSTEMCTL_RELOAD)});
 	}
 }
 

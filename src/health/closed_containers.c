@@ -11,8 +11,8 @@
 #include "common/escape.h"
 #include "health/health_private.h"
 
-#define ACKNOWLEDGE "dmg pool acknowledge {pool}"
-#define GET_STATUS  "daos container get-prop {pool} CONTAINER --properties status"
+#define ACKNOWLEDGE RUN_POOL_ACKNOWLEDGE
+#define GET_STATUS  RUN_CONTAINER_GET_PROP_STATUS
 #define RESTORE_OR_DESTROY                                                                         \
 	"restore or destroy each container that is UNCLEAN in: " GET_STATUS "; then: " ACKNOWLEDGE
 #define FLAG_ALONE "Setting status:healthy alone returns wrong bytes"
@@ -59,12 +59,10 @@ health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies)
 			   "an ordinary reintegration erases these ranks, which may have the only "
 			   "copy of some data: " HEALTH_FOLLOW_REOPEN);
 	if (pool->status->single_copy)
-		return FIX(
-		    REINTEGRATE,
-		    "once the ranks are joined: dmg pool reintegrate {pool} --ranks {ranks}");
-	return FIXES(STEP_REOPEN_IF_CLOSED,
-		     STEP(REINTEGRATE, "Otherwise, once the ranks are joined: dmg pool reintegrate "
-				       "{pool} --ranks {ranks}"));
+		return FIX(REINTEGRATE, "once the ranks are joined: " RUN_POOL_REINTEGRATE_RANKS);
+	return FIXES(
+	    STEP_REOPEN_IF_CLOSED,
+	    STEP(REINTEGRATE, "Otherwise, once the ranks are joined: " RUN_POOL_REINTEGRATE_RANKS));
 }
 
 /* ---- the failures in a pool's history ---- */
@@ -139,7 +137,8 @@ report_failure(struct health_run *run, const Health__Pool *pool, enum health_che
 			       "destroy that container. Afterwards, or if none is: " ACKNOWLEDGE));
 	health_add(
 	    run, check,
-	    (struct health_finding){.summary = summary, .fix = fix, .ranks = &ranks, .pool = pool});
+	    (struct health_finding){
+		.summary = summary, .fix = fix, .ranks = &ranks, .pool = pool, .object = when});
 }
 
 void

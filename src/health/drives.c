@@ -12,7 +12,8 @@
 #define KIND(name)   HEALTH__FAULTY_DEVICE__KIND__##name
 #define PROCEDURE    "\"Replace a drive\" in docs/repair.md"
 #define BY_FORMAT    "\"Replace a drive by a format\" in docs/repair.md"
-#define HEALTH_AGAIN "dmg system health then names the next step"
+#define HEALTH_AGAIN NAME_HEALTH " then names the next step"
+#define RUN_REBIND   CMD("dmg storage nvme-rebind -l {host} -a " OPT_ARG)
 #define KEEP_DRIVE                                                                                 \
 	"leave the drive in place, because the engine does not start without it, and first bring " \
 	"the rank back: "
@@ -97,12 +98,14 @@ find_pool_on_drive(struct drive_check *c)
 			strbuf_addf(&list, "%s%u", list.len > 0 ? "," : "", (unsigned)target);
 		if (list.len == 0)
 			continue;
-		(void)snprintf(c->text, sizeof(c->text),
-			       "a pool still uses the drive's targets, and opens no container "
-			       "meanwhile. If the engine has not excluded them within two minutes: "
-			       "dmg pool exclude %.127s --ranks {ranks} "
-			       "--target-idx %s; " HEALTH_AGAIN,
-			       health_pool_name(pool), strbuf_str(&list));
+		health_format_fix(c->text, sizeof(c->text),
+				  "a pool still uses the drive's targets, and opens no container "
+				  "meanwhile; wait for the engine to exclude them. " MARK_OR
+				  "If it has not within two minutes: " CMD_HARM(
+				      EXCLUDE_RANKS,
+				      "dmg pool exclude " ARG
+				      " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
+				  health_pool_name(pool), strbuf_str(&list));
 		return true;
 	}
 	return false;
@@ -116,20 +119,21 @@ step_for_hotplug(struct drive_check *c)
 	if (c->is_rebuilding)
 		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
 	if (str_empty(d->spare_uuid))
-		(void)snprintf(
+		health_format_fix(
 		    c->text, sizeof(c->text),
-		    "put a new drive in %s; then, unless it is behind a VMD: dmg storage "
-		    "nvme-rebind -l {host} -a %s; a minute later, dmg system health --refresh "
-		    "names the next step",
+		    "put a new drive in %s; then, unless it is behind a VMD: " RUN_REBIND
+		    "; a minute later, " NAME_HEALTH_REFRESH " names the next step",
 		    c->slot, str_empty(d->slot) ? "ADDRESS" : d->slot);
 	else
-		(void)snprintf(c->text, sizeof(c->text),
-			       "use the new drive in %.32s: dmg storage replace nvme -l {host} "
-			       "--old-uuid %.36s --new-uuid %.36s%s",
-			       d->spare_slot, d->uuid, d->spare_uuid,
-			       str_eq(d->spare_slot, d->slot)
-				   ? ""
-				   : "; then correct the engine's addresses, as in " PROCEDURE);
+		health_format_fix(c->text, sizeof(c->text),
+				  "use the new drive in %.32s, which erases it: " CMD_HARM(
+				      REPLACE_DEVICE,
+				      "dmg storage replace nvme -l {host} --old-uuid " OPT_ARG
+				      " --new-uuid " OPT_ARG) "%s",
+				  d->spare_slot, d->uuid, d->spare_uuid,
+				  str_eq(d->spare_slot, d->slot)
+				      ? ""
+				      : "; then correct the engine's addresses, as in " PROCEDURE);
 	return (struct health_step)STEP(REPLACE_DEVICE, c->text);
 }
 
@@ -194,17 +198,17 @@ step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
 {
 	if (!c->runs && reserved != NULL && !reservation_is_draining(reserved))
 		return (struct health_step)STEP(
-		    EXIT_MAINTENANCE,
-		    KEEP_DRIVE "dmg system maintenance exit {host}; " HEALTH_AGAIN);
+		    EXIT_MAINTENANCE, KEEP_DRIVE RUN_MAINTENANCE_EXIT_HOST "; " HEALTH_AGAIN);
 	if (!c->runs)
-		return (struct health_step)STEP(START_RANKS, KEEP_DRIVE
-						"dmg system start --ranks {ranks}; " HEALTH_AGAIN);
+		return (struct health_step)STEP(START_RANKS,
+						KEEP_DRIVE RUN_START_RANKS "; " HEALTH_AGAIN);
 	if (reserved != NULL && reservation_is_drain(reserved))
 		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 	return (struct health_step)STEP(
 	    ENTER_MAINTENANCE,
-	    "the engine takes a new drive only with a format, so first move its data: dmg "
-	    "system maintenance enter {host} --drain; if that is refused, see " BY_FORMAT);
+	    "the engine takes a new drive only with a format, so first move the data off the host, "
+	    "and stop its ranks: " HARM_MAINTENANCE_ENTER_HOST_DRAIN
+	    "; if that is refused, see " BY_FORMAT);
 }
 
 /* The engine cannot work, so only a rebuild gets the data off the rank. */
@@ -217,17 +221,14 @@ step_to_rebuild(const struct drive_check *c, const Admin__Reservation *reserved)
 			     "need them to rebuild this one; " HEALTH_AGAIN);
 	if (reserved != NULL && reservation_keeps_data(reserved))
 		return (struct health_step)STEP(
-		    EXCLUDE_RANKS,
-		    REBUILD_RANK "dmg system maintenance exit {host} --force; " HEALTH_AGAIN);
+		    EXCLUDE_RANKS, REBUILD_RANK HARM_MAINTENANCE_EXIT_HOST_FORCE "; " HEALTH_AGAIN);
 	if (c->runs)
-		return (struct health_step)STEP(
-		    KILL_RANKS,
-		    REBUILD_RANK "dmg system stop --force --ranks {ranks}; " HEALTH_AGAIN);
+		return (struct health_step)STEP(KILL_RANKS,
+						REBUILD_RANK HARM_STOP "; " HEALTH_AGAIN);
 	if (is_awaited(c))
 		return (struct health_step)STEP(
-		    EXCLUDE_RANKS,
-		    REBUILD_RANK "dmg system exclude --ranks {ranks}; when the pools have rebuilt "
-				 "it: dmg system clear-exclude --ranks {ranks}; " HEALTH_AGAIN);
+		    EXCLUDE_RANKS, REBUILD_RANK HARM_EXCLUDE_RANKS
+		    "; when the pools have rebuilt it: " RUN_CLEAR_EXCLUDE "; " HEALTH_AGAIN);
 	return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 }
 
@@ -249,19 +250,18 @@ step_for_format(struct drive_check *c)
 	if (c->is_rebuilding)
 		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
 	if (c->rank != NULL && str_eq(c->rank->state, "adminexcluded"))
-		return (struct health_step)STEP(
-		    CLEAR_EXCLUDE, "dmg system clear-exclude --ranks {ranks}; " HEALTH_AGAIN);
+		return (struct health_step)STEP(CLEAR_EXCLUDE, RUN_CLEAR_EXCLUDE "; " HEALTH_AGAIN);
 	if (has_other_ranks_in_service(c))
 		return (struct health_step)STEP(
 		    ENTER_MAINTENANCE, "the server must stop, so first move the data of its other "
-				       "engines: dmg system maintenance enter {host} --drain; if "
-				       "that is refused, see " BY_FORMAT);
-	(void)snprintf(c->text, sizeof(c->text),
-		       "no pool uses the rank; for one host at a time, stop daos_server on {host}, "
-		       "put a new drive in %s, "
-		       "delete the file %.200s, and start daos_server; then: dmg storage format "
-		       "--replace -l {host} --wait",
-		       c->slot, c->device->superblock);
+				       "engines, and stop them: " HARM_MAINTENANCE_ENTER_HOST_DRAIN
+				       "; if that is refused, see " BY_FORMAT);
+	health_format_fix(
+	    c->text, sizeof(c->text),
+	    "no pool uses the rank; for one host at a time, stop daos_server on {host}, put a new "
+	    "drive in %s, delete the file %.200s, and start daos_server; then format the engine, "
+	    "which erases its drives: " HARM_STORAGE_FORMAT_REPLACE_HOST_WAIT,
+	    c->slot, c->device->superblock);
 	return (struct health_step)STEP(DISCARD_ENGINE, c->text);
 }
 
@@ -281,11 +281,11 @@ next_step(struct drive_check *c)
 	examine_pools(c);
 	if (c->has_last_copies)
 		return (struct health_step)STEP(
-		    INSPECT, "keep this drive and the rank's others as they are: they may have the "
-			     "only copy of some data, and any replacement erases it. If the drive "
-			     "works, follow \"Keep the data of a faulty drive\" in docs/repair.md. "
-			     "Otherwise first follow "
-			     "the fix of the pool's error in: dmg system health --verbose");
+		    INSPECT,
+		    "keep this drive and the rank's others as they are: they may have the only "
+		    "copy of some data, and any replacement erases it. If the drive works, follow "
+		    "\"Keep the data of a faulty drive\" in docs/repair.md. Otherwise first follow "
+		    "the fix of the pool's error in: " RUN_HEALTH_VERBOSE);
 	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs)
 		return step_for_format(c);
 	return step_for_hotplug(c);
@@ -295,18 +295,16 @@ static struct health_step
 step_to_put_back(const struct drive_check *c, char text[HEALTH_TEXT_SIZE])
 {
 	bool is_reserved = rank_set_has(&c->run->maintained_ranks, c->device->rank);
-	char rebind[128] = "";
+	char rebind[HEALTH_TEXT_SIZE / 2] = "";
 
 	if (c->device->kind == KIND(NVME) && !str_empty(c->device->slot))
-		(void)snprintf(
-		    rebind, sizeof(rebind),
-		    ", unless it is behind a VMD: dmg storage nvme-rebind -l {host} -a %.20s; then",
-		    c->slot);
-	(void)snprintf(text, HEALTH_TEXT_SIZE,
-		       "the engine starts only with this drive, even if it is faulty: put it back "
-		       "in %s; then%s: dmg system %s",
-		       c->slot, rebind,
-		       is_reserved ? "maintenance exit {host}" : "start --ranks {ranks}");
+		health_format_fix(rebind, sizeof(rebind),
+				  ", unless it is behind a VMD: " RUN_REBIND "; then", c->slot);
+	health_format_fix(
+	    text, HEALTH_TEXT_SIZE,
+	    "the engine starts only with this drive, even if it is faulty: put it back "
+	    "in %s; then%s: %s",
+	    c->slot, rebind, is_reserved ? RUN_MAINTENANCE_EXIT_HOST : RUN_START_RANKS);
 	return is_reserved ? (struct health_step)STEP(EXIT_MAINTENANCE, text)
 			   : (struct health_step)STEP(START_RANKS, text);
 }
@@ -331,7 +329,7 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 	if (c->runs)
 		return FIXES(step, STEP(INSPECT, "If a working drive was pulled by mistake, see "
 						 "\"Return a drive\" in docs/repair.md"));
-	(void)snprintf(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
+	health_format_fix(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
 	memcpy(c->text, rest, sizeof(c->text));
 	step.text = c->text;
 	return FIXES(step_to_put_back(c, first), step);
@@ -344,7 +342,12 @@ add_detail(struct strbuf *out, const char *name, const char *value)
 		strbuf_addf(out, "%s%s%s", out->len > 0 ? ", " : "", name, value);
 }
 
-/* The words before the colon are what a mute stores. */
+static const char *
+name_of(const Health__FaultyDevice *d)
+{
+	return str_empty(d->uuid) ? d->slot : d->uuid;
+}
+
 static void
 summarize(const Health__FaultyDevice *d, char summary[HEALTH_TEXT_SIZE])
 {
@@ -363,8 +366,7 @@ summarize(const Health__FaultyDevice *d, char summary[HEALTH_TEXT_SIZE])
 				 "has failed"
 			       : "");
 	}
-	(void)snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s",
-		       str_empty(d->uuid) ? d->slot : d->uuid,
+	(void)snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s", name_of(d),
 		       d->unplugged ? "unplugged" : "faulty", details.len > 0 ? ": " : "",
 		       strbuf_str(&details));
 }
@@ -385,7 +387,11 @@ health_check_drives(struct health_run *run, const Health__Host *host)
 			   (struct health_finding){.summary = summary,
 						   .fix     = fix_for_drive(&c, first),
 						   .host    = host,
-						   .rank    = &device->rank});
+						   .rank    = &device->rank,
+						   .kind    = device->unplugged
+								  ? HEALTH_KIND_DRIVE_UNPLUGGED
+								  : HEALTH_KIND_DRIVE_FAULTY,
+						   .object  = name_of(device)});
 	}
 }
 

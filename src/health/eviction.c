@@ -4,7 +4,6 @@
  * targets.
  */
 #include <assert.h>
-#include <stdio.h>
 
 #include "common/self_heal.h"
 #include "health/health_private.h"
@@ -78,36 +77,30 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 	bool                                     own = find_reserved(run, pool, stop, &reserved);
-	char                                     fix[HEALTH_TEXT_SIZE];
 	struct health_finding                    finding = {.pool = pool, .ranks = &reserved};
 
 	if (awaits_power_on(run)) {
 		finding.summary =
 		    "the pool excludes no rank while the system waits for hosts to boot";
-		finding.fix = FIX(INSPECT, "first end the wait; see dmg system health");
+		finding.fix = FIX(INSPECT, "first end the wait; see " NAME_HEALTH);
 	} else if (!rank_set_empty(&reserved)) {
 		finding.summary =
 		    "the pool excludes no rank while another of its hosts is reserved";
-		finding.fix = FIX(EXIT_MAINTENANCE,
-				  "first end that maintenance; see dmg system maintenance list",
-				  .hosts = "?");
+		finding.fix =
+		    FIX(EXIT_MAINTENANCE, "first end that maintenance; see " NAME_MAINTENANCE_LIST,
+			.hosts = "?");
 	} else if (pool->policy_overridden && !own) {
 		finding.summary = "the pool excludes no rank while others of its ranks are absent";
-		finding.fix     = FIX(INSPECT, "first bring them back; see dmg system health");
+		finding.fix     = FIX(INSPECT, "first bring them back; see " NAME_HEALTH);
 	} else if (system_forbids(run)) {
 		finding.summary = "the system property self_heal lacks pool_exclude, so the pool "
 				  "would wait for the stopped ranks";
-		finding.fix =
-		    FIX(SET_SELF_HEAL,
-			"first: dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'");
+		finding.fix     = FIX(SET_SELF_HEAL, "first: " RUN_SET_PROP_SELF_HEAL);
 	} else if (pool_forbids(pool)) {
-		(void)snprintf(fix, sizeof(fix),
-			       "first: dmg pool set-prop %s 'self_heal:exclude;rebuild'",
-			       health_pool_name(pool));
 		finding.summary =
 		    "the pool property self_heal lacks exclude, so the pool would wait "
 		    "for the stopped ranks";
-		finding.fix = FIX(SET_SELF_HEAL, fix);
+		finding.fix = FIX(SET_SELF_HEAL, "first: " RUN_POOL_SET_PROP_SELF_HEAL);
 	} else {
 		return true;
 	}
@@ -126,21 +119,20 @@ health_check_data_movement(struct health_run *run, const char *id, const Health_
 	if (pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC) {
 		finding.summary = "the pool property reintegration is no_data_sync, so the pool "
 				  "would move no data";
-		finding.fix     = FIX(SET_REINTEGRATION,
-				      "first: dmg pool set-prop {pool} reintegration:data_sync");
+		finding.fix     = FIX(SET_REINTEGRATION, "first: " RUN_POOL_SET_PROP_REINTEGRATION);
 	} else if (pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__INCREMENTAL &&
 		   stop->purpose != HEALTH_FOR_REMOVAL) {
 		finding.summary = "the pool property reintegration is incremental, so deleted keys "
 				  "would return with the ranks";
 		/* An engine that has seen this value aborts in a reintegration with data_sync. */
-		finding.fix = FIXES(
-		    STEP(ENTER_MAINTENANCE,
-			 "hold the hosts instead: enter maintenance without --drain and --degrade",
-			 .hosts = "?"),
-		    STEP(SET_REINTEGRATION,
-			 "or first: dmg pool set-prop {pool} reintegration:data_sync; "
-			 "then restart the engines, which would crash otherwise: dmg system "
-			 "rolling-restart"));
+		finding.fix =
+		    FIXES(STEP(ENTER_MAINTENANCE,
+			       "hold the hosts instead: enter maintenance without --drain "
+			       "and --degrade",
+			       .hosts = "?"),
+			  STEP(SET_REINTEGRATION, "or first: " RUN_POOL_SET_PROP_REINTEGRATION
+						  "; then restart the engines, which would crash "
+						  "otherwise: " HARM_ROLLING_RESTART));
 	} else {
 		return true;
 	}

@@ -3,8 +3,7 @@
 
 #include "health/health_private.h"
 
-#define FIX_RELOAD                                                                                 \
-	STEP(RELOAD_SERVER, "on these hosts: fix the cause; then systemctl reload daos_server")
+#define FIX_RELOAD STEP(RELOAD_SERVER, "on these hosts: fix the cause; then: " RUN_SYSTEMCTL_RELOAD)
 
 static const struct {
 	enum health_check check;
@@ -15,18 +14,17 @@ static const struct {
     [HEALTH__SERVER_FAILURE__KIND__CERTIFICATES] = {HEALTH_RELOAD_FAILED, false, FIX_RELOAD},
     [HEALTH__SERVER_FAILURE__KIND__REEXEC] =
 	{HEALTH_RELOAD_FAILED, false,
-	 STEP(REEXEC_SERVER, "on these hosts: fix the cause; then daos_server reexec")},
+	 STEP(REEXEC_SERVER, "on these hosts: fix the cause; then: " RUN_REEXEC)},
     [HEALTH__SERVER_FAILURE__KIND__EVENT_HISTORY] =
 	{HEALTH_EVENT_HISTORY_FAILED, true,
 	 STEP(FREE_SPACE, "on these hosts: check the space and permissions of that file; the next "
 			  "event clears this")},
     [HEALTH__SERVER_FAILURE__KIND__TELEMETRY] =
 	{HEALTH_TELEMETRY_FAILED, false,
-	 STEP(REEXEC_SERVER,
-	      "on these hosts: free or change telemetry_port; then daos_server reexec")},
+	 STEP(REEXEC_SERVER, "on these hosts: free or change telemetry_port; then: " RUN_REEXEC)},
     [HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST] =
 	{HEALTH_REPLICA_LIST_UNSAVED, false,
-	 STEP(REEXEC_SERVER, "on these hosts: make that file writable; then daos_server reexec")},
+	 STEP(REEXEC_SERVER, "on these hosts: make that file writable; then: " RUN_REEXEC)},
     [HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE] =
 	{HEALTH_GROUP_UPDATE_FAILED, true,
 	 STEP(INSPECT, "read the engine logs of this host; if it lasts, " HEALTH_FIX_RESTART)},
@@ -36,10 +34,9 @@ static const struct {
 		       "this host")},
     [HEALTH__SERVER_FAILURE__KIND__KEEPALIVE] =
 	{HEALTH_KEEPALIVE_FAILED, false,
-	 STEP(REEXEC_SERVER,
-	      "these hosts need Linux 5.6 or later, and kernel.yama.ptrace_scope 0 or 1. For other "
-	      "ways, see \"Stale connections\" in docs/engine-faults.md. To try again: daos_server "
-	      "reexec")},
+	 STEP(REEXEC_SERVER, "these hosts need Linux 5.6 or later, and kernel.yama.ptrace_scope 0 "
+			     "or 1. For other ways, see \"Stale connections\" in "
+			     "docs/engine-faults.md. To try again: " RUN_REEXEC)},
 };
 
 void
@@ -59,8 +56,13 @@ health_check_failures(struct health_run *run, const Health__Host *host)
 				   ? "the latest reexec failed: "
 				   : "",
 			       facts->failures[i]->text);
-		health_add(run, kinds[kind].check,
-			   (struct health_finding){
-			       .summary = summary, .fix = FIXES(kinds[kind].fix), .host = host});
+		health_add(
+		    run, kinds[kind].check,
+		    (struct health_finding){.summary = summary,
+					    .fix     = FIXES(kinds[kind].fix),
+					    .host    = host,
+					    .kind    = kind == HEALTH__SERVER_FAILURE__KIND__REEXEC
+							   ? HEALTH_KIND_REEXEC
+							   : HEALTH_KIND_ONLY});
 	}
 }

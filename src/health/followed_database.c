@@ -65,13 +65,15 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 	    is_contested ? "" : "the earlier ", db_ref_text(followed(host), theirs),
 	    db_ref_text(examined(run), own), run->facts->source);
 	if (is_contested)
-		(void)snprintf(fix, sizeof(fix),
-			       "compare both databases, each with a hostlist of its own, as "
-			       "\"Settle a conflict\" in docs/recovery.md says. Only if the "
-			       "database at %s is the one to keep: dmg system replica choose %s",
-			       run->facts->source, run->facts->source);
+		health_format_fix(
+		    fix, sizeof(fix),
+		    "compare both databases, each with a hostlist of its own, as \"Settle a "
+		    "conflict\" in docs/recovery.md says. " MARK_OR
+		    "Only if the database at %s is the one to keep, which drops the changes of the "
+		    "other: " CMD_HARM(CHOOSE_REPLICA, "dmg system replica choose " ARG),
+		    run->facts->source, run->facts->source);
 	else
-		(void)snprintf(
+		health_format_fix(
 		    fix, sizeof(fix),
 		    "make their mgmt_svc_replicas lead to %s, and they follow it; see \"A "
 		    "replaced replica returns\" in docs/recovery.md",
@@ -79,6 +81,7 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 	health_add(run, HEALTH_HOST_OTHER_DATABASE,
 		   (struct health_finding){
 		       .summary = summary,
+		       .object  = theirs,
 		       .host    = host,
 		       .fix = is_contested ? FIX(CHOOSE_REPLICA, fix, .hosts = run->facts->source)
 					   : FIX(EDIT_CONFIG, fix)});
@@ -91,15 +94,17 @@ health_check_superseded_copy(struct health_run *run, const Health__Host *host)
 
 	if (!has_superseded_copy(run, host))
 		return false;
-	(void)snprintf(
+	health_format_fix(
 	    fix, sizeof(fix),
-	    "compare both databases, as \"Settle a conflict\" in docs/recovery.md says. Only if "
-	    "the database at %s is the one to keep: dmg system replica choose %s",
+	    "compare both databases, as \"Settle a conflict\" in docs/recovery.md says. " MARK_OR
+	    "Only if the database at %s is the one to keep, which drops the changes of the "
+	    "other: " CMD_HARM(CHOOSE_REPLICA, "dmg system replica choose " ARG),
 	    host->address, host->address);
 	health_add(run, HEALTH_REPLICA_DIVERGED,
 		   (struct health_finding){.summary = "the replica's database accepts no requests, "
 						      "because its members follow another one",
 					   .host    = host,
+					   .kind    = HEALTH_KIND_COPY_SUPERSEDED,
 					   .fix     = FIX(CHOOSE_REPLICA, fix)});
 	return true;
 }
@@ -119,6 +124,7 @@ health_check_contradicted(struct health_run *run)
 				    "the replica has committed changes that the elected leader "
 				    "lacks, and keeps them while that leader has no majority",
 				.host = run->facts->hosts[i],
+				.kind = HEALTH_KIND_COPY_CONTRADICTED,
 				.fix  = FIX(START_SERVER,
 					    "start the other replicas; it then sets its copy aside, "
 					     "and the event history names the changes",

@@ -106,8 +106,15 @@ enum health_status health_check_severity(enum health_check check);
 /* A step of a finding's fix; see common/advice.h. */
 struct health_item_step {
 	enum advice_action action; /* ADVICE_NONE: there are no more */
-	uint16_t           at;     /* where the text of the steps before it ends */
+	char              *text;   /* with placeholders; see struct health_finding */
 	const char        *hosts;  /* NULL: those of the line */
+};
+
+enum health_kind {
+	HEALTH_KIND_ONLY, /* the check finds no other on a subject */
+#define HEALTH_KIND(name, phrase) HEALTH_KIND_##name,
+#include "health/finding_kinds.h"
+#undef HEALTH_KIND
 };
 
 /* A finding can have other causes than its check usually has. */
@@ -122,12 +129,15 @@ struct health_item {
 	const char               *id;    /* static */
 	unsigned                  check; /* _HEALTH_CHECK_MAX for a reason of ok-to-stop */
 	enum health_status        severity;
-	char                     *summary, *fix;
+	char                     *summary;
 	struct health_item_step   steps[HEALTH_MAX_STEPS];
 	const Health__Host       *host;             /* may be NULL */
 	const char               *pool, *pool_uuid; /* may be empty */
 	struct rank_set           ranks;
 	uint32_t                  level;
+	uint32_t                  variant; /* as in struct Health__Mute */
+	enum health_kind          kind;
+	char                     *object; /* may be NULL; see struct health_finding */
 	enum health_effect        effect;
 	uint64_t                  muted_until_ms; /* 0: not muted */
 	const struct health_item *cause;          /* NULL: none is known */
@@ -149,7 +159,7 @@ struct health_problem {
 	uint64_t           muted_until_ms; /* 0: not muted */
 	/* Indexes of other problems, or HEALTH_NO_PROBLEM. Both are muted if this one is. */
 	size_t cause;      /* the root cause */
-	size_t similar_to; /* the first pool that has the same problem, with the same cause */
+	size_t similar_to; /* the first pool that has the same problem, cause and fix */
 };
 
 enum health_destination { HEALTH_TO_RUNNING, HEALTH_TO_BLANK, _HEALTH_DESTINATION_MAX };

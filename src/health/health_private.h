@@ -1,8 +1,8 @@
 /* What the checks share: conclusions about hosts and ranks, and the report being built. */
 #pragma once
 
-#include "common/marks.h"
 #include "common/str.h"
+#include "health/fix_commands.h"
 #include "health/health.h"
 #include "health/planned.h"
 #include "health/pool_history.h"
@@ -43,9 +43,10 @@ struct health_fix {
 #define FIX(constant, ...)  FIXES(STEP(constant, __VA_ARGS__))
 
 /*
- * Only the summary and the fix are required. In a fix, {hosts}, {ranks} and {pool} stand for those of the
- * whole line, {host} for its first host, and {rank_hosts} for the hosts of its ranks, or of all
- * ranks if it has none. advice.c withholds a step unless the facts that its action needs are known.
+ * Only the summary and the fix are required. In a fix, {hosts}, {ranks}, {pool} and {pool_uuid} stand
+ * for those of the whole line, {host} for its first host, and {rank_hosts} for the hosts of its ranks,
+ * or of all ranks if it has none. {addresses} and {address} are {hosts} and {host} for commands that
+ * need an address. advice.c withholds a step unless the facts that its action needs are known.
  */
 struct health_finding {
 	const char            *summary;
@@ -54,10 +55,13 @@ struct health_finding {
 	const uint32_t        *rank;
 	const struct rank_set *ranks;
 	const Health__Pool    *pool;
-	/* For a summary with changing numbers: above 0, and higher when it is worse. A mute then
-	 * applies up to its level. Otherwise it applies while the summary stays the same up to its
-	 * first ": " or ", but ", so put a cause that may change after that. */
-	uint32_t           level;
+	/*
+	 * A mute applies while the check, host, ranks, pool and the next two stay the same, and the level
+	 * does not rise. Mutes are stored, so a finding must keep them in later releases.
+	 */
+	enum health_kind   kind;
+	const char        *object; /* what it is about, exactly as in the summary: a drive's UUID */
+	uint32_t           level;  /* above 0 for a problem that can get worse, and higher then */
 	enum health_effect effect;
 };
 
@@ -89,13 +93,26 @@ void health_note_error(struct health_run *run, int r);
 /* Ends the run. On success *ret has its lines. */
 int health_run_finish(struct health_run *run, struct health_report *ret);
 
-/* Whether two texts differ only in their numbers. */
-bool health_texts_similar(const char *a, const char *b);
+/* ---- fix_text.c ---- */
+
+/* What the placeholders of a fix stand for. No text is NULL. */
+struct health_fix_values {
+	const char *hosts, *host, *rank_hosts, *ranks, *pool, *pool_uuid;
+};
+
+/* Like snprintf(). It leaves marks and operands as they are, until the placeholders are replaced. */
+void health_format_fix(char *buf, size_t size, const char *fmt, ...) _printf_(3, 4);
+/* Joins the steps into the text of a fix. NULL without memory. */
+char *health_fix_text(const struct health_item_step *steps, const struct health_fix_values *values);
+bool  health_steps_equal(const struct health_item_step *a, const struct health_item_step *b);
+bool  health_steps_name_rank_hosts(const struct health_item_step *steps);
 
 /* ---- mutes.c and causes.c: called in this order after the last finding, not for ok-to-stop ---- */
 
-void health_apply_mutes(struct health_run *run);
-void health_find_causes(struct health_run *run);
+/* The number that a mute stores for a finding's kind and object. It is never 0. */
+uint32_t health_variant(enum health_kind kind, const char *object);
+void     health_apply_mutes(struct health_run *run);
+void     health_find_causes(struct health_run *run);
 
 /* ---- advice.c and next_steps.c: called by health_run_finish() ---- */
 
@@ -315,8 +332,7 @@ bool health_check_orphan(struct health_run *run, const Health__Host *host);
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
-/* Like health_refusal_fix(), for a host that could not be asked because of a revoked certificate. */
-bool health_revocation_fix(const struct health_run *run, const Health__Host *host,
-			   struct health_fix *ret);
+/* Like health_refusal_fix(), for a host that could not be asked because of TLS. */
+bool health_tls_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret);
 void health_check_ranks(struct health_run *run);
 void health_check_pools(struct health_run *run);

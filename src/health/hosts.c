@@ -1,55 +1,25 @@
 /* Checks of each host: contact, engines without a rank, devices, backups, clock and version. */
 #include <stdio.h>
 
+#include "common/foreign_phrases.h"
 #include "health/health_private.h"
 
 #define FIX_UPGRADE                                                                                \
-	FIX(REEXEC_SERVER, "install the same release on all hosts; then on each: daos_server "     \
-			   "reexec. If that is refused, " HEALTH_FIX_RESTART)
-#define WRONG_NAME       "request system does not match" /* fault 603, which gives both names */
+	FIX(REEXEC_SERVER, "install the same release on all hosts; then on each: " RUN_REEXEC      \
+			   ". If that is refused, " HEALTH_FIX_RESTART)
 #define CRASHES_REPORTED 3
-#define CA_REFUSED       "alert unknown ca"
-
-/* A server that fails the handshake is running. With no_answer, the peer was dmg, not the leader. */
-static struct health_fix
-handshake_fix(const struct health_run *run, const char *error)
-{
-	bool unknown_issuer = strstr(error, "issuer certificate") != NULL ||
-			      strstr(error, "self-signed certificate") != NULL;
-
-	if (run->facts->no_answer && strstr(error, CA_REFUSED) != NULL)
-		return FIX(RENEW_CERTIFICATES,
-			   "your certificate is of a CA that the servers do not trust; install a "
-			   "certificate and key of their CA here (docs/certificates.md)");
-	if (run->facts->no_answer && unknown_issuer)
-		return FIX(
-		    INSPECT,
-		    "the servers' certificate is of a CA that this host does not trust; check "
-		    "hostlist. If the system's CA was replaced, install its new admin.bundle "
-		    "here (docs/certificates.md)");
-	if (run->facts->no_answer)
-		return FIX(INSPECT, "on the servers: daos_server cert show; compare their clocks "
-				    "and allow_insecure with this host's");
-	return FIX(INSPECT,
-		   "on these hosts: daos_server cert show; check their clocks and allow_insecure");
-}
+#define BUILD_LEN        12
 
 bool
 health_refusal_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret)
 {
-	if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE &&
-	    strstr(host->error, WRONG_NAME) != NULL) {
-		*ret = FIX(EDIT_CONFIG, "set name in daos_control.yml to the name in "
-					"daos_server.yml, or correct hostlist");
-		return true;
-	}
-	if (health_revocation_fix(run, host, ret))
-		return true;
-	if (host->contact != HEALTH__HOST__CONTACT__UNREACHABLE ||
-	    (host->failure != HEALTH__HOST__FAILURE__TLS &&
-	     strstr(host->error, CA_REFUSED) == NULL))
+	if (host->contact != HEALTH__HOST__CONTACT__UNREACHABLE)
 		return false;
-	*ret = handshake_fix(run, host->error);
+	if (strstr(host->error, FOREIGN_WRONG_SYSTEM) == NULL)
+		return health_tls_fix(run, host, ret);
+	*ret =
+	    FIX(EDIT_CONFIG,
+		"set name in daos_control.yml to the name in daos_server.yml, or correct hostlist");
 	return true;
 }
 
@@ -61,7 +31,7 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 	switch (host->failure) {
 	case HEALTH__HOST__FAILURE__REFUSED:
 		finding.summary = "nothing listens on the control port";
-		finding.fix     = FIX(START_SERVER, "on these hosts: systemctl start daos_server");
+		finding.fix     = FIX(START_SERVER, "on these hosts: " RUN_SYSTEMCTL_START);
 		break;
 	case HEALTH__HOST__FAILURE__NO_ROUTE:
 		finding.fix = FIX(INSPECT, "check that these hosts are up, and that their firewall "
@@ -74,7 +44,7 @@ report_unreachable(struct health_run *run, const Health__Host *host)
                     STEP(RESTART_SERVER, "If only the server hangs, " HEALTH_FIX_RESTART));
 		break;
 	default:
-		finding.fix = FIX(INSPECT, "on these hosts: systemctl status daos_server");
+		finding.fix = FIX(INSPECT, "on these hosts: " RUN_SYSTEMCTL_STATUS);
 	}
 	(void)health_refusal_fix(run, host, &finding.fix);
 	health_add(run, HEALTH_SERVER_UNREACHABLE, finding);
@@ -86,19 +56,20 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 {
 	struct health_fix fix =
 	    FIX(RESTART_SERVER, "remove the cause; then for these hosts " HEALTH_FIX_RESTART);
-	char summary[HEALTH_TEXT_SIZE];
+	char summary[HEALTH_TEXT_SIZE], name[32];
 	bool unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
 
 	if (engine->rank != DAOS_RANK_NIL || engine->refused || !run->facts->has_database)
 		return;
-	(void)snprintf(summary, sizeof(summary), "engine %u %s%s%s", engine->index,
+	(void)snprintf(name, sizeof(name), "engine %u", engine->index);
+	(void)snprintf(summary, sizeof(summary), "%s %s%s%s", name,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (engine->erased && lacks_rank)
 		fix =
 		    FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
 			  STEP(FORMAT_HOSTS, "Only if their pool data is not needed (add --replace "
-					     "to keep the ranks): dmg storage format -l {hosts}"));
+					     "to keep the ranks): " HARM_STORAGE_FORMAT_HOSTS));
 	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,
@@ -106,9 +77,14 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 			  STEP(REPLACE_RANKS, "Only if that storage is lost for good, follow "
 					      "\"Replace a rank\" in docs/repair.md")));
 	else if (unformatted)
-		fix = FIX(FORMAT_HOSTS, "if the engine is new: dmg storage format -l {hosts}");
+		fix = FIX(FORMAT_HOSTS, "if the engine is new: " RUN_STORAGE_FORMAT);
 	health_add(run, HEALTH_ENGINE_WITHOUT_RANK,
-		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
+		   (struct health_finding){.summary = summary,
+					   .host    = host,
+					   .fix     = fix,
+					   .kind    = unformatted ? HEALTH_KIND_UNFORMATTED
+								  : HEALTH_KIND_NOT_JOINED,
+					   .object  = name});
 }
 
 static void
@@ -127,9 +103,9 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 		health_add(
 		    run, HEALTH_DEVICE_UNCHECKED,
 		    (struct health_finding){.summary = summary,
-					    .fix  = FIX(INSPECT, "dmg storage query list-devices"),
-					    .host = host,
-					    .rank = &error->rank});
+					    .fix     = FIX(INSPECT, RUN_STORAGE_QUERY_LIST_DEVICES),
+					    .host    = host,
+					    .rank    = &error->rank});
 	}
 }
 
@@ -177,13 +153,14 @@ check_crash(struct health_run *run, const Health__Host *host, const Health__Host
 {
 	if (str_empty(facts->crash))
 		return;
-	health_add(run, HEALTH_SERVER_CRASHED,
-		   (struct health_finding){
-		       .summary = facts->crash,
-		       .host    = host,
-		       .fix     = FIX(REEXEC_SERVER,
-				      "keep the core file and the log for a bug report. To clear this "
-					  "warning, on these hosts: daos_server reexec")});
+	health_add(
+	    run, HEALTH_SERVER_CRASHED,
+	    (struct health_finding){
+		.summary = facts->crash,
+		.object  = facts->crash,
+		.host    = host,
+		.fix     = FIX(REEXEC_SERVER, "keep the core file and the log for a bug report. To "
+						  "clear this warning, on these hosts: " RUN_REEXEC)});
 }
 
 /* A rank that is started again each time shows no other problem. */
@@ -205,9 +182,10 @@ check_engine_crashes(struct health_run *run, const Health__Host *host, const Hea
 		.rank    = engine->rank != DAOS_RANK_NIL ? &engine->rank : NULL,
 		.level   = engine->crashes,
 		.fix =
-		    FIX(INSPECT, "find the cause in dmg system events and in the logs of these "
-				 "hosts; a crash can damage recent writes (docs/engine-faults.md). "
-				 "An hour without a crash clears this warning")});
+		    FIX(INSPECT,
+			"find the cause in " NAME_EVENTS
+			" and in the logs of these hosts; a crash can damage recent writes "
+			"(docs/engine-faults.md). An hour without a crash clears this warning")});
 }
 
 static void
@@ -236,7 +214,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 		health_add(run, HEALTH_SERVER_UNSUPPORTED, finding);
 	} else {
 		finding.summary = "there are no recent facts about these hosts";
-		finding.fix     = FIX(INSPECT, "dmg system health --refresh");
+		finding.fix     = FIX(INSPECT, RUN_HEALTH_REFRESH);
 		health_add(run, HEALTH_SERVER_UNCHECKED, finding);
 	}
 }
@@ -341,19 +319,27 @@ check_clocks(struct health_run *run)
 		(void)snprintf(summary, sizeof(summary), "the clock is about %.0f s %s the others'",
 			       (skew_ms < 0 ? -skew_ms : skew_ms) / 1000,
 			       skew_ms < 0 ? "behind" : "ahead of");
-		health_add(
-		    run, HEALTH_CLOCK_SKEW,
-		    (struct health_finding){
-			.summary = summary,
-			.host    = host,
-			.level   = clock_level(skew_ms < 0 ? -skew_ms : skew_ms),
-			.fix =
-			    FIX(INSPECT,
-				"on these hosts: timedatectl set-ntp true, or chronyc makestep")});
+		health_add(run, HEALTH_CLOCK_SKEW,
+			   (struct health_finding){
+			       .summary = summary,
+			       .host    = host,
+			       .level   = clock_level(skew_ms < 0 ? -skew_ms : skew_ms),
+			       .fix = FIX(INSPECT, "on these hosts: " RUN_TIMEDATECTL_SET_NTP_TRUE
+						   "; or: " RUN_CHRONYC_MAKESTEP)});
 	}
 }
 
 /* ---- versions ---- */
+
+/* As the summary shows it. Returns buf. */
+static const char *
+build_of(const Health__Host *host, char buf[BUILD_LEN + 1])
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	(void)snprintf(buf, BUILD_LEN + 1, "%s", facts != NULL ? facts->build : "");
+	return buf;
+}
 
 /* Returns false when the host's version is not known. */
 static bool
@@ -377,7 +363,8 @@ check_versions(struct health_run *run)
 {
 	const Health__SystemFacts *facts                   = run->facts;
 	char                       first[HEALTH_TEXT_SIZE] = "", text[HEALTH_TEXT_SIZE];
-	bool                       mixed                   = false;
+	char                       build[BUILD_LEN + 1];
+	bool                       mixed = false;
 
 	for (size_t i = 0; i < facts->n_hosts && !mixed; i++) {
 		if (!describe_version(facts->hosts[i], text))
@@ -388,10 +375,12 @@ check_versions(struct health_run *run)
 	}
 	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
 		if (describe_version(facts->hosts[i], text))
-			health_add(run, HEALTH_VERSION_MIXED,
-				   (struct health_finding){.summary = text,
-							   .host    = facts->hosts[i],
-							   .fix     = FIX_UPGRADE});
+			health_add(
+			    run, HEALTH_VERSION_MIXED,
+			    (struct health_finding){.summary = text,
+						    .host    = facts->hosts[i],
+						    .object  = build_of(facts->hosts[i], build),
+						    .fix     = FIX_UPGRADE});
 }
 
 void

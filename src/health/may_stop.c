@@ -28,7 +28,7 @@ check_no_maintenance(struct health_run *run)
 		    (struct health_finding){
 			.summary = summary,
 			.fix     = FIX(INSPECT,
-				       "first end that maintenance; see dmg system maintenance list")});
+				       "first end that maintenance; see " NAME_MAINTENANCE_LIST)});
 	}
 }
 
@@ -73,11 +73,11 @@ check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struc
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
 	if (health_pool_lacks_redundancy(status) && !resumes_degrade(pool, &loss, stop))
 		refuse_degrade(run, pool, &loss.unrebuilt, "the pool is degraded or rebuilding",
-			       FIX(WAIT, "wait until dmg system health shows it whole"));
+			       FIX(WAIT, "wait until " NAME_HEALTH " shows it whole"));
 	else if (!health_ranks_within(&loss.down, &stop->ranks))
 		refuse_degrade(run, pool, &loss.down,
 			       "other ranks of the pool are down or reserved",
-			       FIX(INSPECT, "bring them back first; see dmg system health"));
+			       FIX(INSPECT, "bring them back first; see " NAME_HEALTH));
 }
 
 /* ---- the rule ---- */

@@ -6,11 +6,10 @@
 
 #define OTHER_SYSTEM_FIX                                                                           \
 	FIXES(STEP(EDIT_CONFIG, "check mgmt_svc_replicas on these hosts"),                         \
-	      STEP(EXCLUDE_RANKS,                                                                  \
-		   "If they have left this system: dmg system exclude --rank-hosts "               \
-		   "{hosts}; and for a replica: dmg system replica remove HOST"),                  \
+	      STEP(EXCLUDE_RANKS, "If they have left this system: " HARM_EXCLUDE_RANK_HOSTS        \
+				  "; and for a replica: " HARM_REPLICA_REMOVE_ANY),                \
 	      STEP(FORGET_SYSTEM,                                                                  \
-		   "Only if their data is this system's, on them: daos_server forget-system"))
+		   "Only if their data is this system's, on them: " HARM_FORGET_SYSTEM))
 
 static bool
 is_member(const struct health_run *run, const Health__Host *host, const Health__Engine *engine)
@@ -51,14 +50,14 @@ fix_for_refused(const struct health_run *run, const Health__Host *host,
 		const Health__Engine *engine)
 {
 	if (is_member(run, host, engine))
-		return FIX(INSPECT, "remove the cause; then start the ranks as this says: dmg "
-				    "system health --verbose");
+		return FIX(
+		    INSPECT,
+		    "remove the cause; then start the ranks as this says: " RUN_HEALTH_VERBOSE);
 	if (count_taken_replicas(run, host) > 0)
 		return FIX(INSPECT, "see HOST_OTHER_SYSTEM");
 	if (health_find_rank(run, engine->rank) != NULL &&
 	    host->facts->system_id == run->facts->system_id)
-		return FIX(SET_ADDRESS, "if the host has moved and is no clone: dmg system "
-					"set-address OLD_ADDRESS {host}");
+		return FIX(SET_ADDRESS, "if the host has moved and is no clone: " RUN_SET_ADDRESS);
 	return FIX(RESTART_SERVER, "remove the cause; then for these hosts " HEALTH_FIX_RESTART);
 }
 
@@ -66,18 +65,20 @@ void
 health_check_refused_engines(struct health_run *run, const Health__Host *host)
 {
 	const Health__HostFacts *facts = health_host_facts(host);
-	char                     summary[HEALTH_TEXT_SIZE];
+	char                     summary[HEALTH_TEXT_SIZE], name[32];
 
 	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++) {
 		const Health__Engine *engine = facts->engines[i];
 
 		if (!engine->refused || is_admin_excluded(run, host, engine))
 			continue;
-		(void)snprintf(summary, sizeof(summary), "the join of engine %u was refused: %s",
-			       engine->index, engine->cause);
+		(void)snprintf(name, sizeof(name), "engine %u", engine->index);
+		(void)snprintf(summary, sizeof(summary), "the join of %s was refused: %s", name,
+			       engine->cause);
 		health_add(run, HEALTH_ENGINE_REFUSED,
 			   (struct health_finding){.summary = summary,
 						   .host    = host,
+						   .object  = name,
 						   .fix     = fix_for_refused(run, host, engine)});
 	}
 }
@@ -120,19 +121,19 @@ health_check_orphan(struct health_run *run, const Health__Host *host)
 			    STEP(INSPECT,
 				 "If their pools are needed, follow \"A replica without "
 				 "storage\" in docs/recovery.md for a new system with pools"),
-			    STEP(FORCE_FORMAT, "Only to destroy their pools: dmg storage format "
-					       "--force -l {hosts}"));
+			    STEP(FORCE_FORMAT,
+				 "Only to destroy their pools: " HARM_STORAGE_FORMAT_FORCE_HOSTS));
 	} else {
 		run->orphan = run->orphan ?: host;
 		fix         = FIXES(
                     elsewhere,
                     STEP(RESTORE,
 				 "If a format has replaced their database, follow \"Restore a backup\" in "
-					 "docs/recovery.md, on a stopped replica: daos_server ms restore",
+					 "docs/recovery.md, on a stopped replica: " HARM_MS_RESTORE,
 				 .hosts = "?"),
                     STEP(REBUILD,
-				 "Without a backup, follow \"A replica without storage\": daos_server ms "
-					 "rebuild -l {host}",
+				 "Without a backup, follow \"A replica without "
+					 "storage\": " HARM_MS_REBUILD_ADDRESS,
 				 .hosts = "?"));
 	}
 	(void)snprintf(summary, sizeof(summary),
@@ -288,13 +289,14 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 	/* A reexec cannot change whether a server is a replica. */
 	bool needs_restart = health_host_lists(host->facts, host->address) !=
 			     (host->role != HEALTH__HOST__ROLE__MEMBER);
-	const char *command = needs_restart ? HEALTH_FIX_RESTART : "daos_server reexec";
+	const char *command = needs_restart ? HEALTH_FIX_RESTART : RUN_REEXEC;
 
 	vec_foreach (&run->replicas, replica)
 		strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", (*replica)->address);
 	health_note_error(run, strbuf_error(&list));
-	(void)snprintf(fix, sizeof(fix), "on these hosts set mgmt_svc_replicas: [%s]; then: %s",
-		       strbuf_str(&list), command);
+	health_format_fix(fix, sizeof(fix),
+			  "on these hosts set " VERBATIM("mgmt_svc_replicas: [%s]") "; then: %s",
+			  strbuf_str(&list), command);
 	health_add(run, HEALTH_REPLICA_LIST_OUTDATED,
 		   (struct health_finding){
 		       .summary = "mgmt_svc_replicas differs from the replicas of the system",
@@ -302,7 +304,7 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 		       .fix     = run->replicas.n % 2 == 0
 				      ? FIX(ADD_REPLICA,
 					    "the list needs an odd number of hosts, so first remove a "
-						"replica or add one: dmg system replica add HOST",
+						"replica or add one: " RUN_REPLICA_ADD,
 					    .hosts = "?")
 				      : FIX(UPDATE_REPLICA_LIST, fix)});
 }
@@ -321,10 +323,10 @@ report_listed_by_mistake(struct health_run *run, const Health__Host *host)
 		if (health_host_facts(own) == NULL || health_host_is_foreign(run, own) ||
 		    !health_host_lists(own->facts, host->address))
 			continue;
-		(void)snprintf(fix, sizeof(fix),
-			       "remove these hosts from mgmt_svc_replicas on %s; then there: "
-			       "daos_server reexec",
-			       own->address);
+		health_format_fix(
+		    fix, sizeof(fix),
+		    "remove these hosts from mgmt_svc_replicas on %s; then there: " RUN_REEXEC,
+		    own->address);
 		report_other_system(run, host,
 				    FIX(UPDATE_REPLICA_LIST, fix, .hosts = own->address));
 		return true;

@@ -9,6 +9,7 @@ room_sources = files(
   'eviction.c',
   'fabric.c',
   'failures.c',
+  'fix_text.c',
   'followed_database.c',
   'health.c',
   'hosts.c',

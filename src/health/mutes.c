@@ -7,6 +7,15 @@
 #define DAY_S     86400U
 #define COUNT_MAX 2048 /* in a request; more would exceed HEALTH_MUTES_MAX_BYTES */
 
+static const struct {
+	const char *name, *old_phrase;
+} kinds[] = {
+    {"", NULL},
+#define HEALTH_KIND(name, phrase) {#name, phrase},
+#include "health/finding_kinds.h"
+#undef HEALTH_KIND
+};
+
 /* ---- matching ---- */
 
 /* Thousands are compared with thousands, so texts are looked at only if their hashes are equal. */
@@ -28,35 +37,43 @@ address_of(const struct health_item *item)
 	return item->host != NULL ? item->host->address : "";
 }
 
-/*
- * The length of the part of a summary that names the problem. The rest gives the latest cause, which
- * changes while the problem lasts. The summaries of some checks are nothing but that cause.
- */
-static size_t
-subject_length(const char *check, const char *summary)
+uint32_t
+health_variant(enum health_kind kind, const char *object)
 {
-	size_t len = 0;
-
-	if (str_eq(check, health_check_id(HEALTH_SERVER_UNREACHABLE)) ||
-	    str_eq(check, health_check_id(HEALTH_BACKUP_FAILED)))
-		return 0;
-	while (summary[len] != '\0' && !str_starts(summary + len, ": ") &&
-	       !str_starts(summary + len, ", but "))
-		len++;
-	return len;
+	return hash_text(hash_text(0, kinds[kind].name), object ?: "") ?: 1;
 }
 
-/* Where a check has levels, they stand for the numbers in its summary. */
-static bool
-same_summary(const Health__Mute *mute, const char *summary)
+/* The first phrase counts, since a cause with any text may follow it. */
+static enum health_kind
+kind_of_old_summary(const char *summary)
 {
-	size_t len;
+	enum health_kind kind  = HEALTH_KIND_ONLY;
+	const char      *first = NULL;
 
-	if (mute->level != 0)
-		return health_texts_similar(mute->summary, summary);
-	len = subject_length(mute->check, summary);
-	return len == subject_length(mute->check, mute->summary) &&
-	       memcmp(mute->summary, summary, len) == 0;
+	for (unsigned i = 0; i < ARRAY_SIZE(kinds); i++) {
+		const char *at =
+		    kinds[i].old_phrase != NULL ? strstr(summary, kinds[i].old_phrase) : NULL;
+
+		if (at != NULL && (first == NULL || at < first)) {
+			first = at;
+			kind  = i;
+		}
+	}
+	return kind;
+}
+
+/* A mute of release 0.5.0 or earlier applies unless its summary is about something else. */
+static bool
+has_variant(const Health__Mute *mute, const struct health_item *item)
+{
+	enum health_kind kind;
+
+	if (mute->variant != 0)
+		return mute->variant == item->variant;
+	if (item->object != NULL && strstr(mute->summary, item->object) == NULL)
+		return false;
+	kind = item->kind != HEALTH_KIND_ONLY ? kind_of_old_summary(mute->summary) : item->kind;
+	return kind == item->kind || kind == HEALTH_KIND_ONLY;
 }
 
 static bool
@@ -64,7 +81,7 @@ hides(const Health__Mute *mute, const struct rank_set *ranks, const struct healt
 {
 	return str_eq(mute->check, item->id) && str_eq(mute->pool_id, item->pool_uuid) &&
 	       str_eq(mute->host, address_of(item)) && item->level <= mute->level &&
-	       same_summary(mute, item->summary) && health_ranks_within(&item->ranks, ranks);
+	       has_variant(mute, item) && health_ranks_within(&item->ranks, ranks);
 }
 
 void
@@ -104,7 +121,7 @@ health_mute_same(const Health__Mute *a, const Health__Mute *b)
 {
 	return str_eq(a->check, b->check) && str_eq(a->pool_id, b->pool_id) &&
 	       str_eq(a->host, b->host) && (!str_empty(a->pool_id) || str_eq(a->ranks, b->ranks)) &&
-	       same_summary(a, b->summary);
+	       (a->variant == b->variant || a->variant == 0 || b->variant == 0);
 }
 
 int
@@ -117,39 +134,32 @@ health_mutes_check(const Health__ChangeMutesReq *req, struct fault *f)
 		return fault_plain(f, -EINVAL, "the reason may have at most %d bytes",
 				   HEALTH_MUTE_REASON_MAX);
 	if (req->n_mutes > COUNT_MAX)
-		return fault_plain(
-		    f, -EINVAL, "%zu problems are too many to mute; use dmg system health --ignore",
-		    req->n_mutes);
+		return fault_plain(f, -EINVAL,
+				   "%zu problems are too many to mute; " MARK_FIX
+				   "use " NAME_HEALTH_IGNORE,
+				   req->n_mutes);
 	for (size_t i = 0; i < req->n_mutes; i++)
 		if (str_empty(req->mutes[i]->check))
 			return fault_plain(f, -EINVAL, "a mute must name a health check");
 	return 0;
 }
 
-/* Equal for two mutes that are the same by health_mute_same(), with or without levels. */
+/* Equal for two mutes that are the same by health_mute_same(). */
 static uint32_t
-hash_mute(const Health__Mute *mute, bool has_levels)
+hash_mute(const Health__Mute *mute)
 {
 	uint32_t hash = hash_subject(mute->check, mute->pool_id, mute->host);
 
-	if (str_empty(mute->pool_id))
-		hash = hash_text(hash, mute->ranks);
-	if (!has_levels)
-		return crc32c(hash, mute->summary, subject_length(mute->check, mute->summary));
-	for (const char *c = mute->summary; *c != '\0'; c++)
-		if (*c < '0' || *c > '9')
-			hash = hash * 31 + (uint8_t)*c;
-	return hash;
+	return str_empty(mute->pool_id) ? hash_text(hash, mute->ranks) : hash;
 }
 
 static bool
 is_named(const Health__ChangeMutesReq *req, const uint32_t *hashes, const Health__Mute *mute)
 {
-	uint32_t exact = hash_mute(mute, false), similar = hash_mute(mute, true);
+	uint32_t hash = hash_mute(mute);
 
 	for (size_t i = 0; i < req->n_mutes; i++)
-		if ((hashes[i] == exact || hashes[i] == similar) &&
-		    health_mute_same(req->mutes[i], mute))
+		if (hashes[i] == hash && health_mute_same(req->mutes[i], mute))
 			return true;
 	return false;
 }
@@ -166,7 +176,7 @@ health_mutes_change(const Health__MuteList *old, const Health__ChangeMutesReq *r
 	if (hashes == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < req->n_mutes; i++)
-		hashes[i] = hash_mute(req->mutes[i], req->mutes[i]->level != 0);
+		hashes[i] = hash_mute(req->mutes[i]);
 	list.mutes = calloc(most, sizeof(Health__Mute *) + sizeof(Health__Mute));
 	if (list.mutes == NULL)
 		return -ENOMEM;
@@ -182,11 +192,10 @@ health_mutes_change(const Health__MuteList *old, const Health__ChangeMutesReq *r
 	}
 	if (!req->lift && health__mute_list__get_packed_size(&list) > HEALTH_MUTES_MAX_BYTES) {
 		free((void *)list.mutes);
-		return fault_plain(
-		    f, -E2BIG,
-		    "%zu mutes do not fit in the system database; lift some with dmg "
-		    "system unmute, or use dmg system health --ignore",
-		    list.n_mutes);
+		return fault_plain(f, -E2BIG,
+				   "%zu mutes do not fit in the system database; " MARK_FIX
+				   "lift some with " NAME_UNMUTE ", or use " NAME_HEALTH_IGNORE,
+				   list.n_mutes);
 	}
 	*ret = list;
 	return 0;

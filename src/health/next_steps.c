@@ -36,10 +36,17 @@ find_orphans(const struct health_run *run, const struct health_report *report)
 	return NULL;
 }
 
-static void
-add_step(struct step_builder *out, struct advice_step step, const char *text)
+_printf_(3, 4) static void add_step(struct step_builder *out, struct advice_step step,
+				    const char *fmt, ...)
 {
-	advice_text_add(&out->text, text);
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, fmt);
+	strbuf_vaddf(&text, fmt, ap);
+	va_end(ap);
+	out->text.error = out->text.error ?: text.error;
+	advice_text_add(&out->text, strbuf_str(&text));
 	advice_list_add(&out->advice, step);
 }
 
@@ -105,12 +112,13 @@ advise_forced_format(struct health_run *run, struct step_builder *out)
 			strbuf_addf(&answering, "%s%s", answering.len > 0 ? "," : "",
 				    (*replica)->address);
 	health_note_error(run, strbuf_error(&answering));
-	add_step(out, ADVICE(FORCE_FORMAT), "dmg storage format --force");
+	add_step(out, ADVICE(FORCE_FORMAT),
+		 "destroy all pools and the system database: " HARM_STORAGE_FORMAT_FORCE);
 	if (answering.len == 0)
 		return;
 	add_step(out, ADVICE(RESTART_SERVER, .hosts = strbuf_str(&answering)),
-		 "If that is refused, repeat it after a restart of daos_server on ");
-	strbuf_add(&out->text, strbuf_str(&answering));
+		 "If that is refused, repeat it after a restart of daos_server on %s",
+		 strbuf_str(&answering));
 }
 
 static void
@@ -127,8 +135,8 @@ advise_blank(struct health_run *run, struct step_builder *out)
 		add_step(out, ADVICE(EDIT_CONFIG), "first follow the fix of HOST_OTHER_SYSTEM");
 	} else if (unreachable.len > 0) {
 		add_step(out, ADVICE(START_SERVER, .hosts = strbuf_str(&unreachable)),
-			 "first start daos_server on ");
-		strbuf_add(&out->text, strbuf_str(&unreachable));
+			 "first start daos_server on %s, which destroys nothing yet",
+			 strbuf_str(&unreachable));
 		add_step(out, ADVICE(UNLIST_REPLICA, .hosts = strbuf_str(&unreachable)),
 			 "Take a host that is lost for good out of hostlist and of every "
 			 "mgmt_svc_replicas, which needs an odd number of hosts, and restart the "
@@ -143,8 +151,9 @@ static void
 advise_blank_orphans(const struct health_problem *orphans, struct step_builder *out)
 {
 	add_step(out, ADVICE(FORCE_FORMAT, .hosts = orphans->hosts),
-		 "dmg storage format --force -l ");
-	strbuf_addf(&out->text, "'%s'", orphans->hosts);
+		 "destroy the pools of these hosts: " CMD_HARM(
+		     FORCE_FORMAT, "dmg storage format --force -l " HOST_ARG),
+		 orphans->hosts);
 }
 
 void

@@ -4,8 +4,6 @@
 
 #include "health/health_private.h"
 
-#define FIX_HEALTH "dmg system health"
-
 void
 health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
 		 enum health_purpose purpose)
@@ -49,7 +47,7 @@ health_check_known(struct health_run *run)
 	if (why != NULL)
 		health_add_reason(
 		    run, "STOP_UNKNOWN",
-		    (struct health_finding){.summary = why, .fix = FIX(INSPECT, FIX_HEALTH)});
+		    (struct health_finding){.summary = why, .fix = FIX(INSPECT, RUN_HEALTH)});
 	return why == NULL;
 }
 
@@ -149,13 +147,12 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 		       left, voters, voters / 2 + 1,
 		       down > 0 ? "; already down, lagging or reserved: " : "", down);
 	finding.fix =
-	    down > 0 ? FIX(INSPECT, "bring the other replicas back first; see " FIX_HEALTH)
-		     : FIX(ADD_REPLICA,
-			   "stop fewer replicas at once, or first: dmg system replica add HOST",
+	    down > 0 ? FIX(INSPECT, "bring the other replicas back first; see " NAME_HEALTH)
+		     : FIX(ADD_REPLICA, "stop fewer replicas at once, or first: " RUN_REPLICA_ADD,
 			   .hosts = "?");
 	if (voters == 0) {
 		finding.summary = "no replica would remain";
-		finding.fix = FIX(ADD_REPLICA, "first: dmg system replica add HOST", .hosts = "?");
+		finding.fix     = FIX(ADD_REPLICA, "first: " RUN_REPLICA_ADD, .hosts = "?");
 	}
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		finding.host = facts->hosts[i];
@@ -169,7 +166,9 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 static const char *
 alternative(const struct health_stop *stop)
 {
-	return stop->purpose == HEALTH_FOR_DEGRADE ? "; or hold the pool: leave out --degrade" : "";
+	return stop->purpose == HEALTH_FOR_DEGRADE ? "; " MARK_OR
+						     "or hold the pool: leave out --degrade"
+						   : "";
 }
 
 static const char *
@@ -181,7 +180,7 @@ first_remedy(struct health_run *run, const Health__Pool *pool, bool rebuilding)
 		return "start the delayed rebuild";
 	if (pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		return "wait for the rebuild";
-	return rebuilding ? "repair the pool as " FIX_HEALTH " says" : "stop fewer hosts at once";
+	return rebuilding ? "repair the pool as " NAME_HEALTH " says" : "stop fewer hosts at once";
 }
 
 static void
@@ -199,13 +198,12 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 		(void)snprintf(summary, sizeof(summary),
 			       "the embedded engine keeps one copy, so values on these ranks would "
 			       "be unavailable");
-		(void)snprintf(
-		    fix, sizeof(fix), "%s%s",
-		    stop->is_question
-			? "if the pool may be unavailable meanwhile, stop its clients; then: dmg "
-			  "system maintenance enter {rank_hosts} --allow-unavailable"
-			: "move its containers to a pool on other ranks",
-		    alternative(stop));
+		health_format_fix(fix, sizeof(fix), "%s%s",
+				  stop->is_question
+				      ? "if the pool may be unavailable meanwhile, stop its "
+					"clients; then: " HARM_MAINTENANCE_ENTER_ALLOW_UNAVAILABLE
+				      : "move its containers to a pool on other ranks",
+				  alternative(stop));
 	} else {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s would be down%s and the pool tolerates %zu "
@@ -214,16 +212,13 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
 			       status->rd_fac);
 		if (may_drain)
-			(void)snprintf(fix, sizeof(fix),
-				       "%s, or first: dmg pool drain %s --ranks RANKS%s",
-				       first_remedy(run, pool, rebuilding), health_pool_name(pool),
-				       alternative(stop));
+			health_format_fix(fix, sizeof(fix), "%s, or first: " RUN_POOL_DRAIN "%s",
+					  first_remedy(run, pool, rebuilding), alternative(stop));
 		else
-			(void)snprintf(
-			    fix, sizeof(fix),
-			    "first bring back the pool's other ranks that are down; see " FIX_HEALTH
-			    "%s",
-			    alternative(stop));
+			health_format_fix(fix, sizeof(fix),
+					  "first bring back the pool's other ranks that are down; "
+					  "see " NAME_HEALTH "%s",
+					  alternative(stop));
 	}
 	health_add_reason(
 	    run, "STOP_POOL_REDUNDANCY",
@@ -253,12 +248,11 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	    "each container needs an rd_fac of at least %zu%s; one with less is unavailable during "
 	    "the stop, and loses data if the pool excludes these ranks",
 	    loss->failed_domains, by_rank);
-	(void)snprintf(
+	health_format_fix(
 	    fix, sizeof(fix),
-	    "stop the hosts without an exclusion%s: dmg system maintenance enter {rank_hosts}; or "
-	    "check each container: daos container get-prop %s CONTAINER",
-	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "",
-	    health_pool_name(pool));
+	    "stop the hosts without an exclusion%s: " HARM_MAINTENANCE_ENTER_RANK_HOSTS
+	    "; or check each container: " RUN_CONTAINER_GET_PROP,
+	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "");
 	health_add_condition(run, HEALTH_STOP_CONTAINERS,
 			     (struct health_finding){.summary = summary,
 						     .fix     = FIX(ENTER_MAINTENANCE, fix),
@@ -277,9 +271,9 @@ report_service(struct health_run *run, const Health__Pool *pool,
 		       "%zu of %zu pool service replicas would be down, and it needs %zu",
 		       rank_set_count(&loss->service_down), pool->n_service_ranks,
 		       pool->n_service_ranks / 2 + 1);
-	(void)snprintf(
+	health_format_fix(
 	    fix, sizeof(fix),
-	    "keep a majority of the service ranks running; to list them: dmg pool list -nv%s",
+	    "keep a majority of the service ranks running; to list them: " RUN_POOL_LIST "%s",
 	    alternative(stop));
 	health_add_reason(run, "STOP_POOL_SERVICE",
 			  (struct health_finding){.summary = summary,
@@ -297,7 +291,7 @@ static void
 check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_pool_loss *loss,
 	      const struct health_stop *stop)
 {
-	char fix[HEALTH_TEXT_SIZE];
+	const char *fix = "wait; to follow the task: " RUN_POOL_QUERY;
 
 	assert(pool->status != NULL);
 	if (stop->purpose != HEALTH_FOR_HOLD || stop->is_question)
@@ -311,11 +305,7 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 	if (!loss->counts_unnamed_rank)
 		return; /* it rebuilds known ranks, whose fault domains are counted */
 	if (health_rebuild_is_delayed(run, pool))
-		(void)snprintf(fix, sizeof(fix),
-			       "first end the other maintenance; see dmg system maintenance list");
-	else
-		(void)snprintf(fix, sizeof(fix), "wait; to follow the task: dmg pool query %s",
-			       health_pool_name(pool));
+		fix = "first end the other maintenance; see " NAME_MAINTENANCE_LIST;
 	health_add_reason(
 	    run, "STOP_POOL_REBUILDING",
 	    (struct health_finding){
@@ -342,7 +332,7 @@ report_unknown_redundancy(struct health_run *run, const Health__Pool *pool)
 						     : pool->error);
 	health_add_reason(run, "STOP_UNKNOWN",
 			  (struct health_finding){
-			      .summary = summary, .fix = FIX(INSPECT, FIX_HEALTH), .pool = pool});
+			      .summary = summary, .fix = FIX(INSPECT, RUN_HEALTH), .pool = pool});
 }
 
 /* With --degrade the pool excludes the ranks, also those that have stopped already. */
@@ -443,7 +433,7 @@ check_pools(struct health_run *run, const struct health_stop *stop)
 			health_add_reason(run, "STOP_UNKNOWN",
 					  (struct health_finding){
 					      .summary = "it is not known whether these ranks run",
-					      .fix     = FIX(INSPECT, FIX_HEALTH " --refresh"),
+					      .fix     = FIX(INSPECT, RUN_HEALTH_REFRESH),
 					      .host    = host,
 					      .rank    = &rank->rank});
 	}

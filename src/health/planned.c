@@ -98,16 +98,15 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 {
 	_cleanup_(rank_set_fini) struct rank_set rest   = RANK_SET_INIT;
 	const Health__PoolStatus                *status = pool->status;
-	size_t before, domains, needed = status->single_copy ? 1 : (size_t)status->rd_fac + 1;
-	char   summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+	size_t      before, domains, needed = status->single_copy ? 1 : (size_t)status->rd_fac + 1;
+	char        summary[HEALTH_TEXT_SIZE];
+	const char *fix = "first add other ranks: " RUN_POOL_EXTEND;
 
 	health_note_error(run, health_used_ranks(status, &rest));
 	before = count_targets(status, &rest);
 	health_note_error(run, health_ranks_remove(&rest, leaving));
 	health_note_error(run, health_ranks_remove(&rest, &run->reserved_ranks));
 	domains = health_domains_of(run, &rest);
-	(void)snprintf(fix, sizeof(fix), "first add other ranks: dmg pool extend %s --ranks RANKS",
-		       health_pool_name(pool));
 	(void)snprintf(summary, sizeof(summary),
 		       "%zu fault domain%s would remain, and its data needs %zu", domains,
 		       domains == 1 ? "" : "s", needed);
@@ -172,7 +171,7 @@ refuse_unanswered(struct health_run *run, const Health__Pool *pool)
 {
 	health_add_reason(run, "STOP_UNKNOWN",
 			  (struct health_finding){.summary = "the pool does not answer",
-						  .fix     = FIX(INSPECT, "dmg system health"),
+						  .fix     = FIX(INSPECT, RUN_HEALTH),
 						  .pool    = pool});
 }
 
@@ -207,20 +206,21 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	health_note_error(run, rank_set_intersect(&loss.disabled, ranks, &excluded));
 	if (has_unrebuilt_data(run, pool, rank_set_empty(&leaving) ? ranks : &excluded, &loss)) {
 		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
-		       FIX(INSPECT, "first repair the pool; see dmg system health"));
+		       FIX(INSPECT, "first repair the pool; see " NAME_HEALTH));
 		return;
 	}
 	if (rank_set_empty(&leaving))
 		return;
 	if (!rank_set_empty(&loss.no_shard))
 		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
-		       FIX(INSPECT, "first repair the pool; see dmg system health"));
+		       FIX(INSPECT, "first repair the pool; see " NAME_HEALTH));
 	else if (!rank_set_empty(&loss.down))
-		refuse(
-		    run, pool, &loss.down, "a drain needs these ranks, which are down or reserved",
-		    FIXES(STEP(START_RANKS, "start them"),
-			  STEP(EXCLUDE_RANKS, "Only if they are gone for good: dmg system exclude "
-					      "--ranks {ranks}; then wait for the rebuild")));
+		refuse(run, pool, &loss.down,
+		       "a drain needs these ranks, which are down or reserved",
+		       FIXES(STEP(START_RANKS, "start them"),
+			     STEP(EXCLUDE_RANKS,
+				  "Only if they are gone for good, which loses the data that only "
+				  "they have: " HARM_EXCLUDE_RANKS "; then wait for the rebuild")));
 	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
 		refuse_unanswered(run, pool);
 	else
@@ -244,8 +244,9 @@ health_check_unlisted(struct health_run *run, const char *id, const struct rank_
 			    (struct health_finding){
 				.summary = "these ranks store a pool that the system database does "
 					   "not list",
-				.fix   = FIX(INSPECT, "first list it again, as POOL_UNLISTED says "
-							"in: dmg system health"),
+				.fix     = FIX(
+                                    INSPECT,
+                                    "first list it again, as POOL_UNLISTED says in: " RUN_HEALTH),
 				.pool  = &pool,
 				.ranks = &pool_ranks});
 	}

@@ -1,6 +1,4 @@
 /* Checks that the running ranks of a pool have its storage and its service replicas. */
-#include <stdio.h>
-
 #include "health/health_private.h"
 
 #define SHARD_MISSING                                                                              \
@@ -54,9 +52,8 @@ report_shards_on_drives(const struct storage_check *c, const struct rank_set *ra
 	    health_exceeds_redundancy(c->pool, c->loss)
 		? FIX(INSPECT, "the pool cannot rebuild their data: bring back any rank "
 			       "that is down, and keep the drives of these")
-		: FIXES(STEP(INSPECT, "the pool's storage is on the drives, and no single "
-				      "pool can be removed from them. First: dmg system "
-				      "ok-to-stop {hosts}"),
+		: FIXES(STEP(INSPECT, "the pool's storage is on the drives, and no single pool can "
+				      "be removed from them. First: " RUN_OK_TO_STOP),
 			STEP(DISCARD_ENGINE,
 			     "If all pools tolerate that, follow \"Discard the data of one "
 			     "engine\" in docs/repair.md")));
@@ -68,17 +65,12 @@ check_storage(const struct storage_check *c)
 {
 	_cleanup_(rank_set_fini) struct rank_set no_replica = RANK_SET_INIT,
 						 on_drives = RANK_SET_INIT, on_scm = RANK_SET_INIT;
-	char fix[HEALTH_TEXT_SIZE];
+	const char *fix =
+	    "the stop excludes the ranks from all their pools, so first: " RUN_OK_TO_STOP
+	    ". " MARK_OR "If the other pools tolerate it: " HARM_STOP "; when " NAME_POOL_QUERY
+	    " shows the ranks as disabled, delete the directory {pool_uuid} below their scm_mount; "
+	    "then: " RUN_START_RANKS "; " RUN_REINTEGRATE;
 
-	(void)snprintf(
-	    fix, sizeof(fix),
-	    "the stop excludes the ranks from all their pools, so first: dmg system ok-to-stop "
-	    "{hosts}. If the other pools tolerate it: dmg system stop --force --ranks "
-	    "{ranks}; "
-	    "when dmg pool query shows the ranks as disabled, delete the directory %.36s below "
-	    "their scm_mount; then: dmg system start --ranks {ranks}; dmg system reintegrate "
-	    "--ranks {ranks}",
-	    c->pool->uuid);
 	find_md_on_ssd(c, &c->loss->no_shard, &on_drives);
 	report_shards_on_drives(c, &on_drives);
 	health_note_error(c->run, rank_set_copy(&on_scm, &c->loss->no_shard)
@@ -96,10 +88,11 @@ check_storage(const struct storage_check *c)
 	    c, HEALTH_POOL_REPLICA_MISSING, &no_replica,
 	    "the pool's service counts on these ranks, but they have no replica of it",
 	    c->loss->service_has_quorum
-		? FIX(ENTER_MAINTENANCE, "let the pool evict the ranks and take them back "
-					 "(--degrade works too): dmg system maintenance enter "
-					 "{hosts} --drain; dmg system maintenance exit {hosts}")
-		: FIX(INSPECT, "first bring back the other service ranks; see dmg pool list -nv"));
+		? FIX(ENTER_MAINTENANCE,
+		      "let the pool evict the ranks, which stops them, and take them back "
+		      "(--degrade works too): " HARM_MAINTENANCE_ENTER_HOSTS_DRAIN
+		      "; " RUN_MAINTENANCE_EXIT_HOSTS)
+		: FIX(INSPECT, "first bring back the other service ranks; see " NAME_POOL_LIST));
 }
 
 void

@@ -4,50 +4,51 @@
 #include "common/der.h"
 #include "health/health_private.h"
 
-#define START_TEXT "dmg system start --ranks {ranks}"
-#define FIX_RANKS                                                                                  \
-	FIX(INSPECT,                                                                               \
-	    "bring the ranks back; to see why they are down: dmg system query -v --ranks {ranks}")
-#define FIX_EXIT FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {rank_hosts}")
-#define FIX_KEEP health_fix_for_excluded(c->pool, true)
+#define KIND(name) HEALTH_KIND_##name
+
+#define START_TEXT RUN_START_RANKS
+#define FIX_RANKS  FIX(INSPECT, "bring the ranks back; to see why they are down: " RUN_QUERY)
+#define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS)
+#define FIX_KEEP   health_fix_for_excluded(c->pool, true)
 #define FIX_WAIT                                                                                   \
 	FIX(INSPECT, "first bring back the pool's ranks that are down. Until then a "              \
 		     "reintegration would erase what may be the only copy of some data")
 
 /* By itself, the engine excludes at most DAOS_POOL_RF hosts. */
 #define FIX_ADMIN_EXCLUDED                                                                         \
-	FIXES(STEP(INSPECT, "bring the ranks back, as RANK_ADMIN_EXCLUDED says in: dmg system "    \
-			    "health --verbose"),                                                   \
-	      STEP(EXCLUDE_RANKS,                                                                  \
-		   "Only if their storage is gone for good, which loses that data: "               \
-		   "dmg pool exclude {pool} --force --ranks {ranks}"))
+	FIXES(STEP(INSPECT,                                                                        \
+		   "bring the ranks back, as RANK_ADMIN_EXCLUDED says in: " RUN_HEALTH_VERBOSE),   \
+	      STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, which loses that "      \
+				  "data: " HARM_POOL_EXCLUDE_FORCE_RANKS))
 #define FIX_NEEDED FIX(INSPECT, "bring the ranks back; do not exclude them")
 #define FIX_EXCLUDE_BRIEFLY                                                                        \
-	"allow exclusions for a moment: dmg pool set-prop {pool} 'self_heal:exclude;rebuild'; "    \
-	"dmg pool query {pool}. When the query has answered, set the former value again, "         \
-	"usually: dmg pool set-prop {pool} self_heal:rebuild"
+	"allow exclusions for a moment: " RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_QUERY          \
+	". When the query has answered, set the former value again, "                              \
+	"usually: " RUN_POOL_SET_PROP_NO_EXCLUDE
 
 struct pool_check {
 	struct health_run      *run;
 	const Health__Pool     *pool;
 	struct health_pool_loss loss;
+	char                    targets_out[32]; /* "2 of 16" */
 };
 
 static void
-report_level(const struct pool_check *c, enum health_check check, uint32_t level,
-	     const char *summary, const struct rank_set *ranks, struct health_fix fix)
+report_finding(const struct pool_check *c, enum health_check check, struct health_finding finding)
 {
-	health_add(
-	    c->run, check,
-	    (struct health_finding){
-		.summary = summary, .fix = fix, .ranks = ranks, .pool = c->pool, .level = level});
+	finding.pool = c->pool;
+	if (finding.kind == KIND(TARGETS_OUT))
+		finding.object = c->targets_out;
+	health_add(c->run, check, finding);
 }
 
 static void
-report(const struct pool_check *c, enum health_check check, const char *summary,
-       const struct rank_set *ranks, struct health_fix fix)
+report(const struct pool_check *c, enum health_check check, enum health_kind kind,
+       const char *summary, const struct rank_set *ranks, struct health_fix fix)
 {
-	report_level(c, check, 0, summary, ranks, fix);
+	report_finding(
+	    c, check,
+	    (struct health_finding){.summary = summary, .fix = fix, .ranks = ranks, .kind = kind});
 }
 
 static bool
@@ -79,7 +80,8 @@ is_outage_planned(const struct pool_check *c, const struct rank_set *down)
 		return false; /* other ranks have failed */
 	if (!rank_set_empty(&c->loss.no_shard))
 		return false;
-	if (status != NULL && health_ranks_overlap(c->run, status->disabled_ranks, down))
+	if (status != NULL && status->single_copy &&
+	    health_ranks_overlap(c->run, status->disabled_ranks, down))
 		return false; /* the end of the hold does not bring those back */
 	if (status != NULL)
 		return status->single_copy || !status->degraded;
@@ -96,12 +98,11 @@ fix_for_maintained(const struct pool_check *c, const struct rank_set *ranks)
 	if (c->pool->status->single_copy)
 		return FIX(
 		    EXIT_MAINTENANCE,
-		    "afterwards: dmg system maintenance exit {rank_hosts}; then, because the "
-		    "pool has excluded the ranks: dmg pool reintegrate {pool} --ranks {ranks}");
-	return FIX(
-	    EXIT_MAINTENANCE,
-	    "afterwards: dmg system maintenance exit {rank_hosts}; the pool has excluded the "
-	    "ranks, and dmg system health then names their reintegration");
+		    "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS
+		    "; then, because the pool has excluded the ranks: " RUN_POOL_REINTEGRATE_RANKS);
+	return FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS
+				     "; the pool has excluded the ranks, and " NAME_HEALTH
+				     " then names their reintegration");
 }
 
 static enum health_check
@@ -159,9 +160,8 @@ fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 	if (c->loss.service_has_quorum && health_ranks_within(ranks, &c->loss.down) &&
 	    are_not_members(c, &c->loss.down))
 		fix.steps[1] = (struct health_step)STEP(
-		    EXCLUDE_RANKS,
-		    "Only if their storage is lost for good, which loses the data that "
-		    "only they had: dmg pool exclude {pool} --ranks {ranks}");
+		    EXCLUDE_RANKS, "Only if their storage is lost for good, which loses the data "
+				   "that only they had: " HARM_POOL_EXCLUDE_RANKS);
 	else if (health_ranks_within(ranks, &c->loss.disabled) && c->pool->status->single_copy)
 		fix.steps[1] = (struct health_step)STEP(
 		    INSPECT,
@@ -221,11 +221,13 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 	if (rank_set_parse(&ranks, ranks_text, NULL) < 0)
 		health_note_error(c->run, -EBADMSG);
 	else if (is_maintained(c, &ranks))
-		report(c, outage_check(c, &ranks), summary, &ranks, fix_for_maintained(c, &ranks));
+		report(c, outage_check(c, &ranks), KIND(VALUES_UNREADABLE), summary, &ranks,
+		       fix_for_maintained(c, &ranks));
 	else if (are_not_members(c, &ranks))
-		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix_for_non_members(c, &ranks));
+		report(c, HEALTH_POOL_UNAVAILABLE, KIND(VALUES_UNREADABLE), summary, &ranks,
+		       fix_for_non_members(c, &ranks));
 	else if (!rank_set_empty(&ranks))
-		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix);
+		report(c, HEALTH_POOL_UNAVAILABLE, KIND(VALUES_UNREADABLE), summary, &ranks, fix);
 }
 
 /* A query excludes the targets of an empty rank. If they are in use again, the loss was accepted. */
@@ -246,15 +248,16 @@ report_lost_values(const struct pool_check *c)
 	if (r < 0)
 		health_note_error(c->run, r);
 	if (!rank_set_empty(&empty))
-		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty,
+		report(c, HEALTH_POOL_UNAVAILABLE, KIND(VALUES_LOST),
+		       "values on these ranks are lost", &empty,
 		       FIXES(STEP(MOUNT_STORAGE, "bring back the newest storage of the ranks"),
-			     STEP(REINTEGRATE, "Only if it is lost for good, accept the loss: dmg "
-					       "pool reintegrate {pool} --force --ranks {ranks}")));
+			     STEP(REINTEGRATE, "Only if it is lost for good, accept the "
+					       "loss: " HARM_POOL_REINTEGRATE)));
 	if (!rank_set_empty(&accepted))
-		report(c, HEALTH_POOL_UNAVAILABLE,
+		report(c, HEALTH_POOL_UNAVAILABLE, KIND(LOSS_ACCEPTED),
 		       "containers have lost their values on these ranks", &accepted,
 		       FIX(INSPECT, "copy the remaining values to new containers and destroy the "
-				    "old ones; to list them: dmg pool query {pool}"));
+				    "old ones; to list them: " RUN_POOL_QUERY));
 }
 
 static void
@@ -266,12 +269,10 @@ check_availability(const struct pool_check *c)
 	if (status->single_copy) {
 		report_values(
 		    c, status->unavailable_ranks, "values on these ranks cannot be read",
-		    FIXES(
-			STEP(START_RANKS, "start the ranks; if they run, their server's log names "
-					  "a missing device"),
-			STEP(
-			    REINTEGRATE,
-			    "If they were excluded: dmg pool reintegrate {pool} --ranks {ranks}")));
+		    FIXES(STEP(START_RANKS,
+			       "start the ranks; if they run, their server's log names "
+			       "a missing device"),
+			  STEP(REINTEGRATE, "If they were excluded: " RUN_POOL_REINTEGRATE_RANKS)));
 		report_lost_values(c);
 	} else if (exceeds_redundancy(c)) {
 		(void)snprintf(summary, sizeof(summary),
@@ -280,16 +281,17 @@ check_availability(const struct pool_check *c)
 			       c->loss.failed_domains == 1 ? " has" : "s have",
 			       c->loss.tolerated_domains, status->rd_fac);
 		if (are_admin_excluded(c, &c->loss.down))
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
-			       FIX_ADMIN_EXCLUDED);
+			report(c, HEALTH_POOL_UNAVAILABLE, KIND(DOMAINS_FAILED), summary,
+			       &c->loss.down, FIX_ADMIN_EXCLUDED);
 		else if (!rank_set_empty(&c->loss.down))
-			report(c, outage_check(c, &c->loss.down), summary, &c->loss.down,
-			       fix_for_down(c, &c->loss.down));
+			report(c, outage_check(c, &c->loss.down), KIND(DOMAINS_FAILED), summary,
+			       &c->loss.down, fix_for_down(c, &c->loss.down));
 		else
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt, FIX_KEEP);
+			report(c, HEALTH_POOL_UNAVAILABLE, KIND(DOMAINS_FAILED), summary,
+			       &c->loss.unrebuilt, FIX_KEEP);
 	} else if (!status->has_rd_fac && !rank_set_empty(&c->loss.unrebuilt) &&
 		   !health_ranks_within(&c->loss.down, &c->loss.unrebuilt)) {
-		report(c, HEALTH_POOL_UNAVAILABLE,
+		report(c, HEALTH_POOL_UNAVAILABLE, KIND(LAST_COPIES),
 		       "the pool is degraded and does not report its rd_fac, so these ranks, which "
 		       "are down, may hold the last copies of its data",
 		       &c->loss.down, FIX_NEEDED);
@@ -343,19 +345,18 @@ report_blocked(const struct pool_check *c, const char *summary, struct rank_set 
 					 (uint32_t)rank));
 	}
 	if (!rank_set_empty(&by_drive))
-		health_add(c->run, HEALTH_POOL_DEGRADED,
-			   (struct health_finding){.summary = summary,
-						   .fix     = FIX(INSPECT, "see DEVICE_FAULTY"),
-						   .ranks   = &by_drive,
-						   .pool    = c->pool,
-						   .effect  = HEALTH_EFFECT_OF_DRIVE});
+		report_finding(c, HEALTH_POOL_DEGRADED,
+			       (struct health_finding){.summary = summary,
+						       .fix     = FIX(INSPECT, "see DEVICE_FAULTY"),
+						       .ranks   = &by_drive,
+						       .kind    = KIND(TARGETS_OUT),
+						       .effect  = HEALTH_EFFECT_OF_DRIVE});
 	if (!rank_set_empty(&unopened))
-		report(
-		    c, HEALTH_POOL_DEGRADED, summary, &unopened,
-		    FIX(ROLLING_RESTART,
-			"the engine started while their drive was faulty, and opens them only at "
-			"its next start: dmg system rolling-restart --ranks {ranks}; dmg system "
-			"health then names the next step"));
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &unopened,
+		       FIX(ROLLING_RESTART,
+			   "the engine started while their drive was faulty, and opens them only "
+			   "at its next start. Stop and start it: " HARM_ROLLING_RESTART_RANKS
+			   "; " NAME_HEALTH " then names the next step"));
 	health_note_error(c->run, health_ranks_remove(missed, &by_drive)
 				      ?: health_ranks_remove(missed, &unopened));
 }
@@ -369,7 +370,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (rank_set_empty(missed))
 		return;
 	if (health_may_have_last_copies(c->run, c->pool, &c->loss, missed)) {
-		report(c, HEALTH_POOL_DEGRADED, summary, missed,
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       waits_for_ranks(c) ? FIX_WAIT : FIX_KEEP);
 		return;
 	}
@@ -377,17 +378,18 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 				      ?: health_ranks_remove(missed, &c->run->maintained_ranks)
 				      ?: health_ranks_remove(&reserved, missed));
 	if (!rank_set_empty(&reserved))
-		report(c, HEALTH_POOL_DEGRADED, summary, &reserved,
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &reserved,
 		       fix_for_maintained(c, &reserved));
 	if (are_not_members(c, missed))
-		report(c, HEALTH_POOL_DEGRADED, summary, missed, fix_for_non_members(c, missed));
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
+		       fix_for_non_members(c, missed));
 	else if (!rank_set_empty(missed))
-		report(c, HEALTH_POOL_DEGRADED, summary, missed,
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       health_fix_for_excluded(c->pool, false));
 }
 
 static void
-check_targets(const struct pool_check *c)
+check_targets(struct pool_check *c)
 {
 	const Health__PoolStatus                *status = c->pool->status;
 	_cleanup_(rank_set_fini) struct rank_set missed = RANK_SET_INIT, failed = RANK_SET_INIT;
@@ -396,18 +398,19 @@ check_targets(const struct pool_check *c)
 	find_missed_ranks(c, &missed);
 	find_failed(c, &c->loss.down, &failed);
 	if (!health_ranks_within(&failed, &c->loss.no_shard))
-		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &failed,
-		       fix_for_down(c, &failed));
-	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
-		       status->disabled_targets, status->total_targets);
+		report(c, HEALTH_POOL_DEGRADED, KIND(RANKS_DOWN),
+		       "ranks of the pool are not running", &failed, fix_for_down(c, &failed));
+	(void)snprintf(c->targets_out, sizeof(c->targets_out), "%u of %u", status->disabled_targets,
+		       status->total_targets);
+	(void)snprintf(summary, sizeof(summary), "%s targets are excluded", c->targets_out);
 	if (!rank_set_empty(&missed))
 		report_missed(c, summary, &missed);
 	else if (status->disabled_targets > 0 && rank_set_empty(&c->loss.disabled))
-		report(c, HEALTH_POOL_DEGRADED, summary, NULL,
-		       FIX(REINTEGRATE, "dmg pool reintegrate {pool} --ranks RANKS"));
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, NULL,
+		       FIX(REINTEGRATE, RUN_POOL_REINTEGRATE_RANKS_ANY));
 	else if (status->degraded && !status->single_copy && rank_set_empty(&c->loss.down))
-		report(c, HEALTH_POOL_DEGRADED, "the data redundancy is reduced", NULL,
-		       FIX(INSPECT, "dmg pool query {pool}"));
+		report(c, HEALTH_POOL_DEGRADED, KIND(REDUNDANCY_REDUCED),
+		       "the data redundancy is reduced", NULL, FIX(INSPECT, RUN_POOL_QUERY));
 }
 
 static void
@@ -421,12 +424,11 @@ check_rebuild(const struct pool_check *c)
 		return;
 	if (health_rebuild_awaits_command(c->pool)) {
 		report(
-		    c, HEALTH_POOL_REBUILDING,
+		    c, HEALTH_POOL_REBUILDING, KIND(REBUILD_DELAYED),
 		    "the rebuild is delayed by the pool property self_heal, and does not start by "
 		    "itself",
 		    NULL,
-		    FIX(SET_SELF_HEAL, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'; dmg "
-				       "pool rebuild start {pool}"));
+		    FIX(SET_SELF_HEAL, RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_REBUILD_START));
 		return;
 	}
 	(void)snprintf(summary, sizeof(summary), "%s%s%s",
@@ -437,28 +439,30 @@ check_rebuild(const struct pool_check *c)
 	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
 	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
 	    !rank_set_empty(&c->loss.unrebuilt) && !c->pool->policy_overridden)
-		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
-		       FIXES(STEP(WAIT, "wait; to follow the rebuild: dmg pool query {pool}"),
+		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RUNNING), summary, NULL,
+		       FIXES(STEP(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY),
 			     STEP(START_REBUILD, "If it stays at 0 objects, it was delayed "
-						 "earlier: dmg pool rebuild start {pool}")));
+						 "earlier: " RUN_POOL_REBUILD_START)));
 	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
-		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
-		       FIX(WAIT, "wait; to follow the rebuild: dmg pool query {pool}"));
+		report(c, HEALTH_POOL_REBUILDING,
+		       error != 0 ? KIND(REBUILD_RETRIED) : KIND(REBUILD_RUNNING), summary, NULL,
+		       FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY));
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
-		report(c, HEALTH_POOL_REBUILDING, "the rebuild was stopped", NULL,
-		       FIX(START_REBUILD, "dmg pool rebuild start {pool}"));
+		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_STOPPED), "the rebuild was stopped",
+		       NULL, FIX(START_REBUILD, RUN_POOL_REBUILD_START));
 	else if (state != HEALTH__POOL_STATUS__REBUILD__IDLE)
-		report(c, HEALTH_POOL_REBUILD_FAILED, summary, NULL,
-		       FIX(START_REBUILD, "remove the cause that the engine logs name; then dmg "
-					  "pool rebuild start {pool}"));
+		report(c, HEALTH_POOL_REBUILD_FAILED, KIND(ONLY), summary, NULL,
+		       FIX(START_REBUILD, "remove the cause that the engine logs name; "
+					  "then: " RUN_POOL_REBUILD_START));
 }
 
 /* Writes fail when one target is full, so the fullest target counts. */
 static void
 check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 {
-	unsigned percent;
-	char     summary[HEALTH_TEXT_SIZE];
+	unsigned          percent;
+	struct health_fix fix;
+	char              summary[HEALTH_TEXT_SIZE];
 
 	if (tier->total_bytes == 0)
 		return;
@@ -468,23 +472,26 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 	(void)snprintf(summary, sizeof(summary), "the fullest target uses %u%% of its %s%s",
 		       percent, tier->nvme ? "NVMe space" : "SCM or metadata space",
 		       c->pool->status->single_copy ? "" : ", with the engine's reserves");
-	report_level(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
-		     percent / 5, summary, NULL,
-		     c->pool->status->single_copy
-			 ? FIX(EXTEND_POOL, "delete data; added ranks take only new containers: "
-					    "dmg pool extend {pool} --ranks RANKS")
-			 : FIX(EXTEND_POOL,
-			       "delete data, or add ranks: dmg pool extend {pool} --ranks RANKS"));
+	fix = c->pool->status->single_copy
+		  ? FIX(EXTEND_POOL,
+			"delete data; added ranks take only new containers: " RUN_POOL_EXTEND)
+		  : FIX(EXTEND_POOL, "delete data, or add ranks: " RUN_POOL_EXTEND);
+	report_finding(
+	    c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
+	    (struct health_finding){.summary = summary,
+				    .fix     = fix,
+				    .kind    = tier->nvme ? KIND(NVME_TIER) : KIND(SCM_TIER),
+				    .level   = percent / 5});
 }
 
 static void
-report_unchecked(const struct pool_check *c, const char *what)
+report_unchecked(const struct pool_check *c, enum health_kind kind, const char *what)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
 	(void)snprintf(summary, sizeof(summary), "%s not checked: %s", what,
 		       str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
-	report(c, HEALTH_POOL_UNCHECKED, summary, NULL, FIX(INSPECT, "dmg pool query {pool}"));
+	report(c, HEALTH_POOL_UNCHECKED, kind, summary, NULL, FIX(INSPECT, RUN_POOL_QUERY));
 }
 
 static void
@@ -494,10 +501,10 @@ report_unanswered(const struct pool_check *c)
 
 	health_find_needed_ranks(c->run, c->pool, &needed);
 	if (rank_set_empty(&needed))
-		report_unchecked(c, "targets and space were");
+		report_unchecked(c, KIND(STATUS_UNKNOWN), "targets and space were");
 	else
 		report(
-		    c, HEALTH_POOL_UNAVAILABLE,
+		    c, HEALTH_POOL_UNAVAILABLE, KIND(LAST_COPIES),
 		    "the pool does not answer, and was degraded before these ranks went down, so "
 		    "they may hold the last copies of its data",
 		    &needed, FIX_NEEDED);
@@ -543,17 +550,17 @@ static void
 report_missing_space(const struct pool_check *c)
 {
 	if (!may_withhold_map(c))
-		report_unchecked(c, "the space was");
+		report_unchecked(c, KIND(SPACE_UNKNOWN), "the space was");
 	else if (has_unjoined_rank(c->run))
-		report(c, HEALTH_POOL_UNAVAILABLE,
+		report(c, HEALTH_POOL_UNAVAILABLE, KIND(MAP_WITHHELD),
 		       "new clients cannot connect: its self_heal lacks exclude, so it does not "
 		       "serve a restarted rank while another rank is dead",
 		       NULL,
 		       FIXES(STEP(SET_SELF_HEAL, "while all its ranks run, " FIX_EXCLUDE_BRIEFLY)));
 	else /* The dead rank may have been removed from the system, or the pool may be slow. */
-		report(c, HEALTH_POOL_UNCHECKED,
+		report(c, HEALTH_POOL_UNCHECKED, KIND(SPACE_UNKNOWN),
 		       "the space was not checked, and the pool's self_heal lacks exclude", NULL,
-		       FIXES(STEP(INSPECT, "dmg pool query {pool}"),
+		       FIXES(STEP(INSPECT, RUN_POOL_QUERY),
 			     STEP(SET_SELF_HEAL,
 				  "If that hangs while all its ranks run, " FIX_EXCLUDE_BRIEFLY)));
 }
@@ -573,8 +580,8 @@ check_service(const struct pool_check *c)
 	(void)snprintf(summary, sizeof(summary), "%zu of %zu pool service replicas are down%s",
 		       rank_set_count(&failed), c->pool->n_service_ranks,
 		       has_quorum ? "" : ", so the service has no quorum");
-	report(c, has_quorum ? HEALTH_POOL_DEGRADED : outage_check(c, &failed), summary, &failed,
-	       fix_for_down(c, &failed));
+	report(c, has_quorum ? HEALTH_POOL_DEGRADED : outage_check(c, &failed), KIND(SERVICE_DOWN),
+	       summary, &failed, fix_for_down(c, &failed));
 	return has_quorum;
 }
 
@@ -582,39 +589,43 @@ static void
 report_unfinished(const struct pool_check *c)
 {
 	if (c->pool->held)
-		report(c, HEALTH_POOL_NOT_READY,
+		report(c, HEALTH_POOL_NOT_READY, KIND(KEPT),
 		       "it was unfinished in the restored or recovered database, and is kept "
 		       "because it may hold data",
 		       NULL,
 		       FIXES(STEP(START_RANKS, "start all ranks"),
-			     STEP(DESTROY_POOL, "Only if its data is not needed: dmg pool destroy "
-						"--force --recursive {pool}")));
+			     STEP(DESTROY_POOL,
+				  "Only if its data is not needed: " HARM_POOL_DESTROY)));
 	else if (str_eq(c->pool->state, "Destroying"))
 		report(
-		    c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
-		    FIX(DESTROY_POOL, "if it lasts: dmg pool destroy --force --recursive {pool}"));
+		    c, HEALTH_POOL_NOT_READY, KIND(DESTROYING), "its destruction has not finished",
+		    NULL,
+		    FIXES(STEP(WAIT, "wait"),
+			  STEP(DESTROY_POOL,
+			       "If it lasts, destroy the rest of its data: " HARM_POOL_DESTROY)));
 	else
-		report(
-		    c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
-		    FIXES(
-			STEP(WAIT, "wait, and start its ranks if they are down"),
-			STEP(DESTROY_POOL,
-			     "If it is not needed: dmg pool destroy --force --recursive {pool}")));
+		report(c, HEALTH_POOL_NOT_READY, KIND(CREATING), "its creation has not finished",
+		       NULL,
+		       FIXES(STEP(WAIT, "wait, and start its ranks if they are down"),
+			     STEP(DESTROY_POOL, "If it is not needed: " HARM_POOL_DESTROY)));
 }
 
 static void
 check_restored(const struct pool_check *c)
 {
 	if (c->pool->history != NULL && c->pool->history->restored)
-		report(c, HEALTH_POOL_UNCHECKED,
-		       "its record was restored or imported, so a rank whose storage was set back "
-		       "to a "
-		       "snapshot or a copy is not noticed, and would serve outdated data",
-		       NULL,
-		       FIXES(STEP(INSPECT, "if a host was set back, keep clients away and see "
-					   "\"Storage from an older copy\" in docs/repair.md"),
-			     STEP(ACKNOWLEDGE_POOL, "Only if all ranks have their newest storage: "
-						    "dmg pool acknowledge {pool}")));
+		report(
+		    c, HEALTH_POOL_UNCHECKED, KIND(RESTORED),
+		    "its record was restored or imported, so a rank whose storage was set back "
+		    "to a "
+		    "snapshot or a copy is not noticed, and would serve outdated data",
+		    NULL,
+		    FIXES(
+			STEP(INSPECT, "if a host was set back, keep clients away and see "
+				      "\"Storage from an older copy\" in docs/repair.md"),
+			STEP(
+			    ACKNOWLEDGE_POOL,
+			    "Only if all ranks have their newest storage: " RUN_POOL_ACKNOWLEDGE)));
 }
 
 /* Clients find a pool by the label in its record. */
@@ -622,16 +633,19 @@ static void
 check_label(const struct pool_check *c)
 {
 	const char *own = c->pool->status->label;
-	char        summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+	char        summary[HEALTH_TEXT_SIZE];
 
 	if (str_empty(own) || str_eq(own, c->pool->label))
 		return;
 	(void)snprintf(summary, sizeof(summary),
 		       "the pool's own label is %s, so clients that name it may reach another pool",
 		       own);
-	(void)snprintf(fix, sizeof(fix), "list it with its own label: dmg pool import %.36s",
-		       c->pool->uuid);
-	report(c, HEALTH_POOL_LABEL_MISMATCH, summary, NULL, FIX(IMPORT_POOL, fix));
+	report_finding(
+	    c, HEALTH_POOL_LABEL_MISMATCH,
+	    (struct health_finding){
+		.summary = summary,
+		.object  = own,
+		.fix = FIX(IMPORT_POOL, "list it with its own label: " RUN_POOL_IMPORT_POOL_UUID)});
 }
 
 /* Without redundancy an exclusion rebuilds nothing, so waiting for a failed rank is a valid choice. */
@@ -642,20 +656,25 @@ check_self_heal(const struct pool_check *c)
 	bool waits_by_choice = status->has_rd_fac && status->rd_fac == 0 && !status->excludes;
 
 	if (status->self_heal_off && !c->pool->policy_overridden && !waits_by_choice)
-		report(c, HEALTH_SELF_HEAL_DISABLED,
-		       "the pool property self_heal lacks exclude or rebuild, so the pool does not "
-		       "recover from a failed rank by itself",
-		       NULL,
-		       FIX(SET_SELF_HEAL, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'"));
+		report(
+		    c, HEALTH_SELF_HEAL_DISABLED, KIND(NO_SELF_HEAL),
+		    "the pool property self_heal lacks exclude or rebuild, so the pool does not "
+		    "recover from a failed rank by itself",
+		    NULL,
+		    rank_set_empty(&c->loss.down)
+			? FIX(SET_SELF_HEAL, RUN_POOL_SET_PROP_SELF_HEAL)
+			: FIXES(STEP(INSPECT, "first bring back the pool's ranks that are down"),
+				STEP(SET_SELF_HEAL, "Only afterwards, or if the pool is to exclude "
+						    "them: " HARM_POOL_SET_PROP_SELF_HEAL)));
 	if (status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC)
 		report(
-		    c, HEALTH_SELF_HEAL_DISABLED,
+		    c, HEALTH_SELF_HEAL_DISABLED, KIND(NO_DATA_SYNC),
 		    "the pool property reintegration is no_data_sync, so the pool is read-only and "
 		    "never rebuilds",
 		    NULL,
 		    FIX(SET_REINTEGRATION,
-			"once its ranks are back in the pool: dmg pool set-prop {pool} "
-			"reintegration:data_sync; dmg pool rebuild start {pool}"));
+			"once its ranks are back in the pool: " RUN_POOL_SET_PROP_REINTEGRATION
+			"; " RUN_POOL_REBUILD_START));
 }
 
 static bool
@@ -689,7 +708,7 @@ check_leader(const struct pool_check *c)
 	}
 	if (rank_set_empty(&hung))
 		return;
-	report(c, HEALTH_POOL_UNAVAILABLE,
+	report(c, HEALTH_POOL_UNAVAILABLE, KIND(LEADER_HUNG),
 	       status != NULL
 		   ? "the server of the pool's leader does not answer; while it hangs, "
 		     "no new client can connect"
@@ -706,15 +725,15 @@ check_pool(struct pool_check *c)
 	const Health__PoolStatus *status = c->pool->status;
 
 	if (c->pool->missing) {
-		report(c, HEALTH_POOL_MISSING,
-		       "the system database lists the pool, but no engine has it", NULL,
-		       FIXES(STEP(MOUNT_STORAGE,
-				  "check that the ranks have their newest storage: not a snapshot, "
-				  "and not with the pool in daos_sys/outdated-*"),
-			     STEP(DESTROY_POOL,
-				  "Only if the pool was destroyed after the restored backup, or "
-				  "its storage is lost for good, remove its record: dmg pool "
-				  "destroy --force --recursive {pool}")));
+		report(
+		    c, HEALTH_POOL_MISSING, KIND(ONLY),
+		    "the system database lists the pool, but no engine has it", NULL,
+		    FIXES(STEP(MOUNT_STORAGE,
+			       "check that the ranks have their newest storage: not a snapshot, "
+			       "and not with the pool in daos_sys/outdated-*"),
+			  STEP(DESTROY_POOL,
+			       "Only if the pool was destroyed after the restored backup, or its "
+			       "storage is lost for good, remove its record: " HARM_POOL_DESTROY)));
 		return;
 	}
 	if (!str_eq(c->pool->state, "Ready")) {
@@ -742,7 +761,7 @@ check_pool(struct pool_check *c)
 	if (status->n_tiers == 0 && !cannot_report_space(c))
 		report_missing_space(c);
 	else if (!status->has_rd_fac && !status->single_copy)
-		report_unchecked(c, "the redundancy was");
+		report_unchecked(c, KIND(RD_FAC_UNKNOWN), "the redundancy was");
 }
 
 static void
@@ -756,9 +775,9 @@ report_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted)
 		health_note_error(run, -EBADMSG);
 		return;
 	}
-	report(&(struct pool_check){.run = run, .pool = &pool}, HEALTH_POOL_UNLISTED,
+	report(&(struct pool_check){.run = run, .pool = &pool}, HEALTH_POOL_UNLISTED, KIND(ONLY),
 	       "engines hold this pool, but the system database does not list it", &ranks,
-	       FIX(IMPORT_POOL, "list it again: dmg pool import {pool}"));
+	       FIX(IMPORT_POOL, "list it again: " RUN_POOL_IMPORT));
 }
 
 void

@@ -4,8 +4,8 @@
 #include "common/self_heal.h"
 #include "health/health_private.h"
 
-#define START_TEXT "dmg system start --ranks {ranks}"
-#define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}")
+#define START_TEXT RUN_START_RANKS
+#define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_HOSTS)
 
 static struct health_fix
 fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
@@ -15,7 +15,7 @@ fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
 					  "go on with \"Replace a rank\" in docs/repair.md");
 	return rank_set_has(&run->degraded_ranks, rank->rank)
 		   ? FIX_EXIT
-		   : FIX(CLEAR_EXCLUDE, "dmg system clear-exclude --ranks {ranks}");
+		   : FIX(CLEAR_EXCLUDE, RUN_CLEAR_EXCLUDE);
 }
 
 /* Why a rank is down, and what to do about it. */
@@ -32,22 +32,20 @@ explain_missing_engine(const struct health_run *run, const Health__Rank *rank, s
 {
 	if (health_rank_is_superseded(run, rank)) {
 		d->detail = "the engines of the host have other ranks";
-		d->fix    = FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-				  STEP(EXCLUDE_RANKS,
-				       "Only if that storage was formatted or is lost for good, "
-					  "retire the ranks: dmg system exclude --ranks {ranks}"));
+		d->fix =
+		    FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+			  STEP(EXCLUDE_RANKS, "Only if that storage was formatted or is lost for "
+					      "good, retire the ranks: " HARM_EXCLUDE_RANKS));
 		return;
 	}
 	d->detail = "no engine of the host has this rank";
 	d->fix    = health_lost_storage_fix(
             run, health_rank_host(run, rank),
-            FIXES(
-                STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-                STEP(REPLACE_RANKS,
-			"Only if that storage is lost for good, follow \"Replace a rank\" "
-			   "in docs/repair.md, one host at a time; its last step is: dmg "
-			   "storage format --replace -l {hosts}"),
-                STEP(EXCLUDE_RANKS, "or to retire the ranks: dmg system exclude --ranks {ranks}")));
+            FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+		     STEP(REPLACE_RANKS, "Only if that storage is lost for good, follow \"Replace a "
+					    "rank\" in docs/repair.md, one host at a time; its last step "
+					    "is: " HARM_STORAGE_FORMAT_REPLACE),
+		     STEP(EXCLUDE_RANKS, "or to retire the ranks: " HARM_EXCLUDE_RANKS)));
 }
 
 /* For a host of this system that is not known to be unreachable. */
@@ -59,10 +57,10 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 
 	d->detail = engine != NULL ? engine->cause : "";
 	if (!str_empty(rank->other_uuid)) {
-		(void)snprintf(d->text, sizeof(d->text),
-			       "if the rank was replaced after the restored backup: dmg system "
-			       "set-uuid {ranks} %.36s",
-			       rank->other_uuid);
+		health_format_fix(d->text, sizeof(d->text),
+				  "if the rank was replaced after the restored backup: " CMD(
+				      "dmg system set-uuid {ranks} " ARG),
+				  rank->other_uuid);
 		d->detail = "its storage has another UUID than the system database records";
 		d->fix    = FIX(SET_UUID, d->text);
 	} else if (health_drive_stops_rank(run, rank->rank)) {
@@ -78,14 +76,15 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 		    joined ? "the engine does not answer its server" : "the engine still runs";
 		d->fix =
 		    FIXES(STEP(WAIT, "wait a minute"),
-			  STEP(KILL_RANKS, "If it lasts, check that the other hosts can reach the "
-					   "engine's fabric_iface; then: dmg system stop --force "
-					   "--ranks {ranks}; " START_TEXT));
+			  STEP(KILL_RANKS,
+			       "If it lasts, check that the other hosts can reach the engine's "
+			       "fabric_iface; then kill the engine and start it again: " HARM_STOP
+			       "; " START_TEXT));
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED &&
 		   rank_set_has(&run->maintained_ranks, rank->rank)) {
 		d->effect = HEALTH_EFFECT_WITHOUT_CAUSE; /* a maintenance stops it by command */
-		d->fix    = FIX(EXIT_MAINTENANCE,
-				"remove the cause; then: dmg system maintenance exit {hosts}");
+		d->fix =
+		    FIX(EXIT_MAINTENANCE, "remove the cause; then: " RUN_MAINTENANCE_EXIT_HOSTS);
 	} else if (joined && str_empty(d->detail)) {
 		d->detail = "the engine is not ready";
 	}
@@ -125,7 +124,42 @@ report_down(struct health_run *run, const Health__Rank *rank)
 					   .fix     = d.fix,
 					   .host    = host,
 					   .rank    = &rank->rank,
+					   .object  = rank->state,
 					   .effect  = d.effect});
+}
+
+/* After a rebuild of the database, a host that is late has no rank there. Only its pools know it. */
+static bool
+may_lack_ranks(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (!str_eq(facts->ranks[i]->state, "adminexcluded") &&
+		    !health_rank_is_up(run, facts->ranks[i]))
+			return true;
+	for (size_t i = 0; i < facts->n_pools; i++) {
+		_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
+
+		health_pool_loss_init(&loss, run, facts->pools[i], NULL);
+		if (facts->pools[i]->status == NULL || !rank_set_empty(&loss.down))
+			return true;
+	}
+	return facts->n_ranks == 0 || facts->n_unlisted_pools > 0;
+}
+
+static struct health_fix
+fix_for_self_heal(struct health_run *run)
+{
+	if (!may_lack_ranks(run))
+		return FIX(SET_SELF_HEAL,
+			   "unless hosts are about to go down, turn it on: " RUN_SET_PROP_SELF_HEAL
+			   "; " RUN_SELF_HEAL_EVAL);
+	return FIXES(STEP(INSPECT, "first bring back every host that will return, because the "
+				   "pools would exclude its ranks"),
+		     STEP(SET_SELF_HEAL,
+			  "Only when the ranks that are still missing are to be "
+			  "excluded: " HARM_SET_PROP_SELF_HEAL "; " RUN_SELF_HEAL_EVAL));
 }
 
 static void
@@ -145,14 +179,8 @@ check_self_heal(struct health_run *run)
 		       "the system property self_heal lacks %s, so pools do not recover from a "
 		       "failed rank by themselves",
 		       off);
-	health_add(
-	    run, HEALTH_SELF_HEAL_DISABLED,
-	    (struct health_finding){
-		.summary = summary,
-		.fix     = FIX(
-                    SET_SELF_HEAL,
-                    "after the maintenance: dmg system set-prop "
-			"'self_heal:exclude;pool_exclude;pool_rebuild'; dmg system self-heal eval")});
+	health_add(run, HEALTH_SELF_HEAL_DISABLED,
+		   (struct health_finding){.summary = summary, .fix = fix_for_self_heal(run)});
 }
 
 static struct health_fix
@@ -162,9 +190,8 @@ fix_for_stopped_system(const struct health_run *run)
 		return FIX(WAIT,
 			   "wait for the first engine to join; if none does, read the server logs");
 	if (rank_set_count(&run->maintained_ranks) == run->facts->n_ranks)
-		return FIX(EXIT_MAINTENANCE,
-			   "afterwards: dmg system maintenance exit {rank_hosts}");
-	return FIX(START_RANKS, "dmg system start --wait");
+		return FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS);
+	return FIX(START_RANKS, RUN_START_WAIT);
 }
 
 void
@@ -180,7 +207,7 @@ health_check_ranks(struct health_run *run)
 		health_add(run, HEALTH_CHECKER_ENABLED,
 			   (struct health_finding){
 			       .summary = "the system checker is enabled; ranks serve no pools",
-			       .fix = FIX(DISABLE_CHECKER, "dmg check disable; dmg system start")});
+			       .fix     = FIX(DISABLE_CHECKER, RUN_CHECK_DISABLE "; " RUN_START)});
 		return;
 	}
 	for (size_t i = 0; i < facts->n_ranks; i++) {

@@ -9,17 +9,20 @@
 #define RESTORE_STEPS                                                                              \
 	STEP(RESTORE,                                                                              \
 	     "Only if the database is lost or beyond repair on all of them, follow \"Restore a "   \
-	     "backup\" in docs/recovery.md: daos_server ms restore",                               \
+	     "backup\" in docs/recovery.md: " HARM_MS_RESTORE,                                     \
 	     .hosts = "?"),                                                                        \
-	    STEP(REBUILD, "without a backup: daos_server ms rebuild", .hosts = "?")
+	    STEP(REBUILD, "without a backup: " HARM_MS_REBUILD, .hosts = "?")
 #define CLOSED_COPY_FIX                                                                            \
-	FIXES(STEP(INSPECT,                                                                        \
-		   "remove the cause, which REPLICA_DOWN names in: dmg system health --verbose"),  \
+	FIXES(STEP(INSPECT, "remove the cause, which REPLICA_DOWN names in: " RUN_HEALTH_VERBOSE), \
 	      STEP(RECOVER,                                                                        \
 		   "If the replicas have new addresses, follow \"Change the address of a host\" "  \
-		   "in docs/operations.md, on one of them: daos_server ms recover",                \
+		   "in docs/operations.md, on one of them: " HARM_MS_RECOVER,                      \
 		   .hosts = "?"),                                                                  \
 	      RESTORE_STEPS)
+#define STEP_UNDO_ERASE                                                                            \
+	STEP(INSPECT, "to undo the erase, do not format. Rename each superblock.erased to "        \
+		      "superblock, on all hosts, and restore the saved database, as \"Erase a "    \
+		      "system\" in docs/operations.md says")
 #define RESTORE_FIX FIXES(STEP(MOUNT_STORAGE, "on the replicas: " HEALTH_FIX_MOUNT), RESTORE_STEPS)
 
 static bool
@@ -66,6 +69,29 @@ has_misplaced_database(const Health__Host *host)
 	return health_host_facts(host) != NULL && !str_empty(host->facts->misplaced_database);
 }
 
+static bool
+has_erased_engine(const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++)
+		if (facts->engines[i]->erased)
+			return true;
+	return false;
+}
+
+static bool
+was_erased(const struct health_run *run)
+{
+	vec_foreach (&run->replicas, replica)
+		if (has_erased_engine(*replica))
+			return true;
+	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++)
+		if (has_erased_engine(run->facts->unknown_hosts[i]))
+			return true;
+	return false;
+}
+
 /* One replica without a database proves nothing: the others may have it. */
 static bool
 check_unformatted(struct health_run *run)
@@ -76,7 +102,7 @@ check_unformatted(struct health_run *run)
 		 .fix =
                 FIXES(STEP(MOUNT_STORAGE,
 				"if these hosts have had a system, check that their storage is mounted"),
-			   STEP(FORMAT_SYSTEM, "Only if the system is new: dmg storage format --wait"))};
+			   STEP(FORMAT_SYSTEM, "Only if the system is new: " RUN_STORAGE_FORMAT_WAIT))};
 
 	if (facts->has_database || run->n_voters == 0)
 		return false;
@@ -87,7 +113,14 @@ check_unformatted(struct health_run *run)
 	if (is_database_lost(run)) {
 		finding.summary =
 		    "no replica has a system database, but hosts have been part of a system";
-		finding.fix = RESTORE_FIX;
+		finding.fix = was_erased(run) ? FIXES(STEP_UNDO_ERASE, RESTORE_STEPS) : RESTORE_FIX;
+	} else if (was_erased(run)) {
+		finding.summary = "no replica has a system database: the system was erased, and "
+				  "its pools stay until the next format";
+		finding.fix =
+		    FIXES(STEP_UNDO_ERASE,
+			  STEP(FORMAT_SYSTEM, "Only to go on with the erase, which destroys all "
+					      "pools: " HARM_STORAGE_FORMAT_WAIT));
 	}
 	health_add(run, HEALTH_SYSTEM_UNFORMATTED, finding);
 	return true;
@@ -182,12 +215,11 @@ check_quorum(struct health_run *run)
 	const Health__SystemFacts *facts = run->facts;
 	char                       summary[HEALTH_TEXT_SIZE];
 	size_t                     running = 0, unchecked = 0;
-	struct health_fix          fix =
-	    FIXES(STEP(INSPECT, "bring these replicas back"),
-		  STEP(RECOVER,
-		       "Only if they or their databases are lost for good, follow the steps in "
-		       "docs/recovery.md: daos_server ms recover",
-		       .hosts = "?"));
+	struct health_fix          fix = FIXES(STEP(INSPECT, "bring these replicas back"),
+					       STEP(RECOVER,
+						    "Only if they or their databases are lost for good, "
+							     "follow the steps in docs/recovery.md: " HARM_MS_RECOVER,
+						    .hosts = "?"));
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
@@ -230,11 +262,24 @@ first_engine_is_unformatted(const Health__Host *host)
 	       facts->engines[0]->state == HEALTH__ENGINE__STATE__UNFORMATTED;
 }
 
+static enum health_kind
+kind_of_stopped(const Health__Host *host, const Health__Database *db)
+{
+	if (has_misplaced_database(host) || db->state == HEALTH__DATABASE__STATE__EMPTY)
+		return HEALTH_KIND_REPLICA_EMPTY;
+	if (db->state == HEALTH__DATABASE__STATE__FAILED)
+		return HEALTH_KIND_REPLICA_FAILED;
+	if (db->state == HEALTH__DATABASE__STATE__NO_REPLICA)
+		return HEALTH_KIND_REPLICA_UNCONFIGURED;
+	return first_engine_is_unformatted(host) ? HEALTH_KIND_REPLICA_CLOSED
+						 : HEALTH_KIND_REPLICA_STARTING;
+}
+
 static void
 report_stopped_database(struct health_run *run, const Health__Host *host,
 			const Health__Database *db)
 {
-	struct health_finding finding = {.host = host};
+	struct health_finding finding = {.host = host, .kind = kind_of_stopped(host, db)};
 	char                  summary[HEALTH_TEXT_SIZE];
 	const char           *state = "is starting", *cause = db->cause;
 
@@ -254,14 +299,15 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		    FIX(START_SERVER, "start daos_server on the first host of mgmt_svc_replicas",
 			.hosts = "?");
 	} else if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
-		state       = "has no database";
-		finding.fix = is_database_lost(run)
-				  ? RESTORE_FIX
-				  : FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-					  STEP(FORMAT_HOSTS,
-					       "Only if their storage is new or lost for good (add "
-					       "--replace if they had ranks): dmg storage format "
-					       "-l {hosts}. The leader then sends the database"));
+		state = "has no database";
+		finding.fix =
+		    is_database_lost(run)
+			? RESTORE_FIX
+			: FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+				STEP(FORMAT_HOSTS,
+				     "Only if their storage is new or lost for good (add --replace "
+				     "if they had ranks): " HARM_STORAGE_FORMAT_HOSTS
+				     ". The leader then sends the database"));
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
 		state       = "cannot open its database";
 		finding.fix = FIX(RESTART_SERVER,
@@ -272,7 +318,7 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		    FIXES(STEP(EDIT_CONFIG, "name each of these hosts in its own "
 					    "mgmt_svc_replicas, and " HEALTH_FIX_RESTART),
 			  STEP(REMOVE_REPLICA,
-			       "If it should not be a replica: dmg system replica remove {host}",
+			       "If it should not be a replica: " HARM_REPLICA_REMOVE_ADDRESS,
 			       .hosts = host->address));
 	} else if (first_engine_is_unformatted(host) && host->facts->engines[0]->erased) {
 		state       = "does not open its database while engine 0 is erased";
@@ -283,7 +329,7 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 		    STEP(FORMAT_REPLICA,
 			 "Only after a restore or rebuild on blank storage, as \"A replica without "
-			 "storage\" in docs/recovery.md says: dmg storage format -l {host}",
+			 "storage\" in docs/recovery.md says: " HARM_STORAGE_FORMAT_HOST,
 			 .hosts = host->address),
 		    STEP(INSPECT, "Otherwise follow \"A lost superblock\" in docs/repair.md"));
 	}
@@ -348,13 +394,15 @@ report_conflict(struct health_run *run, const char *databases)
 
 	(void)snprintf(summary, sizeof(summary), "the replicas hold different databases: %s",
 		       databases);
-	health_add(run, HEALTH_REPLICA_DIVERGED,
-		   (struct health_finding){
-		       .summary = summary,
-		       .fix     = FIX(CHOOSE_REPLICA,
-				      "name a host that has the database to keep: dmg system replica "
-					  "choose HOST. The other replicas set their copies aside",
-				      .hosts = "?")});
+	health_add(
+	    run, HEALTH_REPLICA_DIVERGED,
+	    (struct health_finding){
+		.summary = summary,
+		.fix =
+		    FIX(CHOOSE_REPLICA,
+			"name a host that has the database to keep. The other replicas set their "
+			"copies aside, with the changes that only they have: " HARM_REPLICA_CHOOSE,
+			.hosts = "?")});
 }
 
 static void
@@ -368,10 +416,11 @@ check_replica(struct health_run *run, const Health__Host *host)
 	check_disk(run, host);
 	if (db == NULL) {
 		finding.summary = "the replica does not answer";
-		finding.fix     = FIXES(
-                    STEP(START_SERVER, "bring these hosts back as SERVER_UNREACHABLE says"),
-                    STEP(REMOVE_REPLICA,
-			     "Only if {host} is lost for good: dmg system replica remove {host}"));
+		finding.kind    = HEALTH_KIND_REPLICA_SILENT;
+		finding.fix =
+		    FIXES(STEP(START_SERVER, "bring these hosts back as SERVER_UNREACHABLE says"),
+			  STEP(REMOVE_REPLICA,
+			       "Only if {host} is lost for good: " HARM_REPLICA_REMOVE_ADDRESS));
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
@@ -379,21 +428,25 @@ check_replica(struct health_run *run, const Health__Host *host)
 		return; /* reported elsewhere; it also explains a lag */
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
+		finding.kind    = HEALTH_KIND_COPY_DIFFERS;
 		finding.fix =
 		    FIXES(STEP(WAIT, "wait: a majority repairs it within seconds"),
 			  STEP(RECOVER,
 			       "If no majority agrees, follow the steps in docs/recovery.md, on "
-			       "the replica to keep: daos_server ms recover",
+			       "the replica to keep: " HARM_MS_RECOVER,
 			       .hosts = "?"));
 		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
 	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
 				      ? "the replica does not vote yet"
 				      : "the replica is behind the leader or does not hear from it";
-		finding.fix =
-		    FIXES(STEP(INSPECT, "if it lasts, check the disk and network of these hosts"),
-			  STEP(REEXEC_SERVER, "If both work, restart their servers and keep the "
-					      "engines: daos_server reexec"));
+		finding.kind    = host->role == HEALTH__HOST__ROLE__NON_VOTER
+				      ? HEALTH_KIND_REPLICA_NON_VOTER
+				      : HEALTH_KIND_REPLICA_BEHIND;
+		finding.fix     = FIXES(
+                    STEP(INSPECT, "if it lasts, check the disk and network of these hosts"),
+                    STEP(REEXEC_SERVER,
+			     "If both work, restart their servers and keep the engines: " RUN_REEXEC));
 		health_add(run, HEALTH_REPLICA_LAGGING, finding);
 	}
 }
@@ -405,7 +458,7 @@ health_check_replicas(struct health_run *run)
 
 	if (facts->no_answer) {
 		struct health_fix fix =
-		    FIXES(STEP(START_SERVER, "on the servers: systemctl start daos_server"),
+		    FIXES(STEP(START_SERVER, "on the servers: " RUN_SYSTEMCTL_START),
 			  STEP(EDIT_CONFIG, "If they run, check hostlist in daos_control.yml"));
 
 		for (size_t i = 0; i < facts->n_hosts; i++)
@@ -432,5 +485,5 @@ health_check_replicas(struct health_run *run)
 			   (struct health_finding){
 			       .summary = "ranks and pools were not checked: no system database "
 					  "could be read",
-			       .fix     = FIX(INSPECT, "dmg system replica list")});
+			       .fix     = FIX(INSPECT, RUN_REPLICA_LIST)});
 }

@@ -8,11 +8,12 @@
 
 /* Findings with equal texts. It becomes one problem. */
 struct line {
-	const struct health_item *first;
-	const char               *summary, *fix;
-	struct strbuf             hosts; /* separated by commas */
-	struct rank_set           ranks;
-	uint64_t                  muted_until_ms; /* the earliest */
+	const struct health_item      *first;
+	const char                    *summary;
+	const struct health_item_step *steps;
+	struct strbuf                  hosts; /* separated by commas */
+	struct rank_set                ranks;
+	uint64_t                       muted_until_ms; /* the earliest */
 };
 
 struct lines {
@@ -53,8 +54,9 @@ health_ranks_within(const struct rank_set *part, const struct rank_set *whole)
 	return true;
 }
 
-bool
-health_texts_similar(const char *a, const char *b)
+/* Whether two texts differ only in their numbers. */
+static bool
+are_similar(const char *a, const char *b)
 {
 	if (str_eq(a, b))
 		return true;
@@ -72,40 +74,45 @@ static void
 item_fini(struct health_item *item)
 {
 	free(item->summary);
-	free(item->fix);
+	free(item->object);
+	for (size_t i = 0; i < HEALTH_MAX_STEPS; i++)
+		free(item->steps[i].text);
 	rank_set_fini(&item->ranks);
 }
 
-/* NULL without memory. */
-static char *
-join_steps(const struct health_fix *fix, struct health_item_step *ret)
+/* Returns false without memory. */
+static bool
+copy_texts(struct health_item *item, const struct health_finding *finding)
 {
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	const struct health_step *steps = finding->fix.steps;
 
-	assert(fix->steps[0].action != ADVICE_NONE);
-	for (size_t i = 0; i < HEALTH_MAX_STEPS && fix->steps[i].action != ADVICE_NONE; i++) {
-		ret[i] = (struct health_item_step){fix->steps[i].action, (uint16_t)text.len,
-						   fix->steps[i].hosts};
-		advice_text_add(&text, fix->steps[i].text);
+	assert(steps[0].action != ADVICE_NONE);
+	for (size_t i = 0; i < HEALTH_MAX_STEPS && steps[i].action != ADVICE_NONE; i++) {
+		item->steps[i] = (struct health_item_step){steps[i].action, strdup(steps[i].text),
+							   steps[i].hosts};
+		if (item->steps[i].text == NULL)
+			return false;
 	}
-	return strbuf_take(&text);
+	item->summary = strdup(finding->summary);
+	item->object  = finding->object != NULL ? strdup(finding->object) : NULL;
+	return item->summary != NULL && (item->object != NULL || finding->object == NULL);
 }
 
 static void
 add(struct health_run *run, struct health_item item, const struct health_finding *finding)
 {
-	item.summary   = strdup(finding->summary);
-	item.fix       = join_steps(&finding->fix, item.steps);
 	item.host      = finding->host;
 	item.pool      = finding->pool != NULL ? health_pool_name(finding->pool) : "";
 	item.pool_uuid = finding->pool != NULL ? finding->pool->uuid : "";
 	item.level     = finding->level;
+	item.kind      = finding->kind;
+	item.variant   = health_variant(finding->kind, finding->object);
 	item.effect    = finding->effect;
 	if (finding->rank != NULL)
 		health_note_error(run, rank_set_add(&item.ranks, *finding->rank));
 	if (finding->ranks != NULL)
 		health_note_error(run, rank_set_merge(&item.ranks, finding->ranks));
-	if (item.summary == NULL || item.fix == NULL || vec_push(&run->items, item) < 0) {
+	if (!copy_texts(&item, finding) || vec_push(&run->items, item) < 0) {
 		item_fini(&item);
 		health_note_error(run, -ENOMEM);
 	}
@@ -168,7 +175,7 @@ find_line(struct lines *lines, const struct line *wanted, size_t *ret_count)
 		if (!str_eq(line->first->id, item->id))
 			continue;
 		if (same_pool && str_eq(line->summary, wanted->summary) &&
-		    str_eq(line->fix, wanted->fix) &&
+		    health_steps_equal(line->steps, wanted->steps) &&
 		    (line->muted_until_ms != 0) == (item->muted_until_ms != 0) &&
 		    (root_cause(line->first) != NULL) == (root_cause(item) != NULL))
 			return line;
@@ -177,12 +184,15 @@ find_line(struct lines *lines, const struct line *wanted, size_t *ret_count)
 	return NULL;
 }
 
+static const struct health_item_step fix_for_further[HEALTH_MAX_STEPS] = {
+    {ADVICE_INSPECT, TEXT("fix those above, then run " NAME_HEALTH " again")}};
+
 static int
 merge(struct lines *lines, struct health_item *item)
 {
 	struct line  wanted = {.first          = item,
 			       .summary        = item->summary,
-			       .fix            = item->fix,
+			       .steps          = item->steps,
 			       .muted_until_ms = item->muted_until_ms};
 	size_t       count;
 	struct line *line = find_line(lines, &wanted, &count);
@@ -190,7 +200,7 @@ merge(struct lines *lines, struct health_item *item)
 	/* Lines about pools are not limited: merging them would lose the pools' names. */
 	if (line == NULL && count >= HEALTH_LINES_PER_CHECK && item->pool[0] == '\0') {
 		wanted.summary = "further problems of this kind";
-		wanted.fix     = "fix those above, then run dmg system health again";
+		wanted.steps   = fix_for_further;
 		line           = find_line(lines, &wanted, &count);
 	}
 	if (line == NULL) {
@@ -237,15 +247,6 @@ problem_fini(struct health_problem *problem)
 	free(problem->advice);
 }
 
-/* A host list with ranges is quoted for the shell. */
-static void
-add_hosts(struct strbuf *out, const char *hosts)
-{
-	const char *quote = strchr(hosts, '[') != NULL ? "'" : "";
-
-	strbuf_addf(out, "%s%s%s", quote, hosts, quote);
-}
-
 static char *
 hosts_of_ranks(const struct health_run *run, const struct rank_set *ranks)
 {
@@ -265,68 +266,33 @@ hosts_of_ranks(const struct health_run *run, const struct rank_set *ranks)
 	return fold_hosts(&hosts);
 }
 
-static bool
-skip(const char **text, const char *prefix)
-{
-	if (!str_starts(*text, prefix))
-		return false;
-	*text += strlen(prefix);
-	return true;
-}
-
-/* NULL without memory. */
-static char *
-expand_fix(const struct health_run *run, const struct line *line,
-	   const struct health_problem *problem)
-{
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-
-	for (const char *fix = line->fix; *fix != '\0';) {
-		if (skip(&fix, "{hosts}")) {
-			add_hosts(&out, problem->hosts);
-		} else if (line->first->host != NULL && skip(&fix, "{host}")) {
-			add_hosts(&out, line->first->host->address);
-		} else if (skip(&fix, "{pool}")) {
-			strbuf_add(&out, problem->pool);
-		} else if (skip(&fix, "{ranks}")) {
-			strbuf_add(&out, problem->ranks);
-		} else if (skip(&fix, "{rank_hosts}")) {
-			_cleanup_(freep) char *hosts = hosts_of_ranks(run, &line->ranks);
-
-			if (hosts == NULL)
-				return NULL;
-			add_hosts(&out, hosts);
-		} else {
-			size_t len = 1 + strcspn(fix + 1, "{");
-
-			strbuf_add_len(&out, fix, len);
-			fix += len;
-		}
-	}
-	return strbuf_take(&out);
-}
-
-/* NULL without memory. */
-static char *
-list_actions(const struct health_run *run, const struct line *line,
-	     const struct health_problem *problem)
+/* Sets the fix and the actions. One of them stays NULL without memory. */
+static void
+describe_fix(const struct health_run *run, const struct line *line, struct health_problem *problem)
 {
 	_cleanup_(strbuf_fini) struct strbuf list       = STRBUF_INIT;
 	_cleanup_(freep) char               *rank_hosts = NULL;
-	const struct health_item_step       *steps      = line->first->steps;
+	const struct health_item_step       *steps      = line->steps;
+	const Health__Host                  *host       = line->first->host;
 
-	if (line->fix != line->first->fix) { /* "further problems of this kind" */
-		advice_list_add(&list, ADVICE(INSPECT));
-		return strbuf_take(&list);
-	}
-	if (strstr(line->fix, "{rank_hosts}") != NULL) {
+	if (health_steps_name_rank_hosts(steps)) {
 		rank_hosts = hosts_of_ranks(run, &line->ranks);
 		if (rank_hosts == NULL)
-			return NULL;
+			return;
 	}
-	for (size_t i = 0; i < HEALTH_MAX_STEPS && steps[i].action != ADVICE_NONE; i++)
-		advice_list_add(&list, (struct advice_step){steps[i].action, steps[i].hosts ?: rank_hosts ?: problem->hosts, problem->ranks, problem->pool});
-	return strbuf_take(&list);
+	problem->fix = health_fix_text(
+	    steps, &(struct health_fix_values){.hosts      = problem->hosts,
+					       .host       = host != NULL ? host->address : "",
+					       .rank_hosts = rank_hosts ?: "",
+					       .ranks      = problem->ranks,
+					       .pool       = problem->pool,
+					       .pool_uuid  = line->first->pool_uuid});
+	for (size_t i = 0; i < HEALTH_MAX_STEPS && steps[i].action != ADVICE_NONE; i++) {
+		struct advice_step step = {steps[i].action, steps[i].hosts ?: rank_hosts ?: problem->hosts, problem->ranks, problem->pool};
+
+		advice_list_add(&list, steps == fix_for_further ? ADVICE(INSPECT) : step);
+	}
+	problem->advice = strbuf_take(&list);
 }
 
 static int
@@ -346,10 +312,8 @@ add_problem(const struct health_run *run, struct health_report *report, const st
 					     .similar_to = HEALTH_NO_PROBLEM};
 
 	if (problem.summary != NULL && problem.hosts != NULL && problem.ranks != NULL &&
-	    problem.pool != NULL) {
-		problem.fix    = expand_fix(run, line, &problem);
-		problem.advice = list_actions(run, line, &problem);
-	}
+	    problem.pool != NULL)
+		describe_fix(run, line, &problem);
 	if (problem.fix == NULL || problem.advice == NULL ||
 	    vec_push(&report->problems, problem) < 0) {
 		problem_fini(&problem);
@@ -366,12 +330,15 @@ static bool
 is_similar(const struct health_problem *a, const struct health_problem *b)
 {
 	return a->cause == b->cause && (a->muted_until_ms != 0) == (b->muted_until_ms != 0) &&
-	       str_eq(a->id, b->id) && health_texts_similar(a->summary, b->summary);
+	       str_eq(a->id, b->id) && are_similar(a->summary, b->summary);
 }
 
-/* A problem that causes others stays a line of its own. */
+/*
+ * A problem that causes others stays a line of its own. Similar summaries can have different fixes,
+ * such as "reintegrate" and "do not reintegrate".
+ */
 static int
-link_similar(struct health_report *report)
+link_similar(struct health_report *report, const struct line *lines)
 {
 	struct health_problem *problems = report->problems.v;
 	_cleanup_(freep) bool *is_cause = calloc(report->problems.n + 1, sizeof(*is_cause));
@@ -387,7 +354,8 @@ link_similar(struct health_report *report)
 		if (p->pool[0] == '\0' || is_cause[i])
 			continue;
 		for (size_t k = 0; k < firsts.n && p->similar_to == HEALTH_NO_PROBLEM; k++)
-			if (is_similar(p, &problems[firsts.v[k]]))
+			if (is_similar(p, &problems[firsts.v[k]]) &&
+			    health_steps_equal(lines[i].steps, lines[firsts.v[k]].steps))
 				p->similar_to = firsts.v[k];
 		if (p->similar_to == HEALTH_NO_PROBLEM)
 			r = vec_push(&firsts, i);
@@ -416,6 +384,8 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 		strbuf_fini(&line->hosts);
 		rank_set_fini(&line->ranks);
 	}
+	if (r == 0)
+		r = link_similar(&report, lines.list.v);
 	vec_fini(&lines.list);
 	if (r == 0) {
 		health_find_next_steps(run, known, &report);
@@ -428,8 +398,6 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	rank_set_fini(&run->maintained_ranks);
 	rank_set_fini(&run->degraded_ranks);
 	rank_set_fini(&run->held_ranks);
-	if (r == 0)
-		r = link_similar(&report);
 	if (r < 0)
 		health_report_fini(&report);
 	else

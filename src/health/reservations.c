@@ -101,13 +101,13 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 				     STEP(REPLACE_RANKS,
 					  "If that storage is lost for good, as after the reboot "
 					  "of a host whose pools were only on a ramdisk, for one "
-					  "host at a time: dmg storage format --replace -l "
-					  "{hosts} --wait; dmg system maintenance exit {hosts}"));
+					  "host at a time: " HARM_STORAGE_FORMAT_REPLACE_HOSTS_WAIT
+					  "; " RUN_MAINTENANCE_EXIT_HOSTS));
 		return FIXES(
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 		    STEP(EXIT_MAINTENANCE,
-			 "Only if that storage is lost for good: dmg system maintenance exit "
-			 "--force {hosts}, then follow \"Replace a rank\" in docs/repair.md"));
+			 "Only if that storage is lost for good: " HARM_MAINTENANCE_EXIT_FORCE_HOSTS
+			 "; then follow \"Replace a rank\" in docs/repair.md"));
 	}
 	return usual;
 }
@@ -150,18 +150,20 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	char                  summary[HEALTH_TEXT_SIZE];
 	struct health_finding finding = {
 	    .summary = summary,
-	    .fix     = FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}"),
-	    .host    = host_of(run->facts, r)};
+	    .fix     = FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_HOSTS),
+	    .host    = host_of(run->facts, r),
+	    .object  = end};
 
 	if (finding.host == NULL)
 		return;
 	if (reservation_is_removal(r))
 		finding.fix =
-		    FIX(REMOVE_RANKS, "if the command has ended: dmg system remove {hosts}, or to "
-				      "keep the hosts: dmg system maintenance exit {hosts}");
+		    FIX(REMOVE_RANKS, "if the command has ended, finish the removal, which stops "
+				      "the ranks: " HARM_REMOVE "; " MARK_OR
+				      "or to keep the hosts: " RUN_MAINTENANCE_EXIT_HOSTS);
 	else if (reservation_is_step(r))
-		finding.fix = FIX(EXIT_MAINTENANCE,
-				  "if the command has ended: dmg system maintenance exit {hosts}");
+		finding.fix =
+		    FIX(EXIT_MAINTENANCE, "if the command has ended: " RUN_MAINTENANCE_EXIT_HOSTS);
 	else if (reservation_is_draining(r) && !r->degrade &&
 		 finding.host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
 		finding.fix =
@@ -169,10 +171,10 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 			"the drain needs these hosts: start daos_server on "
 			"{hosts}, and do not reboot a host whose pools are only on a ramdisk");
 	else if (runs_again(run, r))
-		finding.fix = FIXES(
-		    STEP(ENTER_MAINTENANCE, "its ranks run again, so before another reboot: dmg "
-					    "system maintenance enter {hosts}"),
-		    STEP(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}"));
+		finding.fix =
+		    FIXES(STEP(ENTER_MAINTENANCE, "its ranks run again, so stop them before "
+						  "another reboot: " HARM_MAINTENANCE_ENTER_HOSTS),
+			  STEP(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_HOSTS));
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
 		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
 		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
@@ -180,6 +182,8 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	if (!overdue || reservation_keeps_data(r))
 		return;
 	finding.summary = "the reservation is past its end, and the pools still lack these hosts";
+	finding.kind    = HEALTH_KIND_PAST_END;
+	finding.object  = NULL;
 	health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
 }
 
@@ -208,6 +212,7 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 {
 	struct health_finding finding = {
 	    .summary = health_reservation_stall(r),
+	    .kind    = HEALTH_KIND_STALLED,
 	    .fix  = FIX(INSPECT, "bring back any rank of the pool that is down, and look for the "
 				  "cause in the engine logs; the work goes on by itself"),
 	    .host = host_of(run->facts, r)};
@@ -227,7 +232,7 @@ step_to_bring_back(const struct health_run *run, const Health__Rank *rank)
 		return (struct health_step)STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT);
 	if (health_rank_is_cut_off(run, rank))
 		return (struct health_step)STEP(INSPECT, HEALTH_FIX_FABRIC);
-	return (struct health_step)STEP(START_RANKS, "dmg system start --ranks {ranks}");
+	return (struct health_step)STEP(START_RANKS, RUN_START_RANKS);
 }
 
 /*
@@ -294,11 +299,11 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 	static const struct health_step wait =
 	    STEP(WAIT, "Otherwise let the wait run out, because a pool may have its last copies on "
 		       "these ranks. The pools that tolerate their loss then exclude them");
-	static const struct health_step exclude = STEP(
-	    EXCLUDE_RANKS,
-	    "When the wait ends, the pools that tolerate the loss of these ranks exclude them. "
-	    "Only if the rd_fac of every pool tolerates it, end the wait now, which loses any "
-	    "data that only they have: dmg system exclude --ranks {ranks}");
+	static const struct health_step exclude =
+	    STEP(EXCLUDE_RANKS,
+		 "When the wait ends, the pools that tolerate the loss of these ranks exclude "
+		 "them. Only if the rd_fac of every pool tolerates it, end the wait now, which "
+		 "loses any data that only they have: " HARM_EXCLUDE_RANKS);
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	char                                     summary[HEALTH_TEXT_SIZE];
 
@@ -313,9 +318,9 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 static void
 report_awaited(struct health_run *run, const struct rank_set *ranks)
 {
-	static const struct health_step exclude =
-	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, which loses that data: "
-				"dmg system exclude --ranks {ranks}");
+	static const struct health_step exclude = STEP(
+	    EXCLUDE_RANKS,
+	    "Only if their storage is gone for good, which loses that data: " HARM_EXCLUDE_RANKS);
 
 	report_absent(run, ranks, HEALTH_RANK_AWAITED,
 		      "pools that would lose data without these ranks wait for them, and go on by "
@@ -379,10 +384,10 @@ check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 		.summary = summary,
 		.fix =
 		    r->drive
-			? FIX(WAIT,
-			      "wait; to end it after this step: dmg system rolling-restart --abort")
-			: FIX(ROLLING_RESTART, "continue it: dmg system rolling-restart; or cancel "
-					       "it: dmg system rolling-restart --abort")});
+			? FIX(WAIT, "wait; to end it after this step: " RUN_ROLLING_RESTART_ABORT)
+			: FIX(ROLLING_RESTART, "continue it, which stops and starts the remaining "
+					       "ranks: " HARM_ROLLING_RESTART "; " MARK_OR
+					       "or cancel it: " RUN_ROLLING_RESTART_ABORT)});
 }
 
 void

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "common/crc.h"
+#include "health/fix_commands.h"
 
 enum health_purpose
 health_purpose_of(const Admin__Reservation *r)
@@ -65,7 +66,7 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 	if (found == NULL)
 		return err < 0 ? err : HEALTH_REACHED;
 	health_describe_reason(why, found);
-	strbuf_addf(why, "; %s", found->fix);
+	strbuf_addf(why, "; " MARK_FIX "%s", found->fix);
 	/* A replica lags, and a pool does not answer, for a moment after a change of leader. */
 	return str_eq(found->id, "STOP_UNKNOWN") || str_eq(found->id, "STOP_MS_QUORUM")
 		   ? HEALTH_STALLED
@@ -111,7 +112,7 @@ judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 	if (r == 0)
 		r = health_progress(facts, &ranks, HEALTH_GOAL_WHOLE, why);
 	if (r > 0)
-		strbuf_add(why, "; see dmg system health");
+		strbuf_add(why, "; " MARK_FIX "see " NAME_HEALTH);
 	if (r == 0)
 		r = check_no_new_error(facts, plan, why);
 	return r != 0 || rank_set_empty(next) ? r : check_reasons(facts, plan, hosts, why);

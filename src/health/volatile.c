@@ -46,10 +46,9 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	struct health_finding finding = {
 	    .pool  = pool,
 	    .ranks = erased,
-	    .fix =
-		FIX(ENTER_MAINTENANCE,
-		    "do not reboot these hosts together or with the pool on them. Copy the data "
-		    "elsewhere, or drain them: dmg system maintenance enter {rank_hosts} --drain")};
+	    .fix   = FIX(ENTER_MAINTENANCE,
+			 "do not reboot these hosts together or with the pool on them. Copy the data "
+			   "elsewhere, or drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)};
 
 	if (loses_data(run, pool, erased))
 		finding.summary =
@@ -92,7 +91,7 @@ check_database(struct health_run *run, const struct health_stop *stop)
 				    "a reboot erases its quorum",
 				.host = facts->hosts[i],
 				.fix  = FIX(BACK_UP, "reboot fewer replicas at once, or first save "
-						      "it on a disk: dmg system backup FILE")});
+						      "it on a disk: " RUN_BACKUP)});
 }
 
 void
@@ -142,10 +141,9 @@ check_unreachable_hosts(struct health_run *run, const bool *hosts)
 			    "the servers of these ranks do not answer, so it is not known "
 			    "whether their pools are only on a ramdisk, which a reboot erases",
 			.ranks = &unknown,
-			.fix   = FIX(START_SERVER,
-				     "if they have class ram without MD-on-SSD, start daos_server on "
-				       "{rank_hosts}; then, "
-				       "before a reboot: dmg system maintenance enter {rank_hosts}")});
+			.fix = FIX(START_SERVER, "if they have class ram without MD-on-SSD, start "
+						 "daos_server on {rank_hosts}; then, before a "
+						 "reboot: " HARM_MAINTENANCE_ENTER_RANK_HOSTS)});
 }
 
 void
@@ -158,11 +156,10 @@ health_check_reboot(struct health_run *run, const struct health_stop *stop)
 			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
 				   "data and destroys containers without redundancy",
 			.ranks   = &stop->volatile_ranks,
-			.fix =
-			    FIX(EXIT_MAINTENANCE,
-				"before a reboot, start the ranks (outside maintenance, with dmg "
-				"system start): dmg system maintenance exit {rank_hosts}; then "
-				"drain them: dmg system maintenance enter {rank_hosts} --drain")});
+			.fix     = FIX(EXIT_MAINTENANCE,
+				       "before a reboot, start the ranks (outside maintenance, "
+					   "with " NAME_START "): " RUN_MAINTENANCE_EXIT_RANK_HOSTS
+				       "; then drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)});
 	check_unreachable_hosts(run, stop->hosts);
 }
 

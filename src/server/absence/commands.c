@@ -98,8 +98,8 @@ refuse_admin_excluded(const struct rank_set *ranks, struct fault *f)
 		      "this command",
 		      one ? "" : "s", strbuf_str(&list), one ? "is" : "are");
 	fault_advise(f, ADVICE(CLEAR_EXCLUDE, .ranks = strbuf_str(&list)),
-		     "leave the excluded ranks out, or bring them back: dmg system clear-exclude "
-		     "--ranks %s",
+		     "leave the excluded ranks out, or bring them back: " CMD(
+			 "dmg system clear-exclude --ranks " OPT_ARG),
 		     strbuf_str(&list));
 	return r;
 }
@@ -108,11 +108,14 @@ refuse_admin_excluded(const struct rank_set *ranks, struct fault *f)
 static int
 refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct fault *f)
 {
-	char first[SYS_ADDR_SIZE + 64] = "";
+	char first[SYS_ADDR_SIZE + 96] = "";
 
 	if (state != SYS_RANK_DEGRADED)
-		(void)snprintf(first, sizeof(first),
-			       "dmg system maintenance exit --force %s; then ", m->addr);
+		(void)marks_snprintf(
+		    first, sizeof(first),
+		    CMD_HARM(EXCLUDE_RANKS,
+			     "dmg system maintenance exit --force " HOST_ARG) "; then: ",
+		    m->addr);
 	(void)fault_plain(
 	    f, -EPERM,
 	    "rank %u is in maintenance at this address, and this engine has other storage",
@@ -120,8 +123,9 @@ refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct
 	fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = m->addr),
 		     "check that the rank's storage is mounted");
 	fault_advise(f, ADVICE(REPLACE_RANKS, .hosts = m->addr),
-		     "Only if it is lost for good: %sdmg storage format --replace -l %s", first,
-		     m->addr);
+		     "Only if it is lost for good: %s" CMD_HARM(
+			 REPLACE_RANKS, "dmg storage format --replace -l " HOST_ARG),
+		     first, m->addr);
 	return -EPERM;
 }
 
@@ -130,12 +134,14 @@ refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fa
 {
 	if (msg->kind == ADMIN__RESERVATION__KIND__RESTART)
 		return fault_plain(f, -EINVAL,
-				   "rank %u takes no data: it is being restarted; wait until the "
-				   "rolling restart has finished",
+				   "rank %u takes no data: it is being restarted; " MARK_FIX
+				   "wait until the rolling restart has finished",
 				   m->rank);
 	return fault_plain(
 	    f, -EINVAL,
-	    "rank %u takes no data: it is %s; first run: dmg system maintenance exit %s", m->rank,
+	    "rank %u takes no data: it is %s; " MARK_FIX
+	    "first end the maintenance: " CMD("dmg system maintenance exit " HOST_ARG),
+	    m->rank,
 	    reservation_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
 	    msg->name);
 }

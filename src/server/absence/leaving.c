@@ -91,7 +91,8 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else if (s->in->now_ms - progress->moved_ms >= s->in->times.change_ms) {
 		avail_append(s, x, &x->msg->error,
-			     "the drain has not finished: pool %s %s; see dmg system health",
+			     "the drain has not finished: pool %s %s; " MARK_FIX
+			     "see " CMD_NAME("dmg system health"),
 			     pending->stored->name, drain_obstacle(s, x, pending));
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else {

@@ -266,7 +266,7 @@ avail_append(struct avail_step *s, struct avail_item *x, char **field, const cha
 	va_start(ap, fmt);
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
-	(void)snprintf(cut, sizeof(cut), "%s", strbuf_str(&text));
+	(void)marks_snprintf(cut, sizeof(cut), "%s", strbuf_str(&text));
 	set_text(s, x, field, cut);
 }
 

@@ -168,8 +168,9 @@ apply(struct srv_availability *s, const struct avail_failure_verdict *v)
 	else
 		log_notice(
 		    "rank %u was reported dead but is not excluded, because too few hosts confirm "
-		    "it: dead_votes=%zu alive_votes=%zu unknown=%zu; check the network, and see "
-		    "dmg system health. Only if the rank is gone: dmg system exclude --ranks %u",
+		    "it: dead_votes=%zu alive_votes=%zu unknown=%zu; check the network, and "
+		    "see " CMD_NAME("dmg system health") ". Only if the rank is gone: " CMD_HARM(
+			EXCLUDE_RANKS, "dmg system exclude --ranks %u"),
 		    v->rank, v->tally.dead_votes, v->tally.alive_votes, v->tally.unknown, v->rank);
 }
 

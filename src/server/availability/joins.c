@@ -148,7 +148,8 @@ stored(int err, const struct fault *f, void *arg)
 	struct srv_availability *s = arg;
 
 	if (err < 0)
-		log_error("a superseded rank was not excluded: %s; use dmg system exclude",
+		log_error("a superseded rank was not excluded: %s; to exclude it: " CMD_HARM(
+			      EXCLUDE_RANKS, "dmg system exclude --ranks RANK"),
 			  strerror(-err));
 	else
 		srv_group_update(s->deps.group, false);

@@ -89,8 +89,8 @@ op_reply(struct system_op *op)
 				continue;
 			r = fault_plain(
 			    &f, -EIO,
-			    "the checker is %s, but rank %u failed: %s; dmg system query -v "
-			    "shows all ranks",
+			    "the checker is %s, but rank %u failed: %s; " MARK_FIX CMD_NAME(
+				"dmg system query -v") " shows all ranks",
 			    op->stop ? "disabled" : "enabled", row->rank, row->msg);
 			op_fail(op, r, &f);
 			return;

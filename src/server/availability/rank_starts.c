@@ -180,8 +180,8 @@ on_started(const struct ctl_rank_result *results, size_t n, void *arg)
 			record(x, row->rank, SYS_MEMBER_JOINED);
 		} else if (runs_as(x, row, NEEDS_JOIN)) {
 			row->errored = true;
-			row->msg =
-			    "its engine was restarted, but is not joined; see dmg system health";
+			row->msg     = "its engine was restarted, but is not joined; " MARK_FIX
+				   "see " CMD_NAME("dmg system health");
 		}
 	on_recorded(0, NULL, x);
 }

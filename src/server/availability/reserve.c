@@ -242,19 +242,19 @@ check_size(struct change *c, const Admin__Reservation *msg, const struct sys_res
 	c->put_bytes += bytes;
 	c->table_bytes += bytes - before;
 	if (c->put_bytes > REQUEST_MAX_BYTES)
-		return fault_plain(&c->fault, -E2BIG,
-				   "the reservations of this request take more than %llu KiB; name "
-				   "fewer hosts",
-				   REQUEST_MAX_BYTES / KIB);
+		return fault_plain(
+		    &c->fault, -E2BIG,
+		    "the reservations of this request take more than %llu KiB; " MARK_FIX
+		    "name fewer hosts",
+		    REQUEST_MAX_BYTES / KIB);
 	/* A renewal may change the phase and the texts of a full table. */
 	if ((old == NULL && c->table.list.n + ++c->n_added > TABLE_MAX_HOSTS) ||
 	    ((old == NULL || bytes > before + 2 * (size_t)TEXT_MAX) &&
 	     c->table_bytes > TABLE_MAX_BYTES))
-		return fault_plain(
-		    &c->fault, -E2BIG,
-		    "all reservations would exceed %d hosts or %llu KiB; end some with "
-		    "dmg system maintenance exit",
-		    TABLE_MAX_HOSTS, TABLE_MAX_BYTES / KIB);
+		return fault_plain(&c->fault, -E2BIG,
+				   "all reservations would exceed %d hosts or %llu KiB; " MARK_FIX
+				   "end some with " CMD_NAME("dmg system maintenance exit"),
+				   TABLE_MAX_HOSTS, TABLE_MAX_BYTES / KIB);
 	return 0;
 }
 
@@ -269,7 +269,8 @@ check_renewal(struct change *c, const Admin__ReserveReq *req, const Admin__Reser
 	if (restarts ? old->kind == req->kind : req->force || strcmp(old->owner, owner) == 0)
 		return 0;
 	return fault_plain(&c->fault, -EEXIST,
-			   "%s is already reserved by %s (%s); see dmg system maintenance list",
+			   "%s is already reserved by %s (%s); " MARK_FIX
+			   "see " CMD_NAME("dmg system maintenance list"),
 			   old->name, old->owner,
 			   str_empty(old->reason) ? "no reason" : old->reason);
 }
@@ -345,8 +346,8 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 	/* Upstream's engine does not finish a reintegration whose rank was restarted. */
 	if (old != NULL && old->msg->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
 		return fault_plain(&c->fault, -EEXIST,
-				   "%s cannot be reserved: it is being reintegrated; wait for "
-				   "that: dmg system maintenance exit %s",
+				   "%s cannot be reserved: it is being reintegrated; " MARK_FIX
+				   "wait for that: " CMD("dmg system maintenance exit " HOST_ARG),
 				   name, name);
 	if (lasts && avail_is_stopping(old->msg) &&
 	    (!renews ||
@@ -354,7 +355,7 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 	     (req->degrade && !old->msg->degrade)))
 		return fault_plain(&c->fault, -EEXIST,
 				   "%s cannot be reserved: it is being taken out of service in "
-				   "another way; repeat the command afterwards",
+				   "another way; " MARK_FIX "repeat the command afterwards",
 				   name);
 	if (old != NULL && !str_eq(old->msg->name, name) && vec_push(&c->drop, old->msg->name) < 0)
 		return -ENOMEM;
@@ -431,7 +432,8 @@ reserve_all(struct change *c, const Admin__ReserveReq *req)
 			return -ENOMEM;
 		if (str_empty(ranks) && (address == NULL || !srv_is_voter(&group, address)))
 			return fault_plain(&c->fault, -ENOENT,
-					   "%.64s has no such rank; see dmg system query -v",
+					   "%.64s has no such rank; " MARK_FIX
+					   "see " CMD_NAME("dmg system query -v"),
 					   address != NULL ? address : "the system");
 		r = reserve_one(c, req, &hosts.v[i], ranks, owner);
 	}

@@ -117,6 +117,22 @@ servers_that_refuse_a_handshake_need_no_start(void **state)
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "clocks"), 1);
 }
 
+static void
+the_kind_of_a_failure_counts_and_not_its_words(void **state)
+{
+	hosts[2].contact     = HEALTH__HOST__CONTACT__UNREACHABLE;
+	hosts[2].facts       = NULL;
+	hosts[2].error       = TEXT("cannot resolve revoked-rack.example");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_NONE;
+	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "systemctl status"), 1);
+	hosts[2].error       = TEXT("some new wording");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OWN_REVOKED;
+	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "the leader"), 1);
+	facts.no_answer      = true;
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_PEER_UNTRUSTED;
+	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "that this host does not trust"), 1);
+}
+
 int
 main(void)
 {
@@ -129,6 +145,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(a_host_without_a_route_may_have_a_firewall, setup,
 					    teardown),
 	    cmocka_unit_test_setup_teardown(servers_that_refuse_a_handshake_need_no_start, setup,
+					    teardown),
+	    cmocka_unit_test_setup_teardown(the_kind_of_a_failure_counts_and_not_its_words, setup,
 					    teardown),
 	};
 

@@ -1988,6 +1988,39 @@ a_hold_does_not_hide_an_earlier_exclusion(void **state)
 	    HEALTH_BLOCKED);
 }
 
+static void
+an_erased_system_names_the_undo_before_the_format(void **state)
+{
+	read_no_database(3);
+	for (size_t i = 0; i < 6; i++) {
+		s.databases[i / 2].state = HEALTH__DATABASE__STATE__EMPTY;
+		s.engines[i].rank        = DAOS_RANK_NIL;
+		s.engines[i].erased      = true;
+	}
+	assert_true(str_starts(fix_of("SYSTEM_UNFORMATTED"), "to undo the erase"));
+	assert_true(advises("destroys all pools: dmg storage format"));
+	assert_non_null(strstr(report.problems.v[0].advice, "format-system"));
+}
+
+static void
+self_heal_is_turned_on_only_when_no_host_is_late(void **state)
+{
+	s.facts.self_heal = TEXT("none");
+	assert_true(str_starts(fix_of("SELF_HEAL_DISABLED"), "unless hosts are about to go down"));
+	s.status.enabled_ranks = TEXT("[6-15,100]"); /* a rebuilt database does not know it yet */
+	assert_true(str_starts(fix_of("SELF_HEAL_DISABLED"), "first bring back every host"));
+}
+
+static void
+a_label_is_one_operand_of_its_commands(void **state)
+{
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__STOPPED;
+	s.pool.label     = TEXT("tank.");
+	assert_string_equal(fix_of("POOL_REBUILDING"), "dmg pool rebuild start 'tank.'");
+	s.pool.label = TEXT("-a");
+	assert_string_equal(fix_of("POOL_REBUILDING"), "dmg pool rebuild start -- -a");
+}
+
 int
 main(void)
 {
@@ -2090,6 +2123,9 @@ main(void)
 	    CASE(awaited_ranks_get_the_step_that_fits_their_hosts),
 	    CASE(the_wait_for_late_hosts_names_its_end_and_how_to_end_it),
 	    CASE(a_hold_does_not_hide_an_earlier_exclusion),
+	    CASE(an_erased_system_names_the_undo_before_the_format),
+	    CASE(self_heal_is_turned_on_only_when_no_host_is_late),
+	    CASE(a_label_is_one_operand_of_its_commands),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

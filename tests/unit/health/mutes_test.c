@@ -144,6 +144,7 @@ mute(enum health_check check)
 		s.mutes[i].pool_id  = TEXT(item->pool_uuid);
 		s.mutes[i].summary  = s.summaries[i];
 		s.mutes[i].level    = item->level;
+		s.mutes[i].variant  = item->variant;
 		s.mutes[i].until_ms = NOW_MS + 1000;
 	}
 }
@@ -373,6 +374,39 @@ a_replica_on_a_failed_file_system_does_not_count(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void
+a_mute_outlasts_a_new_wording(void **state)
+{
+	s.facts.n_pools = 0;
+	stop_rank(3);
+	mute(HEALTH_RANK_NOT_JOINED);
+	s.mutes[0].summary = TEXT("as another release has put it");
+	assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
+	s.ranks[3].state = TEXT("errored");
+	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
+}
+
+static void
+a_mute_of_an_earlier_release_keeps_its_meaning(void **state)
+{
+	s.tier.free_bytes = 13;
+	mute(HEALTH_POOL_NEARLY_FULL);
+	s.mutes[0].variant = 0;
+	s.mutes[0].summary = TEXT("the fullest target uses 87% of its SCM or metadata space");
+	assert_string_equal(describe(), "OK (POOL_NEARLY_FULL)");
+	s.tier.nvme = true;
+	assert_string_equal(describe(), "WARN POOL_NEARLY_FULL");
+
+	s.facts.n_pools = 0;
+	stop_rank(3);
+	mute(HEALTH_RANK_NOT_JOINED);
+	s.mutes[1].variant = 0;
+	s.mutes[1].summary = TEXT("the rank is stopped");
+	assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
+	s.ranks[3].state = TEXT("errored");
+	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
+}
+
 int
 main(void)
 {
@@ -387,6 +421,8 @@ main(void)
 	    CASE(no_mute_changes_ok_to_stop),
 	    CASE(a_change_replaces_its_mutes_and_drops_expired_ones),
 	    CASE(a_mute_outlasts_a_change_of_the_cause),
+	    CASE(a_mute_outlasts_a_new_wording),
+	    CASE(a_mute_of_an_earlier_release_keeps_its_meaning),
 	    CASE(a_mute_of_a_rank_holds_for_one_state),
 	    CASE(the_duration_and_the_size_are_limited),
 	};
