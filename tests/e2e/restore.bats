@@ -289,7 +289,8 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	mv "$H/1/scm0" "$H/disk"
 	on 1 start_server
 	wait_until 20 health_says 'SYSTEM_UNFORMATTED.*is mounted.*ms restore'
-	[ "$(grep 'storage format' "$H/report")" = 'Or to start again, which destroys all pools: dmg storage format --force' ]
+	run ! grep 'storage format' "$H/report"
+	grep -q 'To give up all pools instead, see dmg system health --verbose' "$H/report"
 }
 
 @test "health reports an engine that a replica has forgotten with its snapshot, and no new host gets its rank" {

@@ -539,3 +539,43 @@ media_errors_are() { [ "$(dmg_json system events --id device_media_error | jq -r
 	[ "$(field STORAGE_FAILED ranks)" = "$rank" ]
 	wait_until 20 media_errors_are "$rank"
 }
+
+# offers ID PATTERN: health reports the problem, and the first command on a line of its own matches.
+# No other such command stops or destroys anything.
+offers() {
+	local text commands
+	text=$(dmg system health 2>/dev/null) || true
+	commands=$(sed -n 's/^    //p' <<<"$text")
+	echo "$text" >"$BATS_TEST_TMPDIR/report"
+	# shellcheck disable=SC2053 # it is a pattern
+	[[ $text == *"] $1"* && ${commands%%$'\n'*} == $2 ]] &&
+		! grep -E 'format|destroy|erase| stop| exclude| remove| ms | enter' <<<"$commands"
+}
+
+@test "in an outage the harmless command stands out, and each step is printed once" {
+	new_hosts_system 3
+	dmg pool create --scm-size 16MiB tank
+	dmg system stop --ranks 0
+	wait_until 20 offers RANK_NOT_JOINED 'dmg system start --ranks 0'
+	dmg system exclude --ranks 0
+	wait_until 20 offers RANK_ADMIN_EXCLUDED 'dmg system clear-exclude --ranks 0'
+	dmg system clear-exclude --ranks 0
+	dmg system stop
+	wait_until 20 offers SYSTEM_STOPPED 'dmg system start*'
+
+	on 2 stop_server
+	on 3 stop_server
+	wait_until 20 offers MS_NO_QUORUM 'systemctl start daos_server'
+	[ "$(grep -c 'further steps must wait' "$BATS_TEST_TMPDIR/report")" = 1 ]
+	[[ $(tail -n 1 "$BATS_TEST_TMPDIR/report") == *'see dmg system health --verbose' ]]
+	[[ $(dmg system health --verbose) == *'blank system:'*'first start daos_server'* ]]
+	shows MS_NO_QUORUM
+	jq -e '.response.next_steps.blank.actions[0].action == "start-server"' "$BATS_TEST_TMPDIR/report"
+
+	on 2 start_server
+	on 3 start_server
+	wait_until 30 dmg system stop
+	dmg system erase
+	wait_until 20 offers SYSTEM_UNFORMATTED ''
+	grep -q 'to undo the erase' "$BATS_TEST_TMPDIR/report"
+}

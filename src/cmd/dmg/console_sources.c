@@ -19,6 +19,7 @@
 #include "control/server_release.h"
 #include "event_text.h"
 #include "health.h"
+#include "health_fixes.h"
 #include "members.h"
 #include "pool.h"
 
@@ -54,26 +55,25 @@ out_of_memory(struct daosctl_error *e)
 	return -ENOMEM;
 }
 
+/* Each section meets the same outage, so its fix is left to the health section. */
 static void
 note_stale_answer(const char *text, void *arg)
 {
-	struct console_read *read = arg;
+	struct console_read   *read = arg;
+	_cleanup_(freep) char *what = strndup(text, diag_verdict_length(text));
 
 	strbuf_reset(&read->notice);
-	diag_add_plain(&read->notice, text);
+	diag_add_plain(&read->notice, what ?: text);
 }
 
 /* The lines of a fix as dmg lays them out, so that the page can offer each command for copying. */
 static void
-write_fix(struct cli_json *j, const char *fix)
+write_fix(struct cli_json *j, struct strbuf *lines)
 {
-	_cleanup_(strbuf_fini) struct strbuf lines = STRBUF_INIT;
-
-	diag_fix(&(struct diag_layout){.out = &lines}, fix);
-	j->out->error = j->out->error ?: lines.error;
+	j->out->error  = j->out->error ?: lines->error;
 	j->names_hosts = false; /* the layout has done that, and has left the other addresses */
 	cli_json_array(j);
-	for (char *rest = lines.s, *line; (line = strsep(&rest, "\n")) != NULL;) {
+	for (char *rest = lines->s, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		bool is_command = strspn(line, " ") > DIAG_INDENT;
 
 		line = str_trim(line);
@@ -88,6 +88,39 @@ write_fix(struct cli_json *j, const char *fix)
 	j->names_hosts = true;
 }
 
+/* The page shows causes first, then their errors, their warnings on request, and no similar fix. */
+static unsigned
+prominence(const struct daosctl_health_report *report, size_t i)
+{
+	if (daosctl_health_similar_to(report, i) != DAOSCTL_HEALTH_NONE)
+		return 0;
+	if (daosctl_health_cause(report, i) == DAOSCTL_HEALTH_NONE)
+		return 3;
+	return report->problems[i].severity == DAOSCTL_HEALTH_ERROR ? 2 : 1;
+}
+
+static void
+write_fixes(struct cli_json *j, const struct daosctl_health_report *report)
+{
+	_cleanup_(dmg_fixes_fini) struct dmg_fixes fixes = {.report = report};
+	_cleanup_(freep) struct strbuf *lines = calloc(report->n_problems + 1, sizeof(*lines));
+
+	if (lines == NULL) {
+		j->out->error = -ENOMEM;
+		return;
+	}
+	for (unsigned level = 3; level > 0; level--)
+		for (size_t i = 0; i < report->n_problems; i++)
+			if (prominence(report, i) == level)
+				dmg_fixes_add(&fixes, &(struct diag_layout){.out = &lines[i]}, i);
+	cli_json_array(j);
+	for (size_t i = 0; i < report->n_problems; i++) {
+		write_fix(j, &lines[i]);
+		strbuf_fini(&lines[i]);
+	}
+	cli_json_array_end(j);
+}
+
 static void
 write_health(struct cli_json *j, const struct daosctl_health_report *report)
 {
@@ -95,10 +128,7 @@ write_health(struct cli_json *j, const struct daosctl_health_report *report)
 	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
 	dmg_json_problems(j, "problems", report);
 	cli_json_key(j, "fixes");
-	cli_json_array(j);
-	for (size_t i = 0; i < report->n_problems; i++)
-		write_fix(j, report->problems[i].fix);
-	cli_json_array_end(j);
+	write_fixes(j, report);
 	cli_json_object_end(j);
 }
 

@@ -20,7 +20,7 @@ const struct cli_option dmg_health_options[] = {
     {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
      .help = "Leave out these checks (ids, separated by commas)"},
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
-     .help = "Print each problem in full"},
+     .help = "Print each problem in full, and in an outage the way to a blank system"},
     CLI_OPTIONS_END,
 };
 
@@ -143,7 +143,7 @@ add_next_step(const struct diag_layout *layout, const char *heading, const char 
 static void
 add_report(struct strbuf *out, const struct daosctl_health_report *report, bool verbose)
 {
-	const struct diag_layout layout = {.out = out, .width = diag_width(STDOUT_FILENO)};
+	struct diag_layout       layout = {.out = out, .width = diag_width(STDOUT_FILENO)};
 	const char              *advice;
 	const char *running = daosctl_health_next_step(report, DAOSCTL_GOAL_RUNNING, &advice);
 	const char *blank   = daosctl_health_next_step(report, DAOSCTL_GOAL_BLANK, &advice);
@@ -153,7 +153,13 @@ add_report(struct strbuf *out, const struct daosctl_health_report *report, bool 
 	if (running == NULL)
 		return;
 	add_next_step(&layout, "To get the system back:", running);
-	add_next_step(&layout, "Or to start again, which destroys all pools:", blank);
+	if (!verbose) {
+		diag_verdict(&layout, "To give up all pools instead, see " CMD_NAME(
+					  "dmg system health --verbose"));
+		return;
+	}
+	layout.harm = DIAG_HARM_ALWAYS;
+	add_next_step(&layout, "Or to give up all pools, and get a blank system:", blank);
 }
 
 static int

@@ -2,11 +2,12 @@
  * The problems of a health report as text: a heading, the summary and the fix of each. Unless it is
  * verbose, warnings are named under their cause, and the same problem of many pools is printed once.
  */
-#include <ctype.h>
+#include <daos_control/advice.h>
 #include <string.h>
 
 #include "common/diagnostic.h"
 #include "health.h"
+#include "health_fixes.h"
 
 #define SIMILAR_IN_FULL 2 /* so many further pools of a health report may be printed in full */
 #define POOLS_NAMED     5
@@ -17,6 +18,7 @@ struct printer {
 	bool                                is_verdict; /* reasons have no severity */
 	bool                                verbose;
 	bool                               *printed; /* indexed like the problems */
+	struct dmg_fixes                   *fixes;
 };
 
 const char *
@@ -82,31 +84,20 @@ add_heading(const struct printer *x, size_t i)
 
 /* ---- the same problem of several pools ---- */
 
-/* Whether a word of a pool's fix is the pool's name or a list of ranks. */
+/* A leader of release 0.5.0 or earlier calls reasons similar even if their fixes differ. */
 static bool
-is_operand(const char *word, const char *pool)
+have_same_actions(const struct printer *x, size_t a, size_t b)
 {
-	if (isdigit((unsigned char)*word))
-		return true;
-	return str_starts(word, pool) && strchr(" ;.", word[strlen(pool)]) != NULL;
-}
+	const char *left  = daosctl_health_advice(x->report, a),
+		   *right = daosctl_health_advice(x->report, b);
 
-/* Similar summaries can have different fixes, such as "reintegrate" and "do not reintegrate". */
-static bool
-have_same_fix(const struct daosctl_health_problem *a, const struct daosctl_health_problem *b)
-{
-	const char *left = a->fix, *right = b->fix;
-
-	while (*left != '\0' && *right != '\0') {
-		size_t left_len = strcspn(left, " "), right_len = strcspn(right, " ");
-		bool   same = left_len == right_len && memcmp(left, right, left_len) == 0;
-
-		if (!same && !(is_operand(left, a->pool) && is_operand(right, b->pool)))
-			return false;
-		left += left_len + (left[left_len] == ' ');
-		right += right_len + (right[right_len] == ' ');
+	while (*left != '\0' && strncmp(left, right, strcspn(left, "\t") + 1) == 0) {
+		left += strcspn(left, "\n");
+		right += strcspn(right, "\n");
+		left += *left != '\0';
+		right += *right != '\0';
 	}
-	return *left == *right;
+	return *left == '\0' && *right == '\0';
 }
 
 static bool
@@ -119,7 +110,7 @@ is_alike(const struct printer *x, size_t i, size_t first)
 	if (daosctl_health_similar_to(x->report, i) !=
 	    (group != DAOSCTL_HEALTH_NONE ? group : first))
 		return false;
-	return have_same_fix(&x->report->problems[first], &x->report->problems[i]);
+	return have_same_actions(x, first, i);
 }
 
 static bool
@@ -220,7 +211,7 @@ add_problem(const struct printer *x, size_t i)
 		add_likewise(x, i);
 		add_caused_warnings(x, i);
 	}
-	diag_fix(x->layout, x->report->problems[i].fix);
+	dmg_fixes_add(x->fixes, x->layout, i);
 }
 
 /* Problems are sorted by severity, so a cause takes the place of its worst effect. */
@@ -259,7 +250,8 @@ dmg_add_problems(const struct diag_layout *layout, const struct daosctl_health_r
 		 bool is_verdict, bool verbose)
 {
 	_cleanup_(freep) bool *printed = calloc(report->n_problems + 1, sizeof(*printed));
-	const struct printer   x       = {report, layout, is_verdict, verbose, printed};
+	_cleanup_(dmg_fixes_fini) struct dmg_fixes fixes = {.report = report};
+	const struct printer x = {report, layout, is_verdict, verbose, printed, &fixes};
 
 	if (printed == NULL) {
 		layout->out->error = -ENOMEM;

@@ -1,0 +1,25 @@
+/* Lays out the fixes of one health report, for the terminal and for the console. */
+#pragma once
+
+#include <daos_control/system_health.h>
+
+#include "common/diagnostic.h"
+#include "common/vec.h"
+
+struct dmg_given_step {
+	const char *text; /* in the report */
+	size_t      len;
+	const char *id; /* of the problem that has it in full */
+};
+
+struct dmg_fixes {
+	const struct daosctl_health_report *report;
+	VEC(struct dmg_given_step) given;
+};
+
+/*
+ * Appends the fix of a problem. In place of a step that an earlier call has given, it names that
+ * call's problem. If the problem has a cause, no command of it that destroys or stops stands out.
+ */
+void dmg_fixes_add(struct dmg_fixes *fixes, const struct diag_layout *layout, size_t index);
+void dmg_fixes_fini(struct dmg_fixes *fixes);
