@@ -3,7 +3,8 @@
  * then decides what to start and when to end.
  *
  * A read may be at several hosts at once. A change is at one host at a time, and goes only to a host
- * that has just shown that it reads its connection. So a host that already hangs never gets it.
+ * that has just shown that it reads its connection. So a host that already hangs never gets it. If the
+ * change names a pool by its label, that host is also asked for the UUID; see change.h.
  */
 #include "control/attempt.h"
 
@@ -14,6 +15,7 @@
 #include "control/leader_watch.h"
 #include "control/message.h"
 #include "control/survey.h"
+#include "mgmt/mgmt.pb-c.h"
 #include "rpc/policy.h"
 #include "rpc/reuse.h"
 
@@ -26,7 +28,7 @@
 enum target_state {
 	TARGET_SPARE,
 	TARGET_NEW,
-	TARGET_CHECKING, /* a change waits for a sign of life */
+	TARGET_CHECKING, /* a change waits for a sign of life, and for its pool */
 	TARGET_READY,    /* a change waits for its turn */
 	TARGET_SENT,
 	TARGET_ANSWERED,
@@ -42,6 +44,7 @@ struct target {
 	struct rpc_request *check, *request;
 	bool                alive; /* the check has succeeded */
 	bool                reconnected;
+	struct uuid         pool; /* that has the change's label there; may be empty */
 	uint64_t            started_ms, answered_ms;
 	struct rpc_status   status; /* the latest, if answered_ms is not 0 */
 };
@@ -61,7 +64,6 @@ struct ctl_attempt {
 	struct target           *final;  /* its answer ends the attempt at once */
 	struct target           *winner; /* the success with the highest data version */
 	ProtobufCMessage        *resp;   /* a copy of the winner's */
-	unsigned                 n_lost;
 	bool                     must_stop;
 	bool                     compares; /* a server's data may be old, so all hosts are asked */
 };
@@ -198,16 +200,19 @@ follow(struct ctl_attempt *a, const char *host)
 
 /* ---- answers ---- */
 
-/* A host got a change, and nobody knows what became of it. */
+/* A host got a change, and nobody knows what became of it. The target has its status. */
 static void
 note_lost_change(struct target *t)
 {
 	struct ctl_attempt *a = t->attempt;
 
-	a->n_lost++;
-	a->must_stop = a->retry == RPC_RETRY_ONCE;
-	if (a->must_stop)
-		a->final = t;
+	ctl_change_note(a->opts.change, &t->status);
+	a->must_stop = a->retry == RPC_RETRY_ONCE || !ctl_change_is_exact(a->opts.change);
+	if (!a->must_stop)
+		return;
+	a->final = t;
+	if (t->status.cause == RPC_CAUSE_LEADER_LOST)
+		ctl_status_interrupted(&t->status, t->host);
 }
 
 static void
@@ -243,9 +248,11 @@ record_failure(struct target *t, const struct rpc_status *status)
 		ctl_status_timeout(&t->status, a->opts.method, t->host, a->opts.limit_ms, NULL);
 	else if (rpc_status_copy(&t->status, status) < 0)
 		fail_target(t, -ENOMEM);
-	if (had_change && weight <= CTL_WEIGHT_SLOW)
+	if (had_change && (weight <= CTL_WEIGHT_SLOW || status->cause == RPC_CAUSE_LEADER_LOST))
 		note_lost_change(t);
-	else if (had_change && weight == CTL_WEIGHT_REFUSED && !ctl_status_is_mismatch(status))
+	else if (had_change)
+		ctl_change_note(a->opts.change, status);
+	if (had_change && weight == CTL_WEIGHT_REFUSED && !ctl_status_is_mismatch(status))
 		a->final = t;
 	if (a->final == NULL && a->winner == NULL)
 		react_to_failure(t);
@@ -277,6 +284,46 @@ compare_versions(struct ctl_attempt *a)
 	start_all(a, TARGET_NEW);
 }
 
+static uint64_t
+time_left_ms(const struct ctl_attempt *a)
+{
+	uint64_t end = a->begin_ms + a->opts.limit_ms, now = now_ms(a);
+
+	return end > now ? end - now : 1;
+}
+
+/* After a refusal, or without such a pool, the change goes with its label and gets its own answer. */
+static void
+on_pools_listed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct target *t = arg;
+
+	t->request = NULL;
+	if (ctl_status_weight(status) >= CTL_WEIGHT_REFUSED) {
+		t->pool  = ctl_change_find_pool(t->attempt->opts.change,
+						(const Mgmt__ListPoolsResp *)resp);
+		t->alive = true;
+		t->state = TARGET_READY;
+	} else {
+		record_failure(t, status);
+	}
+	advance(t->attempt);
+}
+
+static void
+list_pools(struct target *t)
+{
+	Mgmt__ListPoolsReq req = MGMT__LIST_POOLS_REQ__INIT;
+	int                r;
+
+	req.sys  = ctl_readonly(ctl_client_sys(t->attempt->client));
+	t->alive = false; /* nobody waits for a host that hangs now */
+	r        = rpc_channel_call(t->channel, &mgmt__mgmt_svc__descriptor, "ListPools", &req.base,
+				    time_left_ms(t->attempt), on_pools_listed, t, &t->request);
+	if (r < 0)
+		fail_target(t, r);
+}
+
 static void
 on_checked(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
@@ -292,7 +339,9 @@ on_checked(const struct rpc_status *status, const ProtobufCMessage *resp, void *
 			compare_versions(t->attempt);
 		return;
 	}
-	if (t->alive)
+	if (t->alive && ctl_change_needs_pool(t->attempt->opts.change))
+		list_pools(t);
+	else if (t->alive)
 		t->state = TARGET_READY;
 	else if (!reconnect(t, r, status))
 		record_failure(t, status);
@@ -308,7 +357,6 @@ finish(struct ctl_attempt *a, const ProtobufCMessage *resp)
 					    .resp        = resp,
 					    .host        = best->host,
 					    .unreachable = unreachable,
-					    .n_lost      = a->n_lost,
 					    .must_stop   = a->must_stop,
 					    .all_down    = a->all_down && !a->found_server};
 
@@ -360,6 +408,8 @@ record_success(struct target *t, const ProtobufCMessage *resp)
 
 	end_target(t);
 	rpc_status_fini(&t->status); /* which leaves RPC_OK */
+	if (is_change(a))
+		ctl_change_note(a->opts.change, &t->status);
 	if (a->resp != NULL && *version <= *ctl_message_data_version(a->resp)) {
 		advance(a);
 		return;
@@ -432,11 +482,13 @@ static void
 send_request(struct target *t)
 {
 	struct ctl_attempt *a   = t->attempt;
-	uint64_t            end = a->begin_ms + a->opts.limit_ms, now = now_ms(a);
 	const char         *others[TARGETS_MAX];
-	int r = rpc_channel_call(t->channel, a->opts.service, a->opts.method, a->opts.req,
-				 end > now ? end - now : 1, on_answer, t, &t->request);
+	int                 r;
 
+	if (is_change(a))
+		ctl_change_prepare(a->opts.change, &t->pool);
+	r = rpc_channel_call(t->channel, a->opts.service, a->opts.method, a->opts.req,
+			     time_left_ms(a), on_answer, t, &t->request);
 	if (r < 0) {
 		fail_target(t, r);
 		return;
@@ -447,8 +499,8 @@ send_request(struct target *t)
 	for (size_t i = 0; i < a->n_targets; i++)
 		others[i] = a->targets[i]->host;
 	/* Without memory for it, the request waits for its deadline. */
-	a->watch =
-	    ctl_leader_watch_new(a->client, t->host, others, a->n_targets, on_leader_replaced, t);
+	a->watch = ctl_leader_watch_new(a->client, t->host, t->peer, others, a->n_targets,
+					on_leader_replaced, t);
 }
 
 static void
@@ -498,10 +550,10 @@ expire_pending(struct ctl_attempt *a)
 
 		if (!is_pending(t))
 			continue;
+		ctl_status_timeout(&t->status, a->opts.method, t->host, a->opts.limit_ms, NULL);
 		if (is_change(a) && t->state == TARGET_SENT)
 			note_lost_change(t);
 		end_target(t);
-		ctl_status_timeout(&t->status, a->opts.method, t->host, a->opts.limit_ms, NULL);
 	}
 }
 

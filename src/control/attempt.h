@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "control/change.h"
 #include "control/client.h"
 
 /* A host that has not responded for so long no longer delays the others. */
@@ -18,7 +19,6 @@ struct ctl_attempt_result {
 	const char              *host;
 	const char *const       *unreachable;
 	size_t                   n_unreachable;
-	unsigned                 n_lost;        /* hosts that got a change and never answered */
 	bool                     must_stop;     /* another attempt could apply the change twice */
 	bool                     has_undecided; /* some host may answer otherwise next time */
 	bool                     all_down;      /* the search of all hosts found no server either */
@@ -28,6 +28,7 @@ struct ctl_attempt_opts {
 	const ProtobufCServiceDescriptor *service;
 	const char                       *method; /* borrowed until the end, like req */
 	const ProtobufCMessage           *req;
+	struct ctl_change                *change; /* of req; unused for a read */
 	const char                       *first; /* the host to begin with; may be NULL */
 	const char *const                *hosts;
 	size_t                            n_hosts;

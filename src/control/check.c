@@ -4,10 +4,12 @@
 #include <daos_control/check.h>
 #include <string.h>
 
+#include "common/der.h"
 #include "common/keyval.h"
 #include "control/control_private.h"
 #include "mgmt/check.pb-c.h"
 #include "mgmt/svc.pb-c.h"
+#include "mgmt/system.pb-c.h"
 
 /* ---- names ---- */
 
@@ -144,20 +146,97 @@ tell(struct daosctl *c, const char *method, const ProtobufCMessage *m, struct da
 	    c, &(struct ctl_sync_opts){.method = method, .req = m, .plain_contact = true}, e);
 }
 
+/* The same. Returns 1 if the answer only shows that an earlier copy has changed the checker's state. */
+static int
+change_state(struct daosctl *c, const char *method, const ProtobufCMessage *m,
+	     struct daosctl_error *e)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status status       = RPC_STATUS_INIT;
+	bool                                         was_repeated = false;
+	int                                          r            = ctl_ms_sync(c,
+										&(struct ctl_sync_opts){.method = method,
+													.req = m,
+													.plain_contact = true,
+													.ret_status = &status,
+													.ret_was_repeated = &was_repeated},
+										e);
+
+	return was_repeated && status.daos_status == -DER_ALREADY ? 1 : r;
+}
+
+/* Frees the results. */
+static int
+check_results(struct daosctl_rank_results *results, const char *mode, struct daosctl_error *e)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < results->n; i++)
+		if (results->v[i].errored)
+			r = ctl_error_set(e, -EREMOTEIO,
+					  "the checker is %s, but rank %u failed: %s", mode,
+					  results->v[i].rank, results->v[i].msg);
+	daosctl_rank_results_fini(results);
+	return r;
+}
+
+static int
+take_started(const ProtobufCMessage *message, void *arg)
+{
+	const Mgmt__SystemStartResp *m = (const Mgmt__SystemStartResp *)message;
+
+	return ctl_take_rank_results(m->results, m->n_results, "", "", arg);
+}
+
+static int
+start_checker_ranks(struct daosctl *c, struct daosctl_error *e)
+{
+	Mgmt__SystemStartReq        m = MGMT__SYSTEM_START_REQ__INIT;
+	struct daosctl_rank_results results;
+	struct ctl_sync_opts        opts = {
+		   .method = "SystemStart", .req = &m.base, .take = take_started, .arg = &results};
+
+	m.check_mode            = true;
+	m.ignore_admin_excluded = true;
+	return ctl_ms_sync(c, &opts, e) ?: check_results(&results, "enabled", e);
+}
+
+static int
+stop_checker_ranks(struct daosctl *c, struct daosctl_error *e)
+{
+	_cleanup_(daosctl_system_query_resp_fini) struct daosctl_system_query_resp found = {0};
+	_cleanup_(strbuf_fini) struct strbuf ranks = STRBUF_INIT;
+	struct daosctl_system_query_req      query = {.state_mask = DAOSCTL_STATE_CHECKER_STARTED};
+	struct daosctl_system_stop_req       stop  = {.graceful = true};
+	struct daosctl_rank_results          results;
+	int                                  r = daosctl_system_query(c, &query, &found, e);
+
+	if (r != 0 || found.n_members == 0)
+		return r;
+	for (size_t i = 0; i < found.n_members; i++)
+		strbuf_addf(&ranks, "%s%u", i > 0 ? "," : "", found.members[i].rank);
+	if (strbuf_error(&ranks) != 0)
+		return ctl_error_set(e, -ENOMEM, "out of memory");
+	stop.filter.ranks = strbuf_str(&ranks);
+	return daosctl_system_stop(c, &stop, &results, e) ?: check_results(&results, "disabled", e);
+}
+
+/* The leader stores the mode first, and may be lost before it has started or stopped the ranks. */
 int
 daosctl_check_enable(struct daosctl *c, struct daosctl_error *e)
 {
 	Mgmt__CheckEnableReq m = MGMT__CHECK_ENABLE_REQ__INIT;
+	int                  r = change_state(c, "SystemCheckEnable", &m.base, e);
 
-	return tell(c, "SystemCheckEnable", &m.base, e);
+	return r > 0 ? start_checker_ranks(c, e) : r;
 }
 
 int
 daosctl_check_disable(struct daosctl *c, struct daosctl_error *e)
 {
 	Mgmt__CheckDisableReq m = MGMT__CHECK_DISABLE_REQ__INIT;
+	int                   r = change_state(c, "SystemCheckDisable", &m.base, e);
 
-	return tell(c, "SystemCheckDisable", &m.base, e);
+	return r > 0 ? stop_checker_ranks(c, e) : r;
 }
 
 int
@@ -188,10 +267,12 @@ int
 daosctl_check_stop(struct daosctl *c, const char *const *pools, size_t n, struct daosctl_error *e)
 {
 	Mgmt__CheckStopReq m = MGMT__CHECK_STOP_REQ__INIT;
+	int                r;
 
 	m.n_uuids = n;
 	m.uuids   = (char **)(uintptr_t)pools; /* only read */
-	return tell(c, "SystemCheckStop", &m.base, e);
+	r         = change_state(c, "SystemCheckStop", &m.base, e);
+	return MIN(r, 0);
 }
 
 int

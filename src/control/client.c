@@ -420,6 +420,16 @@ ctl_status_timeout(struct rpc_status *s, const char *what, const char *hosts, ui
 }
 
 void
+ctl_status_interrupted(struct rpc_status *s, const char *host)
+{
+	rpc_status_set(s, RPC_UNKNOWN,
+		       "the server at %s lost the leadership while it worked on the request: the "
+		       "request may have taken effect; " MARK_FIX
+		       "check whether it has, and only then repeat the command",
+		       host);
+}
+
+void
 ctl_status_abandoned(struct rpc_status *s, const char *host, const char *leader)
 {
 	struct fault f = FAULT_INIT;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "config/config.h"
+#include "control/change.h"
 #include "control/control_private.h"
 #include "control/fanout_progress.h"
 #include "control/monitor.h"
@@ -238,7 +239,6 @@ struct ms_wait {
 	const struct ctl_sync_opts *opts;
 	struct daosctl_error       *e;
 	int                         r;
-	unsigned                    repeats;
 	bool                        done;
 	struct ctl_monitor          monitor;
 };
@@ -283,12 +283,8 @@ ctl_error_from_ms(struct daosctl_error *e, const struct rpc_status *s,
 static void
 ms_repeats(const struct rpc_status *status, const char *host, uint64_t delay_ms, void *arg)
 {
-	struct ms_wait *w      = arg;
-	enum ctl_weight weight = ctl_status_weight(status);
+	struct ms_wait *w = arg;
 
-	/* Who was only told where to go has done nothing. */
-	w->repeats += weight != CTL_WEIGHT_LEADER && weight != CTL_WEIGHT_REPLICAS &&
-		      weight != CTL_WEIGHT_LOST;
 	ctl_monitor_retry(&w->monitor, status, host);
 }
 
@@ -296,9 +292,13 @@ static void
 ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
 	struct ms_wait *w = arg;
+	const struct ctl_change *change = ctl_ms_change(w->monitor.call);
 
 	w->done = true;
-	w->repeats += ctl_ms_lost_count(w->monitor.call);
+	if (w->opts->ret_was_repeated != NULL)
+		*w->opts->ret_was_repeated = change->was_repeated;
+	if (w->opts->ret_pool != NULL && change->is_resolved)
+		*w->opts->ret_pool = change->pool;
 	if (w->opts->ret_status != NULL)
 		(void)rpc_status_copy(w->opts->ret_status,
 				      status); /* without memory the code alone must do */
@@ -352,8 +352,6 @@ call_and_wait(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosct
 	else if (e != NULL)
 		ctl_explain_refusal(c, e);
 	sec_tls_save(c->tls);
-	if (opts->ret_repeats != NULL)
-		*opts->ret_repeats = w.repeats;
 	return w.r;
 }
 

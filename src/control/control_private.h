@@ -10,6 +10,7 @@
 #include "common/advice.h"
 #include "common/hostlist.h"
 #include "common/str.h"
+#include "common/uuid.h"
 #include "control/arena.h"
 #include "control/client.h"
 #include "control/fanout.h"
@@ -60,6 +61,8 @@ void ctl_status_timeout(struct rpc_status *s, const char *what, const char *host
 			uint64_t limit_ms, const char *last);
 /* Fault CLIENT_CONNECTION_TIMED_OUT for a change whose host hangs and has been replaced. */
 void ctl_status_abandoned(struct rpc_status *s, const char *host, const char *leader);
+/* For a change that is not repeated, and whose host has lost the leadership during it. */
+void ctl_status_interrupted(struct rpc_status *s, const char *host);
 /* "5m0s" */
 char *ctl_duration(uint64_t ms, char *buf, size_t size);
 
@@ -136,7 +139,9 @@ struct ctl_sync_opts {
 	/* A host that cannot be reached is told by its fault alone, with the resolution. */
 	bool      plain_contact;
 	bool      is_disruptive; /* this request is, although its method is not always */
-	unsigned *ret_repeats; /* tries after ones that may have had an effect; may be NULL */
+	/* See struct ctl_change. Both may be NULL. */
+	bool        *ret_was_repeated;
+	struct uuid *ret_pool; /* written only if the request's label was resolved */
 };
 /* The same error for a request that was made in another way. */
 void ctl_error_from_ms(struct daosctl_error *e, const struct rpc_status *s,

@@ -228,16 +228,33 @@ advise_on_replicas(struct ctl_work *w, size_t voters)
 		    voters, voters - 1);
 }
 
-/* A reservation is also gone when another administrator has ended it. */
-static int
-check_removed(struct ctl_work *w)
+static bool
+are_ranks_gone(const struct ctl_work *w)
 {
 	for (size_t i = 0; i < w->facts->n_ranks; i++)
 		if (rank_set_has(&w->ranks, w->facts->ranks[i]->rank))
-			return ctl_error_set(
-			    w->e, -ECANCELED,
-			    "the removal was ended by another command; see dmg system events");
-	return 0;
+			return false;
+	return true;
+}
+
+static int
+remove_ranks(struct ctl_work *w, const struct daosctl_maintenance_req *req,
+	     struct daosctl_health_report *ret_reasons)
+{
+	int r = take_out(w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons);
+
+	/* The leader no longer knows the hosts that an earlier copy of the request has removed. */
+	if (r != 0 && w->was_repeated && !rank_set_empty(&w->ranks) &&
+	    ctl_work_poll(w, false) == 0 && w->facts->has_database && are_ranks_gone(w))
+		return 0;
+	if (r == 0)
+		r = ctl_work_poll(w, false);
+	/* A reservation is also gone when another administrator has ended it. */
+	if (r == 0 && !are_ranks_gone(w))
+		r = ctl_error_set(
+		    w->e, -ECANCELED,
+		    "the removal was ended by another command; see dmg system events");
+	return r;
 }
 
 int
@@ -249,7 +266,7 @@ daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *r
 	size_t                                   voters = r == 0 ? count_remaining_voters(&w) : 0;
 
 	if (r == 0)
-		r = take_out(&w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons) ?: ctl_work_poll(&w, false) ?: check_removed(&w);
+		r = remove_ranks(&w, req, ret_reasons);
 	if (r == 0)
 		r = remove_replicas_without_ranks(&w, false)
 			?: remove_replicas_without_ranks(&w, true);

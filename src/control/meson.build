@@ -6,6 +6,7 @@ room_sources = files(
   'attr.c',
   'backup.c',
   'call.c',
+  'change.c',
   'check.c',
   'client.c',
   'context.c',

@@ -82,3 +82,10 @@ ctl_message_data_version(const ProtobufCMessage *m)
 {
 	return message_field(m, "data_version", PROTOBUF_C_TYPE_UINT64);
 }
+
+char **
+ctl_message_pool_id(ProtobufCMessage *m)
+{
+	return message_field(m, "id", PROTOBUF_C_TYPE_STRING)
+		   ?: message_field(m, "pool_id", PROTOBUF_C_TYPE_STRING);
+}

@@ -15,3 +15,5 @@ void ctl_message_free(ProtobufCMessage *m);
 int ctl_message_set_sys(ProtobufCMessage *m, const char *sys);
 /* The `data_version` field, or NULL if the type has none. */
 const uint64_t *ctl_message_data_version(const ProtobufCMessage *m);
+/* The field with which a request names its pool, or NULL if the type has none. */
+char **ctl_message_pool_id(ProtobufCMessage *m);

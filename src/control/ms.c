@@ -25,7 +25,7 @@ struct ctl_ms_call {
 	struct ctl_attempt *attempt;
 	bool               own_hosts; /* the request named its hosts */
 	unsigned           candidates_version; /* of the client, when the plan was made */
-	unsigned           n_lost;
+	struct ctl_change   change;
 	struct rpc_status  last; /* the failure of the previous try */
 	struct ctl_unowned unowned;
 };
@@ -43,6 +43,7 @@ call_free(struct ctl_ms_call *call)
 	(void)loop_timer_free(call->deadline);
 	(void)loop_timer_free(call->pause);
 	rpc_status_fini(&call->last);
+	ctl_change_fini(&call->change);
 	ctl_message_free(call->req);
 	ctl_plan_fini(&call->plan);
 	free(call->method);
@@ -65,10 +66,10 @@ call_finish(struct ctl_ms_call *call, const struct rpc_status *status, const Pro
 	call_free(call);
 }
 
-unsigned
-ctl_ms_lost_count(const struct ctl_ms_call *call)
+const struct ctl_change *
+ctl_ms_change(const struct ctl_ms_call *call)
 {
-	return call->n_lost;
+	return &call->change;
 }
 
 void
@@ -201,7 +202,6 @@ try_end(const struct ctl_attempt_result *result, void *arg)
 	uint64_t            delay;
 
 	call->attempt = NULL; /* gone after this */
-	call->n_lost += result->n_lost;
 	if (result->status->code == RPC_OK) {
 		ctl_client_answered(call->client, result->host, !call->own_hosts);
 		call_finish(call, result->status, result->resp);
@@ -256,13 +256,14 @@ try_start(struct ctl_ms_call *call)
 		    call->opts.service != NULL ? call->opts.service : &mgmt__mgmt_svc__descriptor,
 		.method    = call->method,
 		.req       = call->req,
+		.change    = &call->change,
 		.first     = plain ? ctl_client_preferred(call->client) : NULL,
 		.hosts     = (const char *const *)call->plan.hosts,
 		.n_hosts   = call->plan.n_hosts,
 		.spares    = (const char *const *)call->plan.start,
 		.n_spares  = call->plan.n_start,
 		.limit_ms  = call->opts.try_ms ? MIN(call->opts.try_ms, left) : left,
-		.searches    = plain && ctl_client_host_count(call->client) > call->plan.n_start,
+		.searches  = plain && ctl_client_host_count(call->client) > call->plan.n_start,
 		.impatient = (call->opts.retry & CTL_RETRY_NOT_UNAVAILABLE) != 0,
 		.on_repeat = try_repeats,
 		.on_done   = try_end,
@@ -329,6 +330,8 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 		r = -ENOMEM;
 	if (r == 0)
 		r = ctl_message_set_sys(call->req, ctl_client_sys(c));
+	if (r == 0)
+		ctl_change_init(&call->change, call->req);
 	if (r == 0 && opts->n_hosts > 0)
 		r = ctl_plan_init(&call->plan, opts->hosts, opts->n_hosts, opts->retry);
 	else if (r == 0)

@@ -49,6 +49,7 @@ struct ctl_ms_opts {
 	void                   *arg;
 };
 
+struct ctl_change;
 struct ctl_ms_call;
 /*
  * Starts a request. *ret (may be NULL) is valid until the callback has run. The end of total_ms is
@@ -60,8 +61,8 @@ int ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl
 struct ctl_ms_call *ctl_ms_cancel(struct ctl_ms_call *call);
 /* Ends it with a failure; the callback runs before this returns. */
 void ctl_ms_abort(struct ctl_ms_call *call, const struct rpc_status *status);
-/* How many hosts got the change and never answered. Also from inside the callback. */
-unsigned ctl_ms_lost_count(const struct ctl_ms_call *call);
+/* What became of the copies of a change; see change.h. Also from inside the callback. */
+const struct ctl_change *ctl_ms_change(const struct ctl_ms_call *call);
 /* Whether it is between two tries. */
 bool ctl_ms_is_paused(const struct ctl_ms_call *call);
 /* Ends the pause of a paused request and sends the next try to these hosts. */

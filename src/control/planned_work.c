@@ -166,17 +166,18 @@ ctl_work_fini(struct ctl_work *w)
 
 /* ---- requests ---- */
 
-int
-ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCMessage *req,
-		     ctl_take_fn take, void *arg, struct daosctl_error *e)
+static int
+call(struct daosctl *c, const char *method, const ProtobufCMessage *req, ctl_take_fn take,
+     void *arg, bool *ret_was_repeated, struct daosctl_error *e)
 {
 	struct rpc_status    status = RPC_STATUS_INIT;
-	struct ctl_sync_opts opts   = {.service    = &admin__maintenance_svc__descriptor,
-				       .method     = method,
-				       .req        = req,
-				       .take       = take,
-				       .arg        = arg,
-				       .ret_status = &status};
+	struct ctl_sync_opts opts   = {.service          = &admin__maintenance_svc__descriptor,
+				       .method           = method,
+				       .req              = req,
+				       .take             = take,
+				       .arg              = arg,
+				       .ret_status       = &status,
+				       .ret_was_repeated = ret_was_repeated};
 	int                  r      = ctl_ms_sync(c, &opts, e);
 
 	if (status.code == RPC_UNIMPLEMENTED)
@@ -184,6 +185,13 @@ ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCMessa
 				  "the server does not support this command: upgrade all replicas");
 	rpc_status_fini(&status);
 	return r;
+}
+
+int
+ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCMessage *req,
+		     ctl_take_fn take, void *arg, struct daosctl_error *e)
+{
+	return call(c, method, req, take, arg, NULL, e);
 }
 
 const char *
@@ -219,7 +227,7 @@ ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req)
 	req.login     = ctl_readonly(ctl_work_login(w));
 	req.seen.data = (uint8_t *)w->facts->reservations_digest;
 	req.seen.len  = strlen(w->facts->reservations_digest);
-	r = ctl_maintenance_call(w->c, "Reserve", &req.base, take_outdated, &outdated, w->e);
+	r = call(w->c, "Reserve", &req.base, take_outdated, &outdated, &w->was_repeated, w->e);
 	if (r == 0 && outdated)
 		return ctl_error_set(w->e, -ESTALE, "other reservations keep changing; try again");
 	return r;
@@ -238,7 +246,7 @@ copy_decision(const ProtobufCMessage *msg, void *arg)
 int
 ctl_work_submit(struct ctl_work *w, const char *method, const ProtobufCMessage *req)
 {
-	return ctl_maintenance_call(w->c, method, req, copy_decision, w, w->e);
+	return call(w->c, method, req, copy_decision, w, &w->was_repeated, w->e);
 }
 
 int

@@ -116,11 +116,29 @@ int
 daosctl_pool_delete_acl(struct daosctl *c, const char *pool, const char *principal,
 			struct daosctl_acl *ret, struct daosctl_error *e)
 {
+	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
 	Mgmt__DeleteACLReq m = MGMT__DELETE_ACLREQ__INIT;
+	struct daosctl_acl                           resp;
+	struct uuid                                  uuid         = {0};
+	bool                                         was_repeated = false;
+	int                                          r;
 
 	if (str_empty(principal))
 		return ctl_error_set(e, -EINVAL, "no principal provided");
 	m.id        = ctl_readonly(pool);
 	m.principal = ctl_readonly(principal);
-	return ask(c, "PoolDeleteACL", &m.base, ret, e);
+	r           = ctl_ms_sync(c,
+				  &(struct ctl_sync_opts){.method           = "PoolDeleteACL",
+							  .req              = &m.base,
+							  .take             = take_acl,
+							  .arg              = &resp,
+							  .ret_status       = &status,
+							  .ret_was_repeated = &was_repeated,
+							  .ret_pool         = &uuid},
+				  e);
+	if (was_repeated && status.daos_status == -DER_NONEXIST) /* an earlier copy has done it */
+		return daosctl_pool_get_acl(c, str_empty(uuid.s) ? pool : uuid.s, ret, e);
+	if (r == 0)
+		*ret = resp;
+	return r;
 }

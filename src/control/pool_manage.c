@@ -7,6 +7,7 @@
 #include "common/der.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "control/message.h"
 #include "embedded/pool_ext.h"
 #include "loop/loop.h"
 #include "mgmt/cont.pb-c.h"
@@ -33,23 +34,23 @@ daosctl_pool_destroy(struct daosctl *c, const struct daosctl_pool_destroy_req *r
 {
 	Mgmt__PoolDestroyReq m       = MGMT__POOL_DESTROY_REQ__INIT;
 	struct rpc_status    status  = RPC_STATUS_INIT;
-	unsigned             repeats = 0;
+	bool                 was_repeated = false;
 	int                  r;
 
 	m.id        = ctl_readonly(req->pool);
 	m.recursive = req->recursive;
 	m.force     = req->force;
 	r           = ctl_ms_sync(c,
-				  &(struct ctl_sync_opts){.method        = "PoolDestroy",
-							  .req           = &m.base,
-							  .retry         = CTL_RETRY_POOL,
-							  .what          = "pool destroy",
-							  .plain_contact = true,
-							  .ret_status    = &status,
-							  .ret_repeats   = &repeats},
+				  &(struct ctl_sync_opts){.method           = "PoolDestroy",
+							  .req              = &m.base,
+							  .retry            = CTL_RETRY_POOL,
+							  .what             = "pool destroy",
+							  .plain_contact    = true,
+							  .ret_status       = &status,
+							  .ret_was_repeated = &was_repeated},
 				  e);
-	/* An earlier try has done it, or the service's own clean-up behind it. */
-	if (status.detail == RPC_DETAIL_POOL_NOT_FOUND && repeats > 0)
+	/* An earlier copy has done it, or the service's own clean-up behind it. */
+	if (was_repeated && status.detail == RPC_DETAIL_POOL_NOT_FOUND && status.pool_uuid != NULL)
 		r = 0;
 	rpc_status_fini(&status);
 	return r;
@@ -216,10 +217,10 @@ add_consent(union rank_req *m)
 	return pool_ext_add(&m->base, &ext);
 }
 
-/* One rank, for what is left of the time of all. */
+/* One rank, for what is left of the time of all. *pool is empty until a request has resolved the label. */
 static void
 do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_pool_ranks_req *req,
-	uint64_t end_ms, struct ctl_arena *a, struct daosctl_pool_result *ret)
+	struct uuid *pool, uint64_t end_ms, struct ctl_arena *a, struct daosctl_pool_result *ret)
 {
 	struct daosctl_error e   = {0};
 	uint64_t             now = loop_now_ms(c->loop);
@@ -229,19 +230,22 @@ do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_p
 	int32_t              status = 0;
 	int                  r;
 
+	if (!str_empty(pool->s))
+		*ctl_message_pool_id(&m.base) = pool->s;
 	if (op == DAOSCTL_POOL_REINTEGRATE && req->force && add_consent(&m) < 0) {
 		ret->errored = true;
 		ret->msg     = "out of memory";
 		return;
 	}
-	r            = ctl_ms_sync(c,
-				   &(struct ctl_sync_opts){.method   = method,
-							   .req      = &m.base,
-							   .retry    = CTL_RETRY_POOL,
-							   .take     = take_status,
-							   .arg      = &status,
-							   .total_ms = end_ms > now ? end_ms - now : 1},
-				   &e);
+	r = ctl_ms_sync(c,
+			&(struct ctl_sync_opts){.method   = method,
+						.req      = &m.base,
+						.retry    = CTL_RETRY_POOL,
+						.take     = take_status,
+						.arg      = &status,
+						.ret_pool = pool,
+						.total_ms = end_ms > now ? end_ms - now : 1},
+			&e);
 	pool_ext_clear(&m.base);
 	ret->errored = r != 0 || status != 0;
 	ret->msg = ctl_arena_text(a, r == 0 && status != 0 ? der_format(status, text, sizeof(text))
@@ -258,6 +262,7 @@ daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
 	struct fault                                 f     = FAULT_INIT;
 	struct daosctl_pool_result                  *v     = NULL;
 	size_t                                       n     = 0, total;
+	struct uuid                                  pool  = {0};
 	uint64_t                                     end_ms;
 	int                                          r = rank_set_parse(&ranks, req->ranks, &f);
 
@@ -279,7 +284,7 @@ daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
 	{
 		v[n] = (struct daosctl_pool_result){.pool = ctl_arena_text(a, req->pool),
 						    .rank = (uint32_t)rank};
-		do_rank(c, op, req, end_ms, a, &v[n++]);
+		do_rank(c, op, req, &pool, end_ms, a, &v[n++]);
 	}
 	if (ctl_arena_error(a) != 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");

@@ -4,6 +4,7 @@
 #include <daos_control/pool.h>
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "config/config.h"
 #include "control/control_private.h"
 #include "mgmt/pool.pb-c.h"
@@ -67,7 +68,9 @@ daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *r
 {
 	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
 	Mgmt__SystemDrainReq                                   m = MGMT__SYSTEM_DRAIN_REQ__INIT;
-	struct daosctl_pool_results                            resp;
+	_cleanup_(rpc_status_fini) struct rpc_status           status = RPC_STATUS_INIT;
+	struct daosctl_pool_results                            resp   = {0};
+	bool                                                   was_repeated = false;
 	int                                                    r;
 
 	r = ctl_wire_filter_make(&req->filter, &filter, e);
@@ -80,11 +83,16 @@ daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *r
 	m.ranks = filter.ranks;
 	m.hosts = filter.hosts;
 	m.reint = req->reintegrate;
-	r       = ctl_ms_sync(
-		  c,
-		  &(struct ctl_sync_opts){
-		      .method = "SystemDrain", .req = &m.base, .take = take_drain, .arg = &resp},
-		  e);
+	r       = ctl_ms_sync(c,
+			      &(struct ctl_sync_opts){.method           = "SystemDrain",
+						      .req              = &m.base,
+						      .take             = take_drain,
+						      .arg              = &resp,
+						      .ret_status       = &status,
+						      .ret_was_repeated = &was_repeated},
+			      e);
+	if (was_repeated && strstr(status.message ?: "", FOREIGN_NO_POOL_RANKS) != NULL)
+		r = 0; /* an earlier copy has left nothing to do */
 	if (r == 0)
 		*ret = resp;
 	return r;

@@ -251,7 +251,7 @@ submit(struct restart *x, bool continues)
 	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
 		r = ctl_work_poll(&x->w, false);
 		if (r == 0 && continues != (find(x->w.facts, reservation_is_plan) != NULL))
-			return continues
+			return continues || x->w.was_repeated /* an earlier copy has stored it */
 				   ? 0
 				   : ctl_error_set(x->w.e, -EEXIST,
 						   "another rolling restart has come between");

@@ -275,7 +275,8 @@ handle(struct rpc_call *c, const ProtobufCMessage *req, void *arg)
 	check_request(h, method->name, req);
 	if (l != NULL) {
 		l->used = true;
-	} else if (!str_eq(method->name, "LeaderQuery")) { /* dmg's diagnosis may ask at any time */
+	} else if (!str_eq(method->name, "LeaderQuery") && !str_eq(method->name, "ListPools")) {
+		/* dmg asks those two by itself: for its diagnosis, and to resolve a label. */
 		(void)fprintf(stderr, "%s was not expected\n", rpc_call_path(c));
 		h->script->broken = true;
 	}

@@ -66,10 +66,9 @@ op_fail(struct system_op *op, int err, struct fault *f)
 		if (!f->set)
 			fault_plain(f, err, "%s", strerror(-err));
 		fault_wrap(f, "failed to %s all ranks", op->stop ? "stop" : "start");
-		srv_call_fail(op->call, err, f);
-	} else { /* ranks that are stopped or started already can be asked to again */
-		srv_call_fail_db(op->s->deps.database, op->call, err, f);
 	}
+	/* Ranks that are stopped or started already can be asked to again. */
+	srv_call_fail_db(op->s->deps.database, op->call, err, f);
 	op_free(op);
 }
 

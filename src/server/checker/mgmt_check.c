@@ -99,7 +99,7 @@ srv_checker_commit(struct srv_checker *s, struct rpc_call *call,
 	if (c != NULL && c->resp != NULL)
 		protobuf_c_message_free_unpacked(c->resp, NULL);
 	free(c);
-	srv_call_fail(call, r, &f);
+	srv_call_fail_db(s->database, call, r, &f);
 }
 
 static void
@@ -187,7 +187,7 @@ toggle(struct srv_checker *s, struct rpc_call *call, bool on)
 	if (r == 0)
 		return;
 	free(t);
-	srv_call_fail(call, r, &f);
+	srv_call_fail_db(s->database, call, r, &f);
 }
 
 void
@@ -283,7 +283,9 @@ policy_set(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 		reply_status(sp->call, srv_pool_status(resp));
 	else if (err == 0)
 		err = srv_db_get(sp->s->database) == NULL ? -ECANCELED : store_policies(sp);
-	if (err < 0)
+	if (err == -ECANCELED)
+		srv_call_fail_db(sp->s->database, sp->call, err, NULL);
+	else if (err < 0)
 		srv_call_fail(sp->call, err, &told);
 	protobuf_c_message_free_unpacked(&sp->req->base, NULL);
 	free(sp);

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
+#include "control/message.h"
 #include "rpc/caller.h"
 #include "embedded/pool_ext.h"
 #include "server/pools/pool_private.h"
@@ -218,7 +219,19 @@ srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uuid,
 	return 0;
 }
 
-/* The fields that all requests have under one of two names. */
+int
+srv_pool_name_by_uuid(const struct srv_pools *s, ProtobufCMessage *req)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
+	char                                       **id      = ctl_message_pool_id(req);
+	struct uuid                                  pool;
+
+	if (id == NULL || srv_db_get(s->database) == NULL ||
+	    srv_pool_resolve(s, *id, &pool, &unknown) < 0)
+		return 0;
+	return srv_set_text(id, pool.s);
+}
+
 static void *
 field_of(ProtobufCMessage *req, const char *name, size_t **ret_n)
 {
@@ -230,14 +243,6 @@ field_of(ProtobufCMessage *req, const char *name, size_t **ret_n)
 	if (ret_n != NULL)
 		*ret_n = (size_t *)((char *)req + field->quantifier_offset);
 	return (char *)req + field->offset;
-}
-
-static char **
-id_of(ProtobufCMessage *req)
-{
-	char **id = field_of(req, "id", NULL);
-
-	return id != NULL ? id : field_of(req, "pool_id", NULL);
 }
 
 static bool
@@ -317,7 +322,7 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 		srv_error_status(r, &f, ret);
 		return r;
 	}
-	r = srv_pool_resolve(c->s, *id_of(c->req), &c->pool, ret);
+	r = srv_pool_resolve(c->s, *ctl_message_pool_id(c->req), &c->pool, ret);
 	if (r < 0)
 		return r;
 	p = sys_db_pool(srv_db_get(c->s->database), &c->pool);
@@ -336,7 +341,7 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 	if (r == 0 && c->m->fill != NULL)
 		r = c->m->fill(c->s, p, c->req, &f);
 	if (r == 0)
-		r = srv_set_text(id_of(c->req), c->pool.s);
+		r = srv_set_text(ctl_message_pool_id(c->req), c->pool.s);
 	if (r < 0) {
 		srv_error_status(r, &f, ret);
 		return r;

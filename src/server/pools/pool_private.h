@@ -119,7 +119,12 @@ struct srv_pool_opts {
  * *ret says why and cb never runs.
  */
 int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
-/* The same without the check of a reintegration's drives. */
+/*
+ * For a copy of a request that has to wait, as its label may name another pool afterwards. An unknown
+ * label stays. 0 or -ENOMEM.
+ */
+int srv_pool_name_by_uuid(const struct srv_pools *s, ProtobufCMessage *req);
+/* srv_pool_call() without the check of a reintegration's drives. */
 int srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
 /* Whether the method can only time out unless the rank that it names runs. */
 bool srv_pool_method_needs_running_rank(const char *name);

@@ -291,7 +291,8 @@ srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
 	x->req      = (Mgmt__PoolReintReq *)srv_dup_message(o->req);
 	x->is_embedded = engine != NULL && har_embedded_owns_storage(engine);
 	health__host_facts_req__init(&x->facts_req);
-	if (x->req == NULL || loop_timer_new(s->loop, ask_host, x, &x->retry) < 0) {
+	if (x->req == NULL || srv_pool_name_by_uuid(s, &x->req->base) < 0 ||
+	    loop_timer_new(s->loop, ask_host, x, &x->retry) < 0) {
 		reintegration_free(x);
 		return -ENOMEM;
 	}

@@ -56,7 +56,8 @@ srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t 
 	struct srv_walk_step step = {
 	    .method = method, .pool = strdup(pool), .rank = rank, .req = srv_dup_message(req)};
 
-	if (step.pool != NULL && step.req != NULL && vec_push(&w->steps, step) == 0)
+	if (step.pool != NULL && step.req != NULL && srv_pool_name_by_uuid(w->s, step.req) == 0 &&
+	    vec_push(&w->steps, step) == 0)
 		return 0;
 	free(step.pool);
 	if (step.req != NULL)

@@ -11,11 +11,15 @@
 #include <cmocka.h>
 
 #include "common/str.h"
+#include "control/change.h"
+#include "control/message.h"
 #include "control/ms.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "replicas/replicas.pb-c.h"
 #include "rpc/reuse.h"
 
+#define OLD_POOL   "11111111-0000-4000-8000-000000000001"
+#define NEW_POOL   "11111111-0000-4000-8000-000000000002"
 #define N_REPLICAS 3
 #define WAIT_MS    60000 /* for what must end */
 #define EARLY_MS   15000 /* less than the time limit of a connection */
@@ -28,6 +32,8 @@ struct replica {
 	bool               hangs, stopped;
 	unsigned           applied, probes;
 	struct rpc_call   *held;
+	const char        *tank;     /* the UUID of that pool in its database; NULL: it has none */
+	char               pool[64]; /* as its latest change has named it */
 };
 
 static struct world {
@@ -35,6 +41,10 @@ static struct world {
 	const char        *addresses[N_REPLICAS];
 	struct replica    *leader;
 	bool               hold; /* the leader does not answer the next change */
+	const struct replica *named; /* the leader by its own account; NULL: `leader` */
+	const char           *container;
+	bool                  was_repeated;
+	struct ctl_ms_call   *call;
 	struct loop       *loop;
 	struct rpc_io     *io;
 	struct ctl_client *client;
@@ -58,6 +68,9 @@ on_change(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 		return;
 	}
 	r->applied++;
+	if (ctl_message_pool_id((ProtobufCMessage *)req) != NULL)
+		(void)snprintf(r->pool, sizeof(r->pool), "%s",
+			       *ctl_message_pool_id((ProtobufCMessage *)req));
 	if (w.hold) {
 		w.hold  = false;
 		r->held = call;
@@ -79,6 +92,19 @@ on_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 }
 
 static void
+on_list(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	Mgmt__ListPoolsResp       resp = MGMT__LIST_POOLS_RESP__INIT;
+	Mgmt__ListPoolsResp__Pool pool = MGMT__LIST_POOLS_RESP__POOL__INIT, *list = &pool;
+
+	pool.uuid    = TEXT(((struct replica *)arg)->tank);
+	pool.label   = TEXT("tank");
+	resp.pools   = &list;
+	resp.n_pools = pool.uuid != NULL;
+	rpc_call_reply(call, &resp.base);
+}
+
+static void
 on_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
 	Replicas__ReplicaStatusResp resp = REPLICAS__REPLICA_STATUS_RESP__INIT;
@@ -86,7 +112,9 @@ on_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 
 	r->probes++;
 	resp.is_leader = r == w.leader;
-	resp.leader    = w.leader->address;
+	resp.leader     = TEXT((w.named ?: w.leader)->address);
+	resp.replicas   = (char **)(uintptr_t)w.addresses;
+	resp.n_replicas = N_REPLICAS;
 	rpc_call_reply(call, &resp.base);
 }
 
@@ -100,7 +128,8 @@ static void
 start_replica(struct replica *r, bool current)
 {
 	static const struct rpc_method_handler mgmt[] = {
-	    {"SystemSetAttr", on_change}, {"PoolExtend", on_change}, {"SystemQuery", on_query}};
+	    {"SystemSetAttr", on_change}, {"PoolExtend", on_change},   {"SystemQuery", on_query},
+	    {"PoolDestroy", on_change},   {"ContSetOwner", on_change}, {"ListPools", on_list}};
 	static const struct rpc_method_handler status[] = {{"ReplicaStatus", on_status}};
 	struct rpc_server_opts                 opts     = {.address = "127.0.0.1", .arg = r};
 
@@ -189,6 +218,7 @@ static void
 on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
 	w.done = true;
+	w.was_repeated = ctl_ms_change(w.call)->was_repeated;
 	assert_int_equal(rpc_status_copy(&w.status, status), 0);
 	if (resp != NULL && resp->descriptor == &mgmt__system_query_resp__descriptor)
 		w.data_version = ((const Mgmt__SystemQueryResp *)resp)->data_version;
@@ -213,7 +243,11 @@ begin(const char *method)
 				   .on_retry = on_retry};
 
 	w.done = false;
-	assert_int_equal(ctl_ms_call(w.client, &opts, NULL), 0);
+	if (str_eq(method, "PoolDestroy"))
+		((Mgmt__PoolDestroyReq *)req)->id = strdup("tank");
+	if (w.container != NULL)
+		((Mgmt__ContSetOwnerReq *)req)->cont_id = strdup(w.container);
+	assert_int_equal(ctl_ms_call(w.client, &opts, &w.call), 0);
 	protobuf_c_message_free_unpacked(req, NULL);
 }
 
@@ -342,6 +376,89 @@ test_a_slow_host_that_responds_keeps_the_change(void **state)
 	assert_int_equal(w.replicas[1].applied, 0);
 }
 
+static void
+test_the_leader_under_another_address_is_no_successor(void **state)
+{
+	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
+
+	begin_and_hold("SystemSetAttr");
+	w.named             = &w.replicas[0];
+	w.replicas[0].hangs = true;
+	RUN_UNTIL(w.replicas[1].probes >= 4 || w.done);
+	assert_int_equal(w.replicas[1].applied, 0);
+	w.replicas[0].hangs = false;
+	rpc_call_reply(TAKE_PTR(w.replicas[0].held), &resp.base);
+	assert_int_equal(outcome(), RPC_OK);
+}
+
+static void
+interrupt_held_change(void)
+{
+	struct rpc_status status = RPC_STATUS_INIT;
+
+	rpc_status_not_leader(&status, w.leader->address, w.addresses, N_REPLICAS);
+	status.cause = RPC_CAUSE_LEADER_LOST;
+	rpc_call_fail(TAKE_PTR(w.replicas[0].held), &status);
+	rpc_status_fini(&status);
+}
+
+static void
+test_a_repetition_names_the_pool_of_the_first_copy(void **state)
+{
+	w.replicas[0].tank = OLD_POOL;
+	w.replicas[1].tank = NEW_POOL;
+	begin_and_hold("PoolDestroy");
+	w.replicas[0].hangs = true;
+	assert_int_equal(outcome(), RPC_OK);
+	assert_string_equal(w.replicas[0].pool, OLD_POOL);
+	assert_string_equal(w.replicas[1].pool, OLD_POOL);
+	assert_true(w.was_repeated);
+}
+
+static void
+test_so_does_one_after_a_loss_of_the_leadership(void **state)
+{
+	w.replicas[0].tank = OLD_POOL;
+	w.replicas[1].tank = NEW_POOL;
+	begin_and_hold("PoolDestroy");
+	interrupt_held_change();
+	assert_int_equal(outcome(), RPC_OK);
+	assert_string_equal(w.replicas[1].pool, OLD_POOL);
+	assert_true(w.was_repeated);
+}
+
+static void
+test_the_old_list_of_a_follower_names_no_pool(void **state)
+{
+	w.leader           = &w.replicas[1];
+	w.replicas[0].tank = OLD_POOL;
+	w.replicas[1].tank = NEW_POOL;
+	assert_int_equal(call("PoolDestroy"), RPC_OK);
+	assert_string_equal(w.replicas[1].pool, NEW_POOL);
+	assert_false(w.was_repeated);
+}
+
+static void
+expect_no_repetition(const char *method)
+{
+	w.leader = &w.replicas[0];
+	begin_and_hold(method);
+	interrupt_held_change();
+	assert_int_not_equal(outcome(), RPC_OK);
+	assert_non_null(strstr(w.status.message, "may have taken effect"));
+	assert_int_equal(w.replicas[1].applied, 0);
+}
+
+static void
+test_what_could_act_twice_ends_with_the_leadership(void **state)
+{
+	w.replicas[1].tank = NEW_POOL;
+	expect_no_repetition("PoolExtend");
+	expect_no_repetition("PoolDestroy"); /* whose label the first leader did not know */
+	w.container = "box";
+	expect_no_repetition("ContSetOwner");
+}
+
 /* The replicas are bound to 127.0.0.1, so the other addresses refuse. */
 static void
 list_dead_hosts(bool with_follower)
@@ -395,6 +512,11 @@ main(void)
 	    CASE(test_another_change_is_not_repeated_after_a_hang),
 	    CASE(test_another_change_is_not_repeated_after_a_crash),
 	    CASE(test_a_slow_host_that_responds_keeps_the_change),
+	    CASE(test_the_leader_under_another_address_is_no_successor),
+	    CASE(test_a_repetition_names_the_pool_of_the_first_copy),
+	    CASE(test_so_does_one_after_a_loss_of_the_leadership),
+	    CASE(test_the_old_list_of_a_follower_names_no_pool),
+	    CASE(test_what_could_act_twice_ends_with_the_leadership),
 	    CASE(test_the_whole_list_is_searched_for_a_host_that_runs),
 	    CASE(test_the_search_does_not_wait_for_hung_hosts),
 	};

@@ -1,0 +1,240 @@
+/*
+ * Commands whose first copy has worked, against a leader that then loses its leadership. Its
+ * successor, which is the same mock, answers that there is nothing to do.
+ */
+#include <daos_control/check.h>
+#include <daos_control/pool.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "common/der.h"
+#include "common/foreign_phrases.h"
+#include "control/control_private.h"
+#include "control/message.h"
+#include "mgmt/mgmt.pb-c.h"
+
+#define OLD_POOL "11111111-0000-4000-8000-000000000001"
+#define NEW_POOL "11111111-0000-4000-8000-000000000002"
+
+static struct world {
+	struct daosctl      *c;
+	struct daosctl_error e;
+	struct rpc_server   *server;
+	char                 address[32];
+	const char          *tank;       /* the UUID of that pool */
+	bool                 interrupts; /* the next change */
+	struct rpc_status    refusal;    /* of all other changes */
+	struct strbuf        calls;
+} w;
+
+static void
+note_call(struct rpc_call *call, const ProtobufCMessage *req)
+{
+	char **pool = ctl_message_pool_id((ProtobufCMessage *)req);
+
+	strbuf_addf(&w.calls, "%s(%s) ", rpc_call_method(call)->name, pool != NULL ? *pool : "");
+}
+
+static void
+on_accepted(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	ProtobufCMessage *resp =
+	    protobuf_c_message_unpack(rpc_call_method(call)->output, NULL, 0, (const uint8_t *)"");
+
+	note_call(call, req);
+	w.tank = NEW_POOL;
+	if (req->descriptor == &mgmt__system_start_req__descriptor)
+		assert_true(((const Mgmt__SystemStartReq *)req)->check_mode);
+	if (req->descriptor == &mgmt__system_stop_req__descriptor)
+		assert_string_equal(((const Mgmt__SystemStopReq *)req)->ranks, "7");
+	rpc_call_reply(call, resp);
+	ctl_message_free(resp);
+}
+
+static void
+on_change(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct rpc_status lost = RPC_STATUS_INIT;
+
+	note_call(call, req);
+	w.tank = NEW_POOL;
+	rpc_status_not_leader(&lost, w.address, NULL, 0);
+	lost.cause = RPC_CAUSE_LEADER_LOST;
+	rpc_call_fail(call, w.interrupts ? &lost : &w.refusal);
+	w.interrupts = false;
+	rpc_status_fini(&lost);
+}
+
+static void
+on_list(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	Mgmt__ListPoolsResp       resp = MGMT__LIST_POOLS_RESP__INIT;
+	Mgmt__ListPoolsResp__Pool pool = MGMT__LIST_POOLS_RESP__POOL__INIT, *list = &pool;
+
+	pool.uuid    = TEXT(w.tank);
+	pool.label   = TEXT("tank");
+	resp.pools   = &list;
+	resp.n_pools = 1;
+	rpc_call_reply(call, &resp.base);
+}
+
+static void
+on_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	Mgmt__SystemQueryResp resp   = MGMT__SYSTEM_QUERY_RESP__INIT;
+	Mgmt__SystemMember    member = MGMT__SYSTEM_MEMBER__INIT, *list = &member;
+
+	member.rank  = 7;
+	resp.members = &list;
+	resp.n_members =
+	    ((const Mgmt__SystemQueryReq *)req)->state_mask == DAOSCTL_STATE_CHECKER_STARTED;
+	rpc_call_reply(call, &resp.base);
+}
+
+static int
+set_up(void **state)
+{
+	static const struct rpc_method_handler handlers[] = {{"PoolDestroy", on_change},
+							     {"PoolDeleteACL", on_change},
+							     {"SystemDrain", on_change},
+							     {"SystemCheckEnable", on_change},
+							     {"SystemCheckDisable", on_change},
+							     {"SystemCheckStop", on_change},
+							     {"PoolGetACL", on_accepted},
+							     {"PoolExclude", on_accepted},
+							     {"SystemStart", on_accepted},
+							     {"SystemStop", on_accepted},
+							     {"ListPools", on_list},
+							     {"SystemQuery", on_query}};
+
+	w = (struct world){.tank = OLD_POOL, .interrupts = true};
+	assert_int_equal(unsetenv("HOME"), 0);
+	assert_int_equal(daosctl_new(&(struct daosctl_options){.insecure = true}, &w.c, &w.e), 0);
+	assert_int_equal(rpc_server_new(w.c->io, &(struct rpc_server_opts){.address = "127.0.0.1"},
+					&w.server, NULL),
+			 0);
+	assert_int_equal(rpc_server_add_service(w.server, &mgmt__mgmt_svc__descriptor, handlers,
+						ARRAY_SIZE(handlers)),
+			 0);
+	assert_int_equal(rpc_server_start(w.server), 0);
+	(void)snprintf(w.address, sizeof(w.address), "127.0.0.1:%u", rpc_server_port(w.server));
+	return daosctl_set_hosts(w.c, w.address, &w.e);
+}
+
+static void
+on_stopped(void *arg)
+{
+	*(bool *)arg = true;
+}
+
+static int
+tear_down(void **state)
+{
+	bool stopped = false;
+
+	rpc_server_stop(w.server, 0, on_stopped, &stopped);
+	while (!stopped)
+		loop_run_once(w.c->loop, true);
+	rpc_server_free(w.server);
+	daosctl_free(w.c);
+	rpc_status_fini(&w.refusal);
+	strbuf_fini(&w.calls);
+	return 0;
+}
+
+/* The same command fails afterwards, when the refusal answers its first copy. */
+#define EXPECT_ONCE(command, expected)                                                             \
+	do {                                                                                       \
+		assert_int_equal(command, 0);                                                      \
+		assert_string_equal(strbuf_str(&w.calls), expected);                               \
+		assert_int_equal(command, -EREMOTEIO);                                             \
+	} while (0)
+
+static void
+test_destroy(void **state)
+{
+	struct daosctl_pool_destroy_req req = {.pool = "tank"};
+
+	rpc_status_pool_not_found(&w.refusal, OLD_POOL, NULL, NULL);
+	EXPECT_ONCE(daosctl_pool_destroy(w.c, &req, &w.e),
+		    "PoolDestroy(" OLD_POOL ") PoolDestroy(" OLD_POOL ") ");
+}
+
+static void
+test_delete_acl(void **state)
+{
+	_cleanup_(daosctl_acl_fini) struct daosctl_acl acl = {0};
+
+	rpc_status_from_daos(&w.refusal, -DER_NONEXIST);
+	EXPECT_ONCE(daosctl_pool_delete_acl(w.c, "tank", "u:bob@", &acl, &w.e),
+		    "PoolDeleteACL(" OLD_POOL ") PoolDeleteACL(" OLD_POOL ") PoolGetACL(" OLD_POOL
+		    ") ");
+}
+
+static void
+test_drain(void **state)
+{
+	_cleanup_(daosctl_pool_results_fini) struct daosctl_pool_results results = {0};
+	struct daosctl_system_drain_req req = {.filter.ranks = "7"};
+
+	rpc_status_set(&w.refusal, RPC_UNKNOWN, FOREIGN_NO_POOL_RANKS);
+	EXPECT_ONCE(daosctl_system_drain(w.c, &req, &results, &w.e),
+		    "SystemDrain() SystemDrain() ");
+}
+
+static void
+test_check_enable_starts_the_ranks(void **state)
+{
+	rpc_status_from_daos(&w.refusal, -DER_ALREADY);
+	EXPECT_ONCE(daosctl_check_enable(w.c, &w.e),
+		    "SystemCheckEnable() SystemCheckEnable() SystemStart() ");
+}
+
+static void
+test_check_disable_stops_the_ranks(void **state)
+{
+	rpc_status_from_daos(&w.refusal, -DER_ALREADY);
+	EXPECT_ONCE(daosctl_check_disable(w.c, &w.e),
+		    "SystemCheckDisable() SystemCheckDisable() SystemStop() ");
+}
+
+static void
+test_check_stop(void **state)
+{
+	rpc_status_from_daos(&w.refusal, -DER_ALREADY);
+	EXPECT_ONCE(daosctl_check_stop(w.c, NULL, 0, &w.e), "SystemCheckStop() SystemCheckStop() ");
+}
+
+static void
+test_all_ranks_of_a_command_are_in_one_pool(void **state)
+{
+	_cleanup_(daosctl_pool_results_fini) struct daosctl_pool_results results = {0};
+	struct daosctl_pool_ranks_req req = {.pool = "tank", .ranks = "1-2"};
+
+	assert_int_equal(daosctl_pool_ranks(w.c, DAOSCTL_POOL_EXCLUDE, &req, &results, &w.e), 0);
+	assert_string_equal(strbuf_str(&w.calls),
+			    "PoolExclude(" OLD_POOL ") PoolExclude(" OLD_POOL ") ");
+	assert_string_equal(results.v[1].pool, "tank");
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    CASE(test_destroy),
+	    CASE(test_delete_acl),
+	    CASE(test_drain),
+	    CASE(test_check_enable_starts_the_ranks),
+	    CASE(test_check_disable_stops_the_ranks),
+	    CASE(test_check_stop),
+	    CASE(test_all_ranks_of_a_command_are_in_one_pool),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
