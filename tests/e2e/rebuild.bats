@@ -125,6 +125,32 @@ format_host() {
 	[[ $(rank_of 1) -gt 255 && $(rank_of 2) == 1 ]]
 }
 
+@test "an unlisted pool without its service can be destroyed while the leader looks for it" {
+	new_hosts_system 2 1
+	filled_pool kept 2
+	lost=$(dmg_json pool create --scm-size 32M tank | jq -r .response.uuid)
+	each_host stop_server
+	on 1 lose_storage
+	on 2 start_server
+	on 2 wait_until 20 logged 'cannot join yet'
+	on 1 ms rebuild -f -l "$NET.2"
+	on 1 start_server
+	format_host 1
+	is_back kept
+	run -1 dmg system health
+	[[ $output == *POOL_UNLISTED*$lost* ]]
+
+	run -1 dmg pool destroy --recursive "$lost"
+	[[ $output == *'unable to find pool service'* && -d $H/2/scm0/$lost ]]
+	run -1 dmg pool destroy --force --recursive 11111111-0000-4000-8000-000000000001
+	[[ $output == *'unable to find pool service'* ]]
+	dmg pool destroy --force --recursive "$lost"
+	[ ! -e "$H/2/scm0/$lost" ]
+	run dmg system health
+	[[ $output != *POOL_UNLISTED* ]]
+	has_values kept
+}
+
 @test "a copy that is chosen over a rebuilt majority names its recovery" {
 	new_hosts_system 3
 	each_host stop_server

@@ -187,6 +187,10 @@ fake_service_answer(const char *dir, int id, const uint8_t *body, size_t len, ui
 	json = scripted(dir, m.name);
 	if (id == 223 && json != NULL && json_object_del(json, "_same_uuid") == 0)
 		json_object_set_new(json, "uuid", json_string(((Mgmt__PoolQueryReq *)req)->id));
+	if (id == 237 && json != NULL && json_object_del(json, "_label_by_uuid") == 0)
+		json_object_set_new(
+		    json_array_get(json_object_get(json, "properties"), 0), "strval",
+		    json_sprintf("p%s", strrchr(((Mgmt__PoolGetPropReq *)req)->id, '-')));
 	if (json != NULL)
 		resp = json_message(m.output, json);
 	if (resp != NULL && protobuf_c_message_get_packed_size(resp) <= size)

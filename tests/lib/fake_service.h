@@ -12,6 +12,7 @@
  * else success: an empty message, and for PoolCreate and PoolQuery what follows from the request. Two keys
  * of the object are no fields: `_wait` names a file that must exist first, `_exit` ends the engine.
  * With the key `_same_uuid`, an answer to PoolQuery has the UUID that was asked for.
+ * With `_label_by_uuid`, the first property of an answer to PoolGetProp is "p" and the end of that UUID.
  *
  * Returns the length of the packed response in buf, or -1 for any other method.
  */

@@ -62,7 +62,8 @@ const struct cli_page dmg_pool_help[] = {
      .description =
 	 "The pool and all data in it are lost for good, and the command does not ask. It "
 	 "refuses a pool that has containers unless you give --recursive, and one with "
-	 "connected clients unless you give --force.",
+	 "connected clients unless you give --force. With both, it also takes the UUID of a pool "
+	 "that `dmg system health` reports as POOL_UNLISTED.",
      .examples = "# Destroy a pool only if it has no containers\n"
 		 "dmg pool destroy scratch"},
 

@@ -111,6 +111,7 @@ struct srv_relist {
 	struct loop_timer *timer;
 	VEC(struct uuid) queue; /* of this pass */
 	size_t   n_running;
+	uint64_t asked_ms;    /* when this pass asked the hosts; 0: it has not */
 	uint64_t pause_ms;    /* before the next pass */
 	uint32_t map_version; /* that the pause has grown since */
 };
@@ -271,6 +272,16 @@ bool srv_inventory_lacks(const struct srv_health *s, struct sys_members members,
 int  srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *ret);
 void srv_unlisted_pools_fini(struct srv_unlisted_pools *pools);
 
+struct srv_pool_location;
+/* From the hosts' latest answers. Without memory, ranks are missing. */
+void srv_inventory_locate(const struct srv_health *s, const struct uuid *pool,
+			  struct srv_pool_location *ret);
+void srv_pool_location_fini(struct srv_pool_location *location);
+/* The locator of server/pools; arg is the module. */
+int srv_inventory_ask(const struct uuid *pool,
+		      void (*cb)(const struct srv_pool_location *found, void *arg), void *cb_arg,
+		      void *arg);
+
 /* ---- relist.c ---- */
 
 int  srv_relist_init(struct srv_health *s);
@@ -283,6 +294,10 @@ void srv_relist_wake(struct srv_health *s);
 int  srv_schedule_init(struct srv_health *s);
 void srv_schedule_fini(struct srv_health *s);
 void srv_schedule_soon(struct srv_health *s);
+/* Like srv_health_collect(), but no pool is asked. */
+int srv_schedule_all_hosts(struct srv_health *s, srv_health_facts_fn fn, void *arg);
+/* Queues a probe. The host is `awaited` until that has ended. */
+void srv_schedule_host(struct srv_health_host *host);
 /* Starts the background refresh if this server needs one. */
 void srv_schedule_background(struct srv_health *s);
 void srv_refresh_begin(struct srv_health *s, struct srv_refresh_state *check);

@@ -1,5 +1,6 @@
 /* Creates the health module, registers its handlers and serves other modules. */
 #include "server/health/health_private.h"
+#include "server/pools/pools.h"
 #include "server/request/call.h"
 
 static void
@@ -71,6 +72,7 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	/* The database keeps its subscribers, so the caller owns s from here on. */
 	*ret = s;
 
+	srv_pools_set_locator(deps->pools, srv_inventory_ask, s);
 	r = srv_schedule_init(s) ?: srv_relist_init(s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);

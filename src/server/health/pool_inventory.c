@@ -7,6 +7,7 @@
 #include "common/crc.h"
 #include "common/str.h"
 #include "server/health/health_private.h"
+#include "server/pools/pools.h"
 #include "server/request/message.h"
 
 static void
@@ -218,4 +219,64 @@ srv_unlisted_pools_fini(struct srv_unlisted_pools *pools)
 		free(pools->v[i]->ranks);
 	}
 	free(pools->v);
+}
+
+/* ---- where a pool is ---- */
+
+void
+srv_inventory_locate(const struct srv_health *s, const struct uuid *pool,
+		     struct srv_pool_location *ret)
+{
+	uint8_t uuid[UUID_BYTES];
+
+	uuid_to_bytes(pool, uuid);
+	vec_foreach (&s->hosts, host)
+		for (size_t i = 0; (*host)->in_use && i < (*host)->inventory.n_engines; i++) {
+			const Health__EnginePools *engine = (*host)->inventory.engines[i];
+
+			if (srv_uuids_have(&engine->uuids, uuid) &&
+			    rank_set_add(&ret->ranks, engine->rank) == 0 &&
+			    !srv_uuids_have(&engine->serviceless_uuids, uuid))
+				(void)rank_set_add(&ret->service,
+						   engine->rank); /* see the header */
+		}
+}
+
+void
+srv_pool_location_fini(struct srv_pool_location *location)
+{
+	rank_set_fini(&location->ranks);
+	rank_set_fini(&location->service);
+}
+
+struct inquiry {
+	struct srv_health  *s;
+	struct uuid         pool;
+	srv_pool_located_cb cb;
+	void               *arg;
+};
+
+static void
+on_hosts_asked(const Health__SystemFacts *facts, void *arg)
+{
+	_cleanup_(srv_pool_location_fini) struct srv_pool_location found = {0};
+	_cleanup_(freep) struct inquiry                           *x     = arg;
+
+	srv_inventory_locate(x->s, &x->pool, &found);
+	x->cb(&found, x->arg);
+}
+
+int
+srv_inventory_ask(const struct uuid *pool, srv_pool_located_cb cb, void *cb_arg, void *arg)
+{
+	struct inquiry *x = malloc(sizeof(*x));
+	int             r;
+
+	if (x == NULL)
+		return -ENOMEM;
+	*x = (struct inquiry){arg, *pool, cb, cb_arg};
+	r  = srv_schedule_all_hosts(x->s, on_hosts_asked, x);
+	if (r < 0)
+		free(x);
+	return r;
 }

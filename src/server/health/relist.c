@@ -1,8 +1,9 @@
 /*
  * The leader of a rebuilt database imports the pools that it finds on the hosts.
  *
- * A pass asks the hosts whose pools are not known, and imports what earlier answers have shown. Passes
- * follow each other with a growing pause while anything is left. A change of the members restarts them.
+ * A pass asks the hosts whose pools are not known or not listed, and then imports what they have shown,
+ * at the ranks that have a replica of the pool's service. Passes follow each other with a growing pause
+ * while anything is left. A change of the members restarts them.
  */
 #include "common/log.h"
 #include "common/str.h"
@@ -12,7 +13,6 @@
 
 #define PAUSE_MIN_MS    100
 #define PAUSE_MAX_MS    300000
-#define HOSTS_AT_ONCE   64
 #define IMPORTS_AT_ONCE 8
 
 static const struct sys_db *
@@ -54,9 +54,14 @@ run_imports(struct srv_health *s)
 
 	if (rebuilt_db(s) == NULL || srv_checker_is_enabled(s->deps.database))
 		x->queue.n = 0;
-	while (x->queue.n > 0 && x->n_running < IMPORTS_AT_ONCE)
-		if (srv_pool_relist(s->deps.pools, x->queue.v[--x->queue.n], on_imported, s) == 0)
+	while (x->queue.n > 0 && x->n_running < IMPORTS_AT_ONCE) {
+		_cleanup_(srv_pool_location_fini) struct srv_pool_location found = {0};
+		struct uuid pool = x->queue.v[--x->queue.n];
+
+		srv_inventory_locate(s, &pool, &found);
+		if (srv_pool_relist(s->deps.pools, pool, &found, on_imported, s) == 0)
 			x->n_running++;
+	}
 	if (x->n_running == 0)
 		schedule_pass(x);
 }
@@ -70,18 +75,13 @@ enqueue(struct srv_relist *x, const struct uuid *pool)
 	(void)vec_push(&x->queue, *pool); /* else the next pass does */
 }
 
-/* Returns whether the host has such pools. */
 static bool
-enqueue_unlisted(struct srv_health *s, const struct sys_db *db, const struct srv_health_host *host)
+has_unlisted(const struct sys_db *db, const struct srv_health_host *host)
 {
-	bool found = false;
-
 	vec_foreach (&host->inventory.strays, shard)
-		if (sys_db_pool(db, &shard->pool) == NULL) {
-			enqueue(&s->relist, &shard->pool);
-			found = true;
-		}
-	return found;
+		if (sys_db_pool(db, &shard->pool) == NULL)
+			return true;
+	return false;
 }
 
 static bool
@@ -93,25 +93,58 @@ lists_rank(const struct srv_inventory *inventory, uint32_t rank)
 	return false;
 }
 
-/* Returns whether another pass is needed for the hosts. Those that were never asked come first. */
-static bool
-examine_hosts(struct srv_health *s, const struct sys_db *db)
+/* The host of a member that has joined, if it needs a further pass; otherwise NULL. */
+static struct srv_health_host *
+unfinished_host(const struct srv_health *s, const struct sys_db *db, size_t member)
 {
-	struct sys_members members = sys_db_members(db);
-	bool               is_left = false;
+	const struct sys_member *m    = sys_db_members(db).v[member];
+	struct srv_health_host  *host = s->member_hosts.v[member];
 
-	for (int again = 0; again < 2; again++)
-		for (size_t i = 0; i < members.n; i++) {
-			struct srv_health_host *host = s->member_hosts.v[i];
-			bool is_known = lists_rank(&host->inventory, members.v[i]->rank);
+	return m->state == SYS_MEMBER_JOINED &&
+		       (!lists_rank(&host->inventory, m->rank) || has_unlisted(db, host))
+		   ? host
+		   : NULL;
+}
 
-			if (members.v[i]->state != SYS_MEMBER_JOINED || is_known != again ||
-			    (is_known && !enqueue_unlisted(s, db, host)))
-				continue;
-			is_left = true;
-			if (!host->check.running && s->host_queue.n_running < HOSTS_AT_ONCE)
-				srv_host_probe(host);
-		}
+/* Asks them once in a pass. Returns whether an answer is still awaited. */
+static bool
+await_hosts(struct srv_health *s, const struct sys_db *db)
+{
+	struct srv_relist *x          = &s->relist;
+	bool               asks       = x->asked_ms == 0;
+	bool               is_waiting = false;
+
+	if (asks)
+		x->asked_ms = loop_now_ms(s->loop);
+	for (size_t i = 0; i < sys_db_members(db).n; i++) {
+		struct srv_health_host *host = unfinished_host(s, db, i);
+
+		if (host != NULL && asks)
+			srv_schedule_host(host);
+		is_waiting |=
+		    host != NULL && host->check.awaited && host->check.finished_ms <= x->asked_ms;
+	}
+	if (!is_waiting)
+		x->asked_ms = 0;
+	return is_waiting;
+}
+
+/* Returns whether a host needs a further pass. */
+static bool
+enqueue_unlisted(struct srv_health *s, const struct sys_db *db)
+{
+	bool is_left = false;
+
+	for (size_t i = 0; i < sys_db_members(db).n; i++) {
+		const struct srv_health_host *host = unfinished_host(s, db, i);
+
+		if (host == NULL)
+			continue;
+		is_left = true;
+		vec_foreach (&host->inventory.strays, shard)
+			if (sys_db_pool(db, &shard->pool) == NULL)
+				enqueue(&s->relist, &shard->pool);
+	}
 	return is_left;
 }
 
@@ -125,7 +158,11 @@ run_pass(struct loop_timer *timer, void *arg)
 
 	if (db == NULL || s->relist.n_running > 0)
 		return;
-	is_left = srv_hosts_update(s) < 0 || examine_hosts(s, db);
+	if (srv_hosts_update(s) < 0 || await_hosts(s, db)) {
+		loop_timer_start(timer, PAUSE_MIN_MS, 0);
+		return;
+	}
+	is_left = enqueue_unlisted(s, db);
 	pools   = sys_db_pools(db);
 	for (size_t i = 0; i < pools.n; i++)
 		if (pools.v[i]->state == SYS_POOL_READY && pools.v[i]->n_tiers == 0)

@@ -357,6 +357,25 @@ srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg)
 	    false);
 }
 
+int
+srv_schedule_all_hosts(struct srv_health *s, srv_health_facts_fn fn, void *arg)
+{
+	uint64_t now_ms = loop_now_ms(s->loop);
+
+	if (s->detached)
+		return -ESHUTDOWN;
+	return add_request(
+	    s, (struct srv_facts_request){NULL, now_ms, now_ms + REFRESH_WAIT_MS, fn, arg}, true,
+	    true);
+}
+
+void
+srv_schedule_host(struct srv_health_host *host)
+{
+	await_host(host);
+	srv_schedule_soon(host->owner);
+}
+
 /* ---- the background ---- */
 
 static bool

@@ -103,6 +103,13 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	return 0;
 }
 
+void
+srv_pools_set_locator(struct srv_pools *s, srv_pool_locate_fn fn, void *arg)
+{
+	s->locate     = fn;
+	s->locate_arg = arg;
+}
+
 int
 srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_server *drpc)
 {

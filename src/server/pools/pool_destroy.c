@@ -2,6 +2,8 @@
  * Destroying a pool (ms-pools.md §6): no containers, nobody connected, the record marked, the storage
  * freed on every rank, the record removed. From the mark on there is no way back; what is left undone is
  * done by the next destroy, the next leader or when an engine of this host comes up again.
+ *
+ * A pool without a record has only its storage freed. If that is interrupted, it stays unlisted.
  */
 #include <string.h>
 
@@ -20,6 +22,7 @@ struct destroy {
 	struct rpc_status       evicted;     /* how the eviction failed, if it did */
 	char                   *absent;      /* ranks that cannot be told */
 	struct srv_pool_name    name;        /* outlives the record */
+	bool                    has_no_record;
 };
 
 static void
@@ -81,10 +84,22 @@ removed(int err, const struct fault *f, void *arg)
 }
 
 static void
+located_again(const struct srv_pool_location *found, void *arg)
+{
+	removed(0, NULL, arg);
+}
+
+static void
 absent_noted(int err, const struct fault *f, void *arg)
 {
 	struct destroy *d = arg;
 
+	/* No change of the database tells health that its lists of the hosts' pools are outdated. */
+	if (err == 0 && d->has_no_record) {
+		if (d->s->locate(&d->o.pool, located_again, d, d->s->locate_arg) < 0)
+			removed(0, NULL, d);
+		return;
+	}
 	if (err == 0)
 		err = srv_db_get(d->s->database) == NULL
 			  ? -ECANCELED
@@ -315,6 +330,41 @@ ask_for_containers(struct destroy *d, struct rpc_status *ret)
 /* ---- the beginning ---- */
 
 static void
+finish_not_found(struct destroy *d)
+{
+	struct rpc_status failed = RPC_STATUS_INIT;
+
+	rpc_status_pool_not_found(&failed, d->o.pool.s, NULL, NULL);
+	finish(d, &failed);
+	rpc_status_fini(&failed);
+}
+
+/* Engines also confirm the destruction of a pool that they never had, which would hide a typing error. */
+static void
+located(const struct srv_pool_location *found, void *arg)
+{
+	struct destroy *d = arg;
+
+	if (srv_db_if_leading(d->s->database) == NULL || d->s->host->stopping)
+		finish_db_error(d, -ECANCELED, NULL);
+	else if (rank_set_empty(&found->ranks))
+		finish_not_found(d);
+	else
+		free_storage(d);
+}
+
+static void
+begin_without_record(struct destroy *d)
+{
+	int r;
+
+	d->has_no_record = true;
+	r                = d->s->locate(&d->o.pool, located, d, d->s->locate_arg);
+	if (r < 0)
+		finish_db_error(d, r, NULL);
+}
+
+static void
 begin_posted(void *arg)
 {
 	struct destroy        *d      = arg;
@@ -324,9 +374,10 @@ begin_posted(void *arg)
 	struct rpc_status      failed = RPC_STATUS_INIT;
 	struct fault           f      = FAULT_INIT;
 
-	if (p == NULL) {
-		rpc_status_pool_not_found(&failed, d->o.pool.s, NULL, NULL);
-		finish(d, &failed);
+	if (p == NULL && d->o.unlisted) {
+		begin_without_record(d);
+	} else if (p == NULL) {
+		finish_not_found(d);
 	} else if (sys_pool_is_held(p) && !d->o.recursive) {
 		finish_error(d, srv_pool_refuse_held(p, &f), &f);
 	} else if (sys_pool_is_held(p)) {
@@ -406,6 +457,7 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 	struct srv_destroy_opts     o      = {.sys       = req->sys,
 					      .force     = req->force,
 					      .recursive = req->recursive,
+					      .unlisted  = req->force && req->recursive,
 					      .time_ms   = srv_call_time_ms(call),
 					      .cb        = reply,
 					      .arg       = call};

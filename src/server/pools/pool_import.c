@@ -27,6 +27,8 @@ struct import {
 	void             *arg;
 	struct sys_pool   record;
 	bool              renames;
+	struct srv_pool_watch watch; /* until the service is found */
+	bool                  has_lock;
 	struct uuid       holder; /* the pool whose record has the label */
 };
 
@@ -41,7 +43,9 @@ finish(struct import *x, const struct rpc_status *failed)
 {
 	Admin__PoolImportResp resp = ADMIN__POOL_IMPORT_RESP__INIT;
 
-	srv_pool_unlock(x->s, &x->record.uuid);
+	srv_pool_watch_end(x->s, &x->watch);
+	if (x->has_lock)
+		srv_pool_unlock(x->s, &x->record.uuid);
 	resp.label = x->record.label;
 	if (failed == NULL && (x->call != NULL || x->record.n_tiers > 0))
 		log_notice("pool %s was imported as %s", x->record.uuid.s, x->record.label);
@@ -85,10 +89,13 @@ database_after_answer(struct import *x, int err, const struct fault *f, Protobuf
 
 	if (err < 0 || srv_pool_status(resp) == 0)
 		return database_after(x, err, f);
-	rpc_status_from_daos_reason(
-	    &failed, srv_pool_status(resp),
-	    "the running ranks do not serve this pool; start all ranks, and "
-	    "compare the UUID with POOL_UNLISTED in dmg system health");
+	rpc_status_from_daos_reason(&failed, srv_pool_status(resp),
+				    "the running ranks do not serve this pool; " MARK_FIX
+				    "start all ranks, and compare the "
+				    "UUID with POOL_UNLISTED in: " CMD(
+					"dmg system health") "; " MARK_OR "if the pool's service "
+							     "is lost for good, see \"List a pool "
+							     "again\" in docs/recovery.md");
 	finish(x, &failed);
 	rpc_status_fini(&failed);
 	return NULL;
@@ -369,7 +376,10 @@ on_service(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 
 	if (db == NULL)
 		return;
-	r = take_service(x, resp, &why);
+	r           = srv_pool_lock_watched(x->s, &x->watch, &why);
+	x->has_lock = r == 0;
+	if (r == 0)
+		r = take_service(x, resp, &why);
 	if (r == 0 && sys_db_pool(db, &x->record.uuid) != NULL &&
 	    sys_db_pool(db, &x->record.uuid)->n_tiers > 0)
 		claim_label(x, db);
@@ -380,28 +390,66 @@ on_service(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 		fail(x, r, &why);
 }
 
-/* Any running rank may have a replica of the service. */
-static int
-find_service(struct import *x, struct sys_members members)
+static bool
+may_serve(const struct import *x, const struct srv_pool_location *found, uint32_t rank)
 {
-	_cleanup_(freep) uint32_t *ranks = calloc(members.n + 1, sizeof(*ranks));
+	const struct sys_pool *listed = sys_db_pool(srv_db_get(x->s->database), &x->record.uuid);
+
+	return rank_set_has(&found->service, rank) ||
+	       (listed != NULL && rank_is_among(rank, listed->replicas, listed->n_replicas));
+}
+
+/*
+ * Upstream's engine tries the ranks one by one, with seconds in between. So it gets only those that
+ * may have the service. If none is known, a command tries all: a host may not have told its files.
+ */
+static size_t
+choose_ranks(const struct import *x, const struct srv_pool_location *found, uint32_t *ret)
+{
+	struct sys_members members = sys_db_members(srv_db_get(x->s->database));
+	size_t             n       = 0;
+
+	for (int all = 0; n == 0 && all <= (x->call != NULL); all++)
+		for (size_t i = 0; i < members.n; i++)
+			if (members.v[i]->state == SYS_MEMBER_JOINED &&
+			    (all || may_serve(x, found, members.v[i]->rank)))
+				ret[n++] = members.v[i]->rank;
+	return n;
+}
+
+/* A service that is lost never answers, so the pool is not locked meanwhile and can be destroyed. */
+static int
+find_service(struct import *x, const struct srv_pool_location *found)
+{
+	size_t                     n     = sys_db_members(srv_db_get(x->s->database)).n;
+	_cleanup_(freep) uint32_t *ranks = calloc(n + 1, sizeof(*ranks));
 	Mgmt__PoolGetPropReq       req   = MGMT__POOL_GET_PROP_REQ__INIT;
 	Mgmt__PoolProperty  label = property(POOL_PROP_LABEL), service = property("svc_list");
 	Mgmt__PoolProperty *list[] = {&label, &service};
 
 	if (ranks == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < members.n; i++)
-		if (members.v[i]->state == SYS_MEMBER_JOINED)
-			ranks[req.n_svc_ranks++] = members.v[i]->rank;
 	req.sys          = x->s->cfg->name;
 	req.id           = x->record.uuid.s;
 	req.svc_ranks    = ranks;
+	req.n_svc_ranks  = choose_ranks(x, found, ranks);
 	req.properties   = list;
 	req.n_properties = ARRAY_SIZE(list);
+	if (req.n_svc_ranks == 0 && x->call == NULL)
+		return -ENOENT;
 	return srv_engine_call(x->s, DRPC_MGMT_POOL_GET_PROP, &req.base,
 			       &mgmt__pool_get_prop_resp__descriptor, time_ms(x), on_service, x,
 			       NULL);
+}
+
+static void
+on_located(const struct srv_pool_location *found, void *arg)
+{
+	struct import *x = arg;
+	int            r = database_after(x, 0, NULL) != NULL ? find_service(x, found) : 0;
+
+	if (r < 0)
+		fail(x, r, NULL);
 }
 
 /* ---- the request ---- */
@@ -430,15 +478,16 @@ check_request(const struct srv_pools *s, const Admin__PoolImportReq *req, struct
 	return 0;
 }
 
-/* If this fails, nobody has been answered. */
+/* found is NULL if the hosts are to be asked. If this fails, nobody has been answered. */
 static int
-begin(struct import x, const Admin__PoolImportReq *req, struct fault *f)
+begin(struct import x, const Admin__PoolImportReq *req, const struct srv_pool_location *found,
+      struct fault *f)
 {
 	struct import *copy = malloc(sizeof(*copy));
 	int            r    = copy != NULL ? check_request(x.s, req, &x.record.uuid, f) : -ENOMEM;
 
-	if (r == 0)
-		r = srv_pool_lock(x.s, &x.record.uuid, f);
+	if (r == 0 && srv_pool_is_locked(x.s, &x.record.uuid))
+		r = srv_pool_lock(x.s, &x.record.uuid, f); /* which says by whom */
 	if (r < 0) {
 		free(copy);
 		return r;
@@ -447,9 +496,11 @@ begin(struct import x, const Admin__PoolImportReq *req, struct fault *f)
 	x.record.state = SYS_POOL_READY;
 	x.record.label = x.renames ? strdup(req->label) : NULL;
 	*copy          = x;
-	r              = find_service(copy, sys_db_members(srv_db_get(x.s->database)));
+	srv_pool_watch(x.s, &x.record.uuid, &copy->watch);
+	r = found != NULL ? find_service(copy, found)
+			  : x.s->locate(&x.record.uuid, on_located, copy, x.s->locate_arg);
 	if (r < 0) {
-		srv_pool_unlock(x.s, &x.record.uuid);
+		srv_pool_watch_end(x.s, &copy->watch);
 		sys_pool_fini(&copy->record);
 		free(copy);
 	}
@@ -461,14 +512,16 @@ srv_pool_import(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_pools *s = arg;
 	struct fault      f = FAULT_INIT;
-	int r = begin((struct import){.s = s, .call = call}, (const Admin__PoolImportReq *)msg, &f);
+	int r = begin((struct import){.s = s, .call = call}, (const Admin__PoolImportReq *)msg,
+		      NULL, &f);
 
 	if (r < 0)
 		srv_call_fail_db(s->database, call, r, &f);
 }
 
 int
-srv_pool_relist(struct srv_pools *s, struct uuid pool, srv_import_cb cb, void *arg)
+srv_pool_relist(struct srv_pools *s, struct uuid pool, const struct srv_pool_location *found,
+		srv_import_cb cb, void *arg)
 {
 	Admin__PoolImportReq req = ADMIN__POOL_IMPORT_REQ__INIT;
 
@@ -476,5 +529,5 @@ srv_pool_relist(struct srv_pools *s, struct uuid pool, srv_import_cb cb, void *a
 	if (srv_ready_engine(s) == NULL || srv_group_update_pending(s->group))
 		return -EAGAIN;
 	req.id = pool.s;
-	return begin((struct import){.s = s, .done = cb, .arg = arg}, &req, NULL);
+	return begin((struct import){.s = s, .done = cb, .arg = arg}, &req, found, NULL);
 }

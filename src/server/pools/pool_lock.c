@@ -30,6 +30,8 @@ srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f)
 		return fault_set(f, FAULT_SYSTEM_POOL_LOCKED,
 				 "pool %s is locked (id: %s, time: %s)", pool->s, held->id.s,
 				 srv_event_timestamp(held->taken_ms, time, sizeof(time)));
+	for (struct srv_pool_watch *w = s->watches; w != NULL; w = w->next)
+		w->was_locked |= str_eq(w->pool.s, pool->s);
 	uuid_new(&lock.id);
 	return vec_push(&s->locks, lock);
 }
@@ -41,4 +43,31 @@ srv_pool_unlock(struct srv_pools *s, const struct uuid *pool)
 
 	if (held != NULL)
 		vec_remove(&s->locks, (size_t)(held - s->locks.v));
+}
+
+void
+srv_pool_watch(struct srv_pools *s, const struct uuid *pool, struct srv_pool_watch *w)
+{
+	*w         = (struct srv_pool_watch){*pool, srv_pool_is_locked(s, pool), s->watches};
+	s->watches = w;
+}
+
+void
+srv_pool_watch_end(struct srv_pools *s, struct srv_pool_watch *w)
+{
+	for (struct srv_pool_watch **at = &s->watches; *at != NULL; at = &(*at)->next)
+		if (*at == w) {
+			*at = w->next;
+			return;
+		}
+}
+
+int
+srv_pool_lock_watched(struct srv_pools *s, struct srv_pool_watch *w, struct fault *f)
+{
+	srv_pool_watch_end(s, w);
+	if (w->was_locked)
+		return fault_set(f, FAULT_SYSTEM_POOL_LOCKED,
+				 "pool %s was locked by another request", w->pool.s);
+	return srv_pool_lock(s, &w->pool, f);
 }

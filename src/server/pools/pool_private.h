@@ -32,6 +32,13 @@ struct srv_pool_extent {
 	struct rank_set ranks;
 };
 
+/* Notices whether anybody locks a pool, without keeping them from it. */
+struct srv_pool_watch {
+	struct uuid            pool;
+	bool                   was_locked;
+	struct srv_pool_watch *next;
+};
+
 struct srv_pools {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -44,6 +51,7 @@ struct srv_pools {
 	struct srv_group        *group;
 
 	VEC(struct srv_pool_lock) locks;
+	struct srv_pool_watch *watches;
 	VEC(struct srv_create *) creates; /* waiting */
 	bool creating;
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
@@ -60,6 +68,8 @@ struct srv_pools {
 	void               *on_map_request_arg;
 	srv_pool_admit_fn   admit;
 	void               *admit_arg;
+	srv_pool_locate_fn  locate;
+	void               *locate_arg;
 	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents;
 };
@@ -99,6 +109,12 @@ int srv_pool_refuse_held(const struct sys_pool *p, struct fault *f);
 int  srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f);
 void srv_pool_unlock(struct srv_pools *s, const struct uuid *pool);
 bool srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool);
+/* For a read that may take long, and whose result needs the lock. w is in use until it is ended. */
+void srv_pool_watch(struct srv_pools *s, const struct uuid *pool, struct srv_pool_watch *w);
+/* Does nothing if w is not in use. */
+void srv_pool_watch_end(struct srv_pools *s, struct srv_pool_watch *w);
+/* Ends the watch and takes the lock. Fault 402 if anybody has had the lock meanwhile. */
+int srv_pool_lock_watched(struct srv_pools *s, struct srv_pool_watch *w, struct fault *f);
 
 /* ---- pool_call.c: requests that the pool service answers ---- */
 
@@ -161,6 +177,7 @@ struct srv_destroy_opts {
 	const char *sys; /* as the request has it, copied; NULL: the system's name */
 	bool        force;
 	bool        recursive;
+	bool        unlisted; /* also if it has no record, provided that a host has its files */
 	bool        locked; /* the pool's lock is the caller's already */
 	uint64_t    time_ms;
 	/* failed is NULL when the pool is gone. */

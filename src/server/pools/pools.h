@@ -64,12 +64,25 @@ typedef int (*srv_pool_admit_fn)(enum srv_pool_move move, struct rank_set *ranks
 void srv_pools_set_admission(struct srv_pools *s, srv_pool_admit_fn fn, void *arg);
 /* `call` is a SystemStart of these ranks. Its connection may reintegrate those that are drained. */
 void srv_pools_note_start(struct srv_pools *s, const struct rpc_call *call, const char *ranks);
+/* Where a pool's files are, as far as the hosts have answered. */
+struct srv_pool_location {
+	struct rank_set ranks;
+	struct rank_set service; /* those that may have a replica of its service */
+};
+/* Runs once, later. */
+typedef void (*srv_pool_located_cb)(const struct srv_pool_location *found, void *arg);
+/* Asks all hosts. If it fails cb never runs. */
+typedef int (*srv_pool_locate_fn)(const struct uuid *pool, srv_pool_located_cb cb, void *cb_arg,
+				  void *arg);
+/* server/health does that. Call it before a request can arrive. */
+void srv_pools_set_locator(struct srv_pools *s, srv_pool_locate_fn fn, void *arg);
 /*
  * On the leader: imports a pool under its own label. While one of its ranks is missing, the record gets
  * no sizes; a later call adds them. failed is NULL on success. If this fails cb never runs.
  */
 typedef void (*srv_import_cb)(const struct uuid *pool, const struct rpc_status *failed, void *arg);
-int srv_pool_relist(struct srv_pools *s, struct uuid pool, srv_import_cb cb, void *arg);
+int srv_pool_relist(struct srv_pools *s, struct uuid pool, const struct srv_pool_location *found,
+		    srv_import_cb cb, void *arg);
 /* A pool's service tells its ranks. */
 void srv_pool_reported(struct srv_pools *s, const struct srv_event *e);
 /* The pool property that a system property sets for all pools, or NULL. */

@@ -8,11 +8,14 @@
 
 #include "common/ranks.h"
 #include "common/str.h"
+#include "common/uuid.h"
 #include "ctl/ctl.pb-c.h"
 #include "health/facts.pb-c.h"
 #include "storm.h"
 
 #define STOP_MS 1000
+#define POOLS_MAX     64
+#define SERVICE_RANKS 5
 
 struct stage;
 
@@ -170,6 +173,32 @@ fetch_model(struct stage *st)
 	(void)rpc_channel_free(ch); /* always NULL */
 }
 
+struct pool_files {
+	Health__EnginePools msg;
+	uint8_t             all[POOLS_MAX][UUID_BYTES], serviceless[POOLS_MAX][UUID_BYTES];
+};
+
+/* The UUID of a pool ends in its number, from 1. Its service ranks are spread evenly. */
+static Health__EnginePools *
+list_pools(const struct storm *s, uint32_t engine, struct pool_files *ret)
+{
+	uint32_t stride = MAX(s->opts.hosts * s->opts.engines / SERVICE_RANKS, 1U);
+	size_t   n = MIN(s->opts.pools, (uint32_t)POOLS_MAX), n_serviceless = 0;
+
+	*ret = (struct pool_files){.msg = HEALTH__ENGINE_POOLS__INIT};
+	for (uint32_t pool = 1; pool <= n; pool++) {
+		ret->all[pool - 1][UUID_BYTES - 1] = (uint8_t)pool;
+		if (engine % stride != stride - 1 - pool % stride)
+			ret->serviceless[n_serviceless++][UUID_BYTES - 1] = (uint8_t)pool;
+	}
+	ret->msg.rank   = s->check.engines[engine].rank;
+	ret->msg.in_use = true;
+	ret->msg.uuids  = (ProtobufCBinaryData){n * UUID_BYTES, (uint8_t *)ret->all};
+	ret->msg.serviceless_uuids =
+	    (ProtobufCBinaryData){n_serviceless * UUID_BYTES, (uint8_t *)ret->serviceless};
+	return &ret->msg;
+}
+
 static void
 reply_with_facts(struct rpc_call *call, const struct stand_in *h)
 {
@@ -177,6 +206,8 @@ reply_with_facts(struct rpc_call *call, const struct stand_in *h)
 	Health__HostFacts   model = *h->stage->model, facts = HEALTH__HOST_FACTS__INIT;
 	Health__Database    db    = HEALTH__DATABASE__INIT;
 	Health__Engine      engines[8], *list[8];
+	struct pool_files    files[8];
+	Health__EnginePools *pools[8];
 
 	for (uint32_t i = 0; i < s->opts.engines && i < ARRAY_SIZE(engines); i++) {
 		health__engine__init(&engines[i]);
@@ -184,10 +215,14 @@ reply_with_facts(struct rpc_call *call, const struct stand_in *h)
 		engines[i].rank         = s->check.engines[h->index * s->opts.engines + i].rank;
 		engines[i].state        = HEALTH__ENGINE__STATE__READY;
 		list[facts.n_engines++] = &engines[i];
+		if (s->opts.pools > 0)
+			pools[facts.n_engine_pools++] =
+			    list_pools(s, h->index * s->opts.engines + i, &files[i]);
 	}
 	db.state             = HEALTH__DATABASE__STATE__NO_REPLICA;
 	facts.database       = &db;
 	facts.engines        = list;
+	facts.engine_pools   = pools;
 	facts.hostname       = model.hostname;
 	facts.version        = model.version;
 	facts.build          = model.build;

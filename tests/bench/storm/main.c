@@ -59,6 +59,8 @@ static const char usage[] =
     "  --any-state             query: members need not be joined\n"
     "  --delay-ms T            hosts: time one operation takes (0)\n"
     "  --facts-delay-ms T      hosts: time that their health facts take (0)\n"
+    "  --pools N               hosts: pools on every rank, each with its service on five of them "
+    "(0)\n"
     "  --io-threads N          of this process, besides the main one (0)\n"
     "  --server-pid PID        a server on this machine whose CPU time and memory are reported\n";
 
@@ -182,16 +184,16 @@ parse_options(int argc, char **argv, struct storm_opts *o, struct cfg_transport 
 				  &o->provider,
 				  &o->fault_domain,
 				  &o->host_prefix};
-	uint32_t    *numbers[] = {&o->hosts,      &o->engines,  &o->host_port,     &o->window,
-				  &o->try_ms,     &o->pause_ms, &o->deadline_ms,   &o->clients,
-				  &o->calls,      &o->seconds,  &o->delay_ms,      &o->io_threads,
-				  &o->server_pid, &o->domains,  &o->facts_delay_ms};
+	uint32_t    *numbers[] = {&o->hosts,      &o->engines,  &o->host_port,      &o->window,
+				  &o->try_ms,     &o->pause_ms, &o->deadline_ms,    &o->clients,
+				  &o->calls,      &o->seconds,  &o->delay_ms,       &o->io_threads,
+				  &o->server_pid, &o->domains,  &o->facts_delay_ms, &o->pools};
 	static const char *const text_names[]   = {"ca",    "cert",     "key",         "system",
 						   "state", "provider", "fault-domain", "host-prefix"};
 	static const char *const number_names[] = {
-	    "hosts",    "engines",     "host-port",  "window",  "try-ms",
-	    "pause-ms", "deadline-ms", "clients",    "calls",   "seconds",
-	    "delay-ms", "io-threads",  "server-pid", "domains", "facts-delay-ms"};
+	    "hosts",       "engines", "host-port",      "window",  "try-ms",   "pause-ms",
+	    "deadline-ms", "clients", "calls",          "seconds", "delay-ms", "io-threads",
+	    "server-pid",  "domains", "facts-delay-ms", "pools"};
 	struct option longs[ARRAY_SIZE(texts) + ARRAY_SIZE(numbers) + 6] = {
 	    {"server", required_argument, NULL, OPT_SERVER},
 	    {"base", required_argument, NULL, OPT_BASE},

@@ -31,6 +31,7 @@ struct storm_opts {
 	uint32_t    clients, calls, seconds;
 	uint32_t    delay_ms;
 	uint32_t    facts_delay_ms;
+	uint32_t    pools;
 	uint32_t    io_threads;
 	uint32_t    server_pid; /* 0: is not watched */
 	bool        any_state;
