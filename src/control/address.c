@@ -51,9 +51,9 @@ move_members(struct daosctl *c, const struct daosctl_set_address_req *req, struc
 
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(
-		    e, -EOPNOTSUPP,
-		    "the server does not support address changes: upgrade all servers");
+		r = ctl_error_set(e, -EOPNOTSUPP,
+				  "the server does not support address changes: " MARK_FIX
+				  "upgrade all servers");
 	rpc_status_fini(&status);
 	return r;
 }
@@ -108,7 +108,8 @@ daosctl_system_set_address(struct daosctl *c, const struct daosctl_set_address_r
 	if (r == 0)
 		*ret = s.resp;
 	else if (e != NULL)
-		ctl_error_append(e, "the new address is recorded; repeat the command to finish");
+		ctl_error_append(e, "the new address is recorded; " MARK_FIX
+				    "repeat the command to finish");
 	return r;
 }
 
@@ -140,7 +141,8 @@ daosctl_system_set_uuid(struct daosctl *c, uint32_t rank, const char *uuid, stru
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support UUID changes: upgrade all servers");
+				  "the server does not support UUID changes: " MARK_FIX
+				  "upgrade all servers");
 	rpc_status_fini(&status);
 	if (r != 0 || !start)
 		return r;

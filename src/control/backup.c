@@ -61,10 +61,10 @@ read_chunk(struct daosctl *c, struct download *d, struct daosctl_error *e)
 
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(
-		    e, -EOPNOTSUPP,
-		    "the server does not support backups: upgrade all servers, or "
-		    "stop a replica and copy its control_raft directory (docs/maintenance.md)");
+		r = ctl_error_set(e, -EOPNOTSUPP,
+				  "the server does not support backups: " MARK_FIX
+				  "upgrade all servers, or stop a replica and copy its "
+				  "control_raft directory (docs/maintenance.md)");
 	rpc_status_fini(&status);
 	return r;
 }
@@ -79,8 +79,8 @@ download(struct daosctl *c, struct download *d, struct daosctl_error *e)
 			return r;
 		if (d->starts > STARTS_MAX)
 			return ctl_error_set(e, -EAGAIN,
-					     "the transfer was interrupted %d times: check the "
-					     "leader with dmg system replica list",
+					     "the transfer was interrupted %d times; " MARK_FIX
+					     "check the leader: " CMD("dmg system replica list"),
 					     STARTS_MAX);
 	} while (d->data.len < d->info.size_bytes);
 	if (d->data.len != d->info.size_bytes || crc32c(0, d->data.s, d->data.len) != d->crc)

@@ -264,7 +264,7 @@ add_what(struct daosctl_error *e, const char *what, const struct rpc_status *sta
 		return;
 	text = str_format("%s failed: %s", what, e->text);
 	if (text != NULL) /* else the text stays without it */
-		(void)snprintf(e->text, sizeof(e->text), "%s", text);
+		(void)marks_snprintf(e->text, sizeof(e->text), "%s", text);
 }
 
 void

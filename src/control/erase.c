@@ -61,8 +61,8 @@ refuse_running(struct daosctl *c, struct daosctl_error *e)
 			r = 0;
 		} else if (e != NULL) {
 			(void)snprintf(text, sizeof(text), "%s", e->text);
-			(void)snprintf(e->text, sizeof(e->text),
-				       "System-Query command failed: %.1400s", text);
+			(void)marks_snprintf(e->text, sizeof(e->text),
+					     "System-Query command failed: %.1400s", text);
 		}
 	} else if (!rank_set_empty(&set)) {
 		size_t n = rank_set_count(&set);
@@ -104,9 +104,10 @@ daosctl_system_erase(struct daosctl *c, struct daosctl_rank_results *ret, struct
 				e);
 	if (e != NULL && is_down(&outcome)) {
 		ctl_explain_unavailable(c, e);
-		(void)snprintf(e->text + strlen(e->text), sizeof(e->text) - strlen(e->text),
-			       ". For a blank system without the management service, which loses "
-			       "all pools, run dmg storage format --force");
+		(void)marks_snprintf(e->text + strlen(e->text), sizeof(e->text) - strlen(e->text),
+				     ". " MARK_OR "For a blank system without the management "
+				     "service, which loses all pools, run " CMD_HARM(
+					 FORCE_FORMAT, "dmg storage format --force"));
 		ctl_error_advise(e, ADVICE(FORCE_FORMAT));
 	}
 	rpc_status_fini(&outcome);

@@ -204,10 +204,10 @@ read_page(struct reader *r, struct daosctl_error *e)
 		return ctl_error_set(e, r->error, "unable to read the event history: %s",
 				     strerror(-r->error));
 	if (r->status.code == RPC_UNIMPLEMENTED)
-		return ctl_error_set(
-		    e, -EOPNOTSUPP,
-		    "the servers keep no event history: they run upstream's DAOS or "
-		    "an older release; upgrade them, or read their system logs");
+		return ctl_error_set(e, -EOPNOTSUPP,
+				     "the servers keep no event history: they run upstream's DAOS "
+				     "or an older release; " MARK_FIX
+				     "upgrade them, or read their system logs");
 	if (r->status.code == RPC_OK)
 		return 0;
 	ctl_error_from_ms(e, &r->status, &(struct ctl_sync_opts){0});

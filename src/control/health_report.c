@@ -374,8 +374,8 @@ select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *
 		if (!found && facts->has_database && !lists_other_system(facts))
 			return ctl_error_set(
 			    e, -ENOENT,
-			    "%s%s%.0u is neither a replica nor the host of a rank; "
-			    "dmg system query -v lists the hosts",
+			    "%s%s%.0u is neither a replica nor the host of a rank; " MARK_FIX
+			    "list the hosts: " CMD("dmg system query -v"),
 			    s->names[i], s->ports[i] != 0 ? ":" : "", s->ports[i]);
 	}
 	select_aliases(facts, stop);

@@ -388,10 +388,11 @@ check_former_system(struct daosctl *c, struct daosctl_error *e)
 		const struct daosctl_health_problem *p = &report.problems[i];
 
 		if (strstr(daosctl_health_advice(&report, i), advice_name(ADVICE_RESTORE)) != NULL)
-			r = ctl_error_set(e, -EREMOTEIO,
-					  "engines cannot join on %.300s: %s; create no pool, and "
-					  "follow dmg system health",
-					  p->hosts, p->summary);
+			r = ctl_error_set(
+			    e, -EREMOTEIO,
+			    "engines cannot join on %.300s: %s; " MARK_FIX
+			    "create no pool, and follow the advice of: " CMD("dmg system health"),
+			    p->hosts, p->summary);
 	}
 	daosctl_health_report_fini(&report);
 	return r;

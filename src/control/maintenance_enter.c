@@ -106,10 +106,10 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 		if (r != NULL && !str_empty(r->note))
 			ctl_work_say(w, "Note: %s", r->note);
 		if (is_gone(r) && (r != NULL || granted->kind != ADMIN__RESERVATION__KIND__REMOVAL))
-			return ctl_error_set(
-			    w->e, -ECANCELED,
-			    "the reservation of %s has ended meanwhile; see dmg system events",
-			    granted->addresses[i]);
+			return ctl_error_set(w->e, -ECANCELED,
+					     "the reservation of %s has ended meanwhile; " MARK_FIX
+					     "find out why: " CMD("dmg system events"),
+					     granted->addresses[i]);
 		if (r != NULL && !str_empty(r->error) &&
 		    (failed == NULL || !reservation_is_ending(r)))
 			failed = r;
@@ -123,10 +123,9 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 static void
 advise_on_failed_stop(struct ctl_work *w)
 {
-	const char            *quote = strchr(w->hosts, '[') != NULL ? "'" : "";
-	_cleanup_(freep) char *advice =
-	    str_format("repeat the command, or undo it: dmg system maintenance exit %s%s%s", quote,
-		       w->hosts, quote);
+	_cleanup_(freep) char *advice = str_format(
+	    "repeat the command, or undo it: " CMD("dmg system maintenance exit " HOST_ARG),
+	    w->hosts);
 
 	ctl_work_explain(w, "the hosts stay reserved", advice);
 }
@@ -222,9 +221,10 @@ advise_on_replicas(struct ctl_work *w, size_t voters)
 	else if (voters > 0)
 		ctl_work_say(
 		    w,
-		    "%zu replicas remain, and survive no more failures than %zu: add one with "
-		    "dmg system replica add. Until then leave mgmt_svc_replicas as it is: it "
-		    "needs an odd number of hosts",
+		    "%zu replicas remain, and survive no more failures than %zu: add one "
+		    "with " CMD_NAME(
+			"dmg system replica add") ". Until then leave mgmt_svc_replicas as it is: "
+						  "it needs an odd number of hosts",
 		    voters, voters - 1);
 }
 
@@ -251,9 +251,9 @@ remove_ranks(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 		r = ctl_work_poll(w, false);
 	/* A reservation is also gone when another administrator has ended it. */
 	if (r == 0 && !are_ranks_gone(w))
-		r = ctl_error_set(
-		    w->e, -ECANCELED,
-		    "the removal was ended by another command; see dmg system events");
+		r = ctl_error_set(w->e, -ECANCELED,
+				  "the removal was ended by another command; " MARK_FIX
+				  "find out why: " CMD("dmg system events"));
 	return r;
 }
 

@@ -38,6 +38,17 @@ add_reservation(struct exit_work *x, const Admin__Reservation *from)
 }
 
 static int
+refuse_unreachable(struct ctl_work *w, const char *address)
+{
+	return ctl_error_set(
+	    w->e, -EHOSTUNREACH,
+	    "%s does not answer and stays in maintenance; " MARK_FIX
+	    "on that host, start the server: %s. If that runs, find the cause: %s. " MARK_OR
+	    "With --force its ranks count as failed, which loses any data that has no other copy",
+	    address, CMD("systemctl start daos_server"), CMD("dmg system health --verbose"));
+}
+
+static int
 find_reservations(struct exit_work *x, bool force)
 {
 	const Health__SystemFacts *facts = x->w.facts;
@@ -56,13 +67,7 @@ find_reservations(struct exit_work *x, bool force)
 		if (reservation_is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
 			return -EOPNOTSUPP;
 		if (!force && facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
-			return ctl_error_set(
-			    x->w.e, -EHOSTUNREACH,
-			    "%s does not answer and stays in maintenance; start its daos_server. "
-			    "If that runs, see dmg system health --verbose. With "
-			    "--force its ranks count as failed, which loses any data that has no "
-			    "other copy",
-			    facts->hosts[i]->address);
+			return refuse_unreachable(&x->w, facts->hosts[i]->address);
 		r = add_reservation(x, reserved);
 	}
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
@@ -125,10 +130,11 @@ static void
 announce_start(struct exit_work *x)
 {
 	if (!rank_set_empty(&x->admin_excluded))
-		ctl_work_say(&x->w,
-			     "Ranks %s are not started: an administrator has excluded them, until "
-			     "dmg system clear-exclude",
-			     ctl_work_ranks_text(&x->w, &x->admin_excluded));
+		ctl_work_say(
+		    &x->w,
+		    "Ranks %s are not started: an administrator has excluded them, until " CMD_NAME(
+			"dmg system clear-exclude"),
+		    ctl_work_ranks_text(&x->w, &x->admin_excluded));
 	if (!rank_set_empty(&x->reserved_ranks))
 		ctl_work_say(&x->w, "Starting ranks %s",
 			     ctl_work_ranks_text(&x->w, &x->reserved_ranks));
@@ -158,16 +164,21 @@ advise_on_failed_start(struct ctl_work *w)
 	if (needs_replacement(w)) {
 		ctl_error_advise(w->e, ADVICE(MOUNT_STORAGE, .hosts = "?"));
 		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = "?"));
-		ctl_work_explain(w, "the hosts stay in maintenance",
-				 "check that their storage is mounted. If it is lost for good, as "
-				 "after the reboot of a host whose pools were only on a ramdisk: "
-				 "dmg storage format --replace -l HOST --wait. Then repeat the "
-				 "command");
+		ctl_work_explain(
+		    w, "the hosts stay in maintenance",
+		    "check that their storage is mounted. " MARK_OR
+		    "If it is lost for good, as after the reboot of a host whose pools were only "
+		    "on a ramdisk: " CMD_HARM(
+			REPLACE_RANKS,
+			"dmg storage format --replace -l HOST --wait") ". Then repeat the command");
 	} else {
-		ctl_work_explain(w, "the hosts stay in maintenance",
-				 "to repair the ranks, see: dmg system health --verbose. Then "
-				 "repeat the command. With --force the ranks count as "
-				 "failed, which loses any data that has no other copy");
+		ctl_work_explain(
+		    w, "the hosts stay in maintenance",
+		    "to repair the ranks, see: " CMD(
+			"dmg system health --verbose") ". Then repeat the command. " MARK_OR
+						       "With --force the ranks count as failed, "
+						       "which loses any data that has no other "
+						       "copy");
 	}
 }
 
@@ -192,8 +203,8 @@ note_awaited_ranks(struct exit_work *x)
 	if (r == 0 && !rank_set_empty(&down))
 		ctl_work_say(
 		    &x->w,
-		    "The system was stopped: the pools of ranks %s are not whole before dmg "
-		    "system start",
+		    "The system was stopped: the pools of ranks %s are not whole before " CMD_NAME(
+			"dmg system start"),
 		    ctl_work_ranks_text(&x->w, &down));
 	return ctl_work_errno(&x->w, r);
 }
@@ -241,10 +252,11 @@ check_unreserved_run(struct exit_work *x)
 		const Health__Rank *rank = facts->ranks[i];
 
 		if (rank_set_has(&x->unreserved, rank->rank) && !str_eq(rank->state, "joined"))
-			return ctl_error_set(x->w.e, -ENOENT,
-					     "%s is not in maintenance, and rank %u does not run; "
-					     "see dmg system health",
-					     facts->hosts[rank->host]->address, rank->rank);
+			return ctl_error_set(
+			    x->w.e, -ENOENT,
+			    "%s is not in maintenance, and rank %u does not run; " MARK_FIX
+			    "find the cause: " CMD("dmg system health"),
+			    facts->hosts[rank->host]->address, rank->rank);
 	}
 	return 0;
 }
@@ -280,8 +292,8 @@ check_still_in_pools(struct exit_work *x)
 		    !str_eq(pool->state, "Destroying"))
 			return ctl_error_set(
 			    w->e, -EREMOTEIO,
-			    "pool %s does not answer, and may need ranks %s; see dmg "
-			    "system health",
+			    "pool %s does not answer, and may need ranks %s; " MARK_FIX
+			    "find the cause: " CMD("dmg system health"),
 			    str_empty(pool->label) ? pool->uuid : pool->label,
 			    ctl_work_ranks_text(w, &x->admin_excluded));
 		/* The pool is about to exclude those. */
@@ -296,7 +308,8 @@ check_still_in_pools(struct exit_work *x)
 						   add_departed_ranks(x, *reserved, pool, &ranks));
 		if (r == 0 && !rank_set_empty(&ranks))
 			r = ctl_error_set(w->e, -EREMOTEIO,
-					  "pool %s has excluded ranks %s; see dmg system health",
+					  "pool %s has excluded ranks %s; " MARK_FIX
+					  "find the cause: " CMD("dmg system health"),
 					  str_empty(pool->label) ? pool->uuid : pool->label,
 					  ctl_work_ranks_text(w, &ranks));
 	}

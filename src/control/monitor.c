@@ -73,9 +73,10 @@ report(void *arg)
 	} else if (m->pool_is_busy && m->absence.text[0] != '\0') {
 		ctl_progress_set(m->context, m->absence.text);
 	} else {
-		(void)snprintf(text, sizeof(text), "%s%s%s", m->trouble,
-			       m->trouble[0] != '\0' && m->absence.text[0] != '\0' ? "; " : "",
-			       m->absence.text);
+		(void)marks_snprintf(text, sizeof(text), "%s%s%s", m->trouble,
+				     m->trouble[0] != '\0' && m->absence.text[0] != '\0' ? "; "
+											 : "",
+				     m->absence.text);
 		ctl_progress_set(m->context, text[0] != '\0' ? text : NULL);
 	}
 }
@@ -104,7 +105,7 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 		m->need = CTL_NEED_LEADER;
 	ctl_error_from_status(&e, status);
 	m->pool_is_busy = e.fault_code == FAULT_SYSTEM_POOL_LOCKED || e.daos_status != 0;
-	(void)snprintf(m->trouble, sizeof(m->trouble), "%s", e.brief);
+	(void)marks_snprintf(m->trouble, sizeof(m->trouble), "%s", e.brief);
 	report(m);
 }
 
@@ -194,7 +195,7 @@ ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_error *e
 	/* Scripts look for the beginning. */
 	(void)fault_set(&f, FAULT_CLIENT_RPC_TIMEOUT, "control.%sReq request timed out: %s",
 			m->method, found ? m->diagnosis.text : m->absence.text);
-	fault_resolve(&f, "see dmg system health, and then repeat the command");
+	fault_resolve(&f, "find the cause: " CMD("dmg system health") "; then repeat the command");
 	ctl_error_from_fault(e, &f);
 }
 
@@ -237,11 +238,11 @@ warn_if_stale(struct daosctl *c, const struct ctl_diagnosis *diagnosis, uint64_t
 	if (c->on_stale == NULL ||
 	    (diagnosis->outlook < CTL_OUTLOOK_NO_QUORUM && age_ms < RPC_STALE_MS))
 		return;
-	(void)snprintf(text, sizeof(text), "the answer from %s may be stale: %s",
-		       ctl_client_preferred(c->client),
-		       diagnosis->outlook == CTL_OUTLOOK_HEALTHY
-			   ? "this replica has no contact with the leader"
-			   : diagnosis->text);
+	(void)marks_snprintf(text, sizeof(text), "the answer from %s may be stale: %s",
+			     ctl_client_preferred(c->client),
+			     diagnosis->outlook == CTL_OUTLOOK_HEALTHY
+				 ? "this replica has no contact with the leader"
+				 : diagnosis->text);
 	c->on_stale(text, c->on_stale_arg);
 }
 
@@ -323,8 +324,9 @@ take_rankless_cause(const char *host, const struct rpc_status *status, const Pro
 		if (m->engines[i]->rank == DAOSCTL_RANK_NIL)
 			cause = ctl_engine_down_cause(m->engines[i]);
 	if (m != NULL && cause == NULL)
-		cause = "if its storage was formatted again, retire it with dmg system exclude"
-			"; see dmg system health first";
+		cause = "see " CMD_NAME("dmg system health") "; only if its storage was formatted "
+							     "again, retire it with " CMD_NAME(
+								 "dmg system exclude");
 	for (size_t i = 0; cause != NULL && i < results->n; i++)
 		if (str_eq(v[i].addr, host) && str_eq(v[i].msg, CTL_TEXT_NO_RESULT))
 			v[i].msg =

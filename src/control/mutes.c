@@ -54,9 +54,10 @@ collect(struct daosctl *c, struct choice *x, struct daosctl_error *e)
 			      &x->facts) < 0)
 		return out_of_memory(e);
 	if (!x->facts->has_database)
-		return ctl_error_set(e, -EHOSTUNREACH,
-				     "the mutes are in the system database, which could not be "
-				     "read; see dmg system health");
+		return ctl_error_set(
+		    e, -EHOSTUNREACH,
+		    "the mutes are in the system database, which could not be read; " MARK_FIX
+		    "find the cause: " CMD("dmg system health"));
 	if (str_empty(filter->hosts))
 		return 0;
 	return ctl_select_hosts(c, x->memory, filter->hosts, x->facts, &x->hosts, e);
@@ -187,9 +188,10 @@ send_change(struct daosctl *c, struct choice *x, Health__ChangeMutesReq *req,
 
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support mutes: upgrade all servers, or use "
-				  "dmg system health --ignore");
+		r = ctl_error_set(
+		    e, -EOPNOTSUPP,
+		    "the server does not support mutes: " MARK_FIX
+		    "upgrade all servers, or use " CMD_NAME("dmg system health --ignore"));
 	rpc_status_fini(&status);
 	for (size_t i = 0; !req->lift && i < x->mutes.n; i++) {
 		x->mutes.v[i]->until_ms = until_ms;
@@ -243,8 +245,8 @@ daosctl_system_mute(struct daosctl *c, const struct daosctl_mute_filter *filter,
 		r = choose_problems(&x, e);
 	if (r == 0 && x.mutes.n == 0)
 		r = ctl_error_set(e, -ENOENT,
-				  "the servers report no problem %s%s; dmg system health --verbose "
-				  "lists the problems",
+				  "the servers report no problem %s%s; " MARK_FIX
+				  "list the problems: " CMD("dmg system health --verbose"),
 				  filter->id, has_subject(filter) ? " with this subject" : "");
 	if (r == 0)
 		r = send_change(c, &x, &req, e);
@@ -264,7 +266,8 @@ daosctl_system_unmute(struct daosctl *c, const struct daosctl_mute_filter *filte
 		r = choose_mutes(&x, e);
 	if (r == 0 && x.mutes.n == 0)
 		r = ctl_error_set(e, -ENOENT,
-				  "there is no such mute; dmg system list-mutes lists them");
+				  "there is no such mute; " MARK_FIX
+				  "list the mutes: " CMD("dmg system list-mutes"));
 	if (r == 0)
 		r = send_change(c, &x, &req, e);
 	return r != 0 ? r : export_mutes(&x, ret, e);

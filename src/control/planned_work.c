@@ -23,11 +23,11 @@ ctl_work_errno(struct ctl_work *w, int r)
 void
 ctl_work_explain(struct ctl_work *w, const char *outcome, const char *advice)
 {
-	_cleanup_(freep) char *text =
-	    str_format("%s: %s%s%s", outcome, w->e->text, advice != NULL ? "; " : "", advice ?: "");
+	_cleanup_(freep) char *text = str_format("%s: %s%s%s", outcome, w->e->text,
+						 advice != NULL ? "; " MARK_FIX : "", advice ?: "");
 
 	if (text != NULL)
-		(void)snprintf(w->e->text, sizeof(w->e->text), "%s", text);
+		(void)marks_snprintf(w->e->text, sizeof(w->e->text), "%s", text);
 }
 
 void
@@ -91,10 +91,12 @@ check_service(struct ctl_work *w)
 
 	if (facts->no_answer)
 		return ctl_error_set(w->e, -EHOSTUNREACH,
-				     "no server answers; see dmg system health");
+				     "no server answers; " MARK_FIX
+				     "find the cause: " CMD("dmg system health"));
 	if (!facts->has_database)
 		return ctl_error_set(w->e, -EHOSTUNREACH,
-				     "the system database cannot be read; see dmg system health");
+				     "the system database cannot be read; " MARK_FIX
+				     "find the cause: " CMD("dmg system health"));
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		const Health__Host *host = facts->hosts[i];
 
@@ -102,11 +104,10 @@ check_service(struct ctl_work *w)
 		    (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED ||
 		     (host->contact == HEALTH__HOST__CONTACT__ANSWERED && host->facts != NULL &&
 		      !host->facts->knows_reservations)))
-			return ctl_error_set(
-			    w->e, -EOPNOTSUPP,
-			    "replica %s does not support this command: upgrade all "
-			    "replicas",
-			    host->address);
+			return ctl_error_set(w->e, -EOPNOTSUPP,
+					     "replica %s does not support this command: " MARK_FIX
+					     "upgrade all replicas",
+					     host->address);
 	}
 	return 0;
 }
@@ -182,7 +183,8 @@ call(struct daosctl *c, const char *method, const ProtobufCMessage *req, ctl_tak
 
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support this command: upgrade all replicas");
+				  "the server does not support this command: " MARK_FIX
+				  "upgrade all replicas");
 	rpc_status_fini(&status);
 	return r;
 }
@@ -229,7 +231,8 @@ ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req)
 	req.seen.len  = strlen(w->facts->reservations_digest);
 	r = call(w->c, "Reserve", &req.base, take_outdated, &outdated, &w->was_repeated, w->e);
 	if (r == 0 && outdated)
-		return ctl_error_set(w->e, -ESTALE, "other reservations keep changing; try again");
+		return ctl_error_set(w->e, -ESTALE,
+				     "other reservations keep changing; " MARK_FIX "try again");
 	return r;
 }
 
@@ -378,9 +381,11 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 	}
 	if (now - x->moved_ms < RELEASE_MS)
 		return 1;
-	return ctl_error_set(
-	    w->e, -ETIMEDOUT, "the reservation has not ended yet: %s; see dmg system health",
-	    x->why.len > 0 ? strbuf_str(&x->why) : ctl_reservation_activity(ending));
+	return ctl_error_set(w->e, -ETIMEDOUT,
+			     "the reservation has not ended yet: %s; " MARK_FIX
+			     "find the cause: " CMD("dmg system health"),
+			     x->why.len > 0 ? strbuf_str(&x->why)
+					    : ctl_reservation_activity(ending));
 }
 
 int
@@ -415,7 +420,9 @@ ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goa
 		if (r == HEALTH_IN_PROGRESS)
 			moved_ms = loop_now_ms(w->c->loop);
 		if (r == HEALTH_BLOCKED || loop_now_ms(w->c->loop) - moved_ms >= limit_ms) {
-			r = ctl_error_set(w->e, -ETIMEDOUT, "%s; see dmg system health",
+			r = ctl_error_set(w->e, -ETIMEDOUT,
+					  "%s; " MARK_FIX
+					  "find the cause: " CMD("dmg system health"),
 					  strbuf_str(&why));
 			break;
 		}

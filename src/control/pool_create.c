@@ -338,10 +338,11 @@ static void
 explain_lost_rank(struct daosctl_error *e)
 {
 	if (e != NULL && e->fault_code == FAULT_SERVER_POOL_INVALID_RANKS)
-		(void)snprintf(e->resolution, sizeof(e->resolution),
-			       "server: code = %d resolution = \"a rank went down after its free "
-			       "space was measured; see dmg system query, and repeat the command\"",
-			       FAULT_SERVER_POOL_INVALID_RANKS);
+		(void)marks_snprintf(e->resolution, sizeof(e->resolution),
+				     "server: code = %d resolution = \"a rank went down after its "
+				     "free space was measured; " MARK_FIX "find that rank: " CMD(
+					 "dmg system query") "; then repeat the command\"",
+				     FAULT_SERVER_POOL_INVALID_RANKS);
 }
 
 int

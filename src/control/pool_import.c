@@ -36,7 +36,8 @@ daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char
 	r       = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the leader cannot import pools: upgrade all servers");
+				  "the leader cannot import pools: " MARK_FIX
+				  "upgrade all servers");
 	rpc_status_fini(&status);
 	return r;
 }

@@ -114,8 +114,9 @@ host_failed(struct ctl_ranks_call *call, const struct rank_host *h, const struct
 	const char *msg;
 
 	if (ctl_status_is_other_system(status)) /* a rank's result has no field for a resolution */
-		(void)snprintf(text, sizeof(text), "%s (%s)", status->fault.description,
-			       status->fault.resolution);
+		(void)marks_strip(marks_snprintf(text, sizeof(text), "%s (%s)",
+						 status->fault.description,
+						 status->fault.resolution));
 	else
 		(void)rpc_status_format(status, text, sizeof(text));
 	if (may_be_pending(status))

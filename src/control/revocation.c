@@ -20,10 +20,12 @@ struct named {
 static void
 explain_timeout(const Admin__RevokeReq *req, struct daosctl_error *e)
 {
-	ctl_error_append(e, req->undo ? "some hosts may have the change; without a quorum, run "
-					"daos_server cert unrevoke as root on a replica"
-				      : "some hosts may have the change; without a quorum, run "
-					"daos_server cert revoke as root on a replica");
+	ctl_error_append(e, req->undo ? "some hosts may have the change; " MARK_FIX
+					"without a quorum, run " CMD_NAME(
+					    "daos_server cert unrevoke") " as root on a replica"
+				      : "some hosts may have the change; " MARK_FIX
+					"without a quorum, run " CMD_NAME(
+					    "daos_server cert revoke") " as root on a replica");
 }
 
 static int
@@ -41,7 +43,8 @@ call(struct daosctl *c, struct ctl_sync_opts opts, void **arena, struct daosctl_
 	r               = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support revocation: upgrade all servers");
+				  "the server does not support revocation: " MARK_FIX
+				  "upgrade all servers");
 	else if (r != 0 && e != NULL && status.fault.code == FAULT_CLIENT_RPC_TIMEOUT &&
 		 opts.req->descriptor == &admin__revoke_req__descriptor)
 		explain_timeout((const Admin__RevokeReq *)opts.req, e);
@@ -107,11 +110,10 @@ daosctl_system_revoke(struct daosctl *c, const struct daosctl_revoke_req *req,
 		m.certificates[i] = &named[i].id;
 		if (r == 0 && !req->undo && !req->force && named[i].identity.key_id[0] != '\0' &&
 		    sec_tls_is_foreign(c->tls, req->certificates[i]))
-			r = ctl_error_set(
-			    e, -EINVAL,
-			    "%s was not issued by a CA in ca_cert; check that it is the "
-			    "right file, or give --force",
-			    req->certificates[i]);
+			r = ctl_error_set(e, -EINVAL,
+					  "%s was not issued by a CA in ca_cert; " MARK_FIX
+					  "check that it is the right file, or give --force",
+					  req->certificates[i]);
 	}
 	if (r == 0)
 		r = call(c,

@@ -59,7 +59,9 @@ select_ranks(struct restart *x, bool named, struct rank_set *ret)
 		if (named || all->members[i].state == DAOSCTL_STATE_JOINED)
 			r = rank_set_add(ret, all->members[i].rank);
 	if (r == 0 && rank_set_empty(ret))
-		return ctl_error_set(x->w.e, -ENOENT, "no rank runs; see dmg system start");
+		return ctl_error_set(x->w.e, -ENOENT,
+				     "no rank runs; " MARK_FIX
+				     "start the ranks: " CMD("dmg system start"));
 	return ctl_work_errno(&x->w, r);
 }
 
@@ -157,7 +159,8 @@ check_hosts(struct ctl_work *w, const Admin__Reservation *like)
 	vec_foreach (&report.problems, p)
 		if (!health_reason_passes(like, p)) {
 			health_describe_reason(&text, p);
-			return ctl_error_set(w->e, -EBUSY, "%s; %s", strbuf_str(&text), p->fix);
+			return ctl_error_set(w->e, -EBUSY, "%s; " MARK_FIX "%s", strbuf_str(&text),
+					     p->fix);
 		}
 	return ctl_work_errno(w, r);
 }
@@ -179,7 +182,9 @@ check_ready(struct restart *x)
 		r = ctl_work_errno(
 		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
 	if (r >= HEALTH_STALLED)
-		return ctl_error_set(x->w.e, -EBUSY, "%s; see dmg system health", strbuf_str(&why));
+		return ctl_error_set(x->w.e, -EBUSY,
+				     "%s; " MARK_FIX "find the cause: " CMD("dmg system health"),
+				     strbuf_str(&why));
 	if (r == HEALTH_IN_PROGRESS)
 		ctl_work_say(&x->w, "The restart has to wait: %s", strbuf_str(&why));
 	return r;
@@ -326,7 +331,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 				     "a dmg of release 0.3.0 has taken the restart over");
 	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", plan->error);
 	ctl_work_explain(&x->w, "the restart has stopped",
-			 "to continue after the repair: dmg system rolling-restart");
+			 "to continue after the repair: " CMD("dmg system rolling-restart"));
 	return -EREMOTEIO;
 }
 
@@ -369,9 +374,8 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 	if (plan == NULL)
 		return ctl_error_set(x->w.e, -ENOENT, "no rolling restart is unfinished");
 	if (find(x->w.facts, reservation_is_step) != NULL)
-		ctl_work_say(&x->w,
-			     "The hosts of the last step stay reserved until their ranks are "
-			     "back; see dmg system maintenance exit");
+		ctl_work_say(&x->w, "The hosts of the last step stay reserved until their ranks "
+				    "are back; see " CMD_NAME("dmg system maintenance exit"));
 	req.names   = &name;
 	req.n_names = 1;
 	return ctl_maintenance_call(x->w.c, "Release", &req.base, NULL, NULL, x->w.e);

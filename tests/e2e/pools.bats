@@ -167,7 +167,7 @@ setup() {
 	run mgmt SystemDrain '{"ranks": "0"}'
 	[ "$output" = ' responses=[{ id=pond results=[{}]},{ id=tank results=[{}]}]' ]
 	run mgmt SystemDrain '{"ranks": "0", "reint": true}'
-	[[ $output == *'no pool-ranks found to operate on with request params' ]]
+	[[ $output == *'no pool-ranks found to operate on with request params: no pool '* ]]
 	answer PoolRebuildStop '{"status": -1003}'
 	run mgmt SystemRebuildManage '{"op_code": 2, "force": true}'
 	[[ $output == *'{ id=pond op_code=2 errored=1 msg=pool-rebuild stop failed: DER_INVAL(-1003)'*'{ id=tank op_code=2 errored=1'* ]]

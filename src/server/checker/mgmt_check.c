@@ -48,9 +48,12 @@ srv_checker_ready(const struct srv_checker *s, struct fault *f)
 			 "AdminExcluded|CheckerStarted", f);
 	if (r < 0 && f->set) {
 		fault_advise(f, ADVICE(WAIT),
-			     "wait until dmg system query shows these ranks as checkerstarted");
-		fault_advise(f, ADVICE(EXCLUDE_RANKS, .ranks = "?"),
-			     "if they are lost for good, exclude them with dmg system exclude");
+			     "wait until " CMD_NAME(
+				 "dmg system query") " shows these ranks as checkerstarted");
+		fault_advise(
+		    f, ADVICE(EXCLUDE_RANKS, .ranks = "?"),
+		    "if they are lost for good, exclude them, which gives up the data that only "
+		    "they hold: " CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks RANKS"));
 	}
 	return r;
 }

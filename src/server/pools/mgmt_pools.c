@@ -222,8 +222,8 @@ add_unknown_pools(struct all_op *op, const struct srv_found_ranks *found)
 			r = add_result(
 			    op, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
 			    &(struct result){.errored = true},
-			    "the pool cannot be queried, so it was not changed; "
-			    "see `dmg pool query`");
+			    "the pool cannot be queried, so it was not changed; see " CMD_NAME(
+				"dmg pool query"));
 	return r;
 }
 
@@ -246,8 +246,9 @@ drain_found(const struct rpc_status *failed, const struct srv_found_ranks *found
 	}
 	if (found->list.n == 0 && found->unknown.n == 0) {
 		op_fail(op,
-			fault_plain(&f, -ENOENT,
-				    FOREIGN_NO_POOL_RANKS),
+			fault_plain(&f, -ENOENT, FOREIGN_NO_POOL_RANKS ": " MARK_REASON "%s",
+				    op->reint ? "no pool has excluded or drained these ranks"
+					      : "no pool uses these ranks"),
 			&f);
 		return;
 	}

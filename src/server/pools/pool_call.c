@@ -263,9 +263,10 @@ srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p, struc
 	}
 	if (up > p->n_replicas / 2)
 		return 0;
-	rpc_status_from_daos_reason(ret, -DER_NO_SERVICE,
-				    "the pool and its data are unavailable until a majority "
-				    "of its service ranks run (`dmg pool list -nv` shows them)");
+	rpc_status_from_daos_reason(
+	    ret, -DER_NO_SERVICE,
+	    "the pool and its data are unavailable until a majority of its service ranks run "
+	    "(" CMD_NAME("dmg pool list -nv") " shows them)");
 	return -EHOSTUNREACH;
 }
 
@@ -516,8 +517,10 @@ static void
 reply_waiting(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 {
 	Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
-	char *warning = (char *)"a host of the pool is reserved, so data may not move before that "
-				"ends; see dmg system maintenance list";
+	char                    text[] =
+	    "a host of the pool is reserved, so data may not move before that ends; see " CMD_NAME(
+		"dmg system maintenance list");
+	char *warning = marks_strip(text);
 
 	ext.warnings   = &warning;
 	ext.n_warnings = 1;

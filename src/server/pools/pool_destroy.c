@@ -272,22 +272,25 @@ finish_without_service(struct destroy *d)
 {
 	struct rpc_status failed = RPC_STATUS_INIT;
 
-	rpc_status_from_daos_reason(&failed, -DER_NOTREPLICA,
-				    "no rank that answered has the pool's service; if dmg system "
-				    "health reports POOL_MISSING, add --force --recursive");
+	rpc_status_from_daos_reason(
+	    &failed, -DER_NOTREPLICA,
+	    "no rank that answered has the pool's service; " MARK_FIX
+	    "if " CMD_NAME("dmg system health") " reports POOL_MISSING, add --force --recursive");
 	finish(d, &failed);
 	rpc_status_fini(&failed);
 }
 
 static int
-refuse_containers(struct fault *f)
+refuse_containers(const struct uuid *pool, struct fault *f)
 {
 	int r = fault_set(f, FAULT_SERVER_POOL_HAS_CONTAINERS,
 			  "cannot destroy a pool with existing containers");
 
 	fault_advise(f, ADVICE(INSPECT), "destroy the containers first");
-	fault_advise(f, ADVICE(DESTROY_POOL, .pool = "?"),
-		     "if none of them is needed, use dmg pool destroy --recursive");
+	fault_advise(f, ADVICE(DESTROY_POOL, .pool = pool->s),
+		     "if none of them is needed, destroy them with the pool: " CMD_HARM(
+			 DESTROY_POOL, "dmg pool destroy --recursive " ARG),
+		     pool->s);
 	return r;
 }
 
@@ -303,7 +306,7 @@ containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *
 	else if (failed != NULL)
 		finish(d, failed);
 	else if (((Mgmt__ListContResp *)resp)->n_containers > 0)
-		finish_error(d, refuse_containers(&f), &f);
+		finish_error(d, refuse_containers(&d->o.pool, &f), &f);
 	else if (srv_db_get(d->s->database) == NULL)
 		finish_db_error(d, -ECANCELED, NULL);
 	else

@@ -48,14 +48,16 @@ static int
 refuse(const Admin__Reservation *msg, uint32_t rank, struct fault *f)
 {
 	if (reservation_is_step(msg))
-		return fault_plain(f, -EINVAL,
-				   "rank %u is being restarted, so the pool cannot be destroyed: "
-				   "let dmg system rolling-restart finish first",
-				   rank);
-	return fault_plain(f, -EINVAL,
-			   "rank %u is in maintenance, so the pool cannot be destroyed: run dmg "
-			   "system maintenance exit %s first",
-			   rank, msg->name);
+		return fault_plain(
+		    f, -EINVAL,
+		    "rank %u is being restarted, so the pool cannot be destroyed: " MARK_FIX
+		    "let " CMD_NAME("dmg system rolling-restart") " finish first",
+		    rank);
+	return fault_plain(
+	    f, -EINVAL,
+	    "rank %u is in maintenance, so the pool cannot be destroyed: " MARK_FIX
+	    "first end the maintenance: " CMD("dmg system maintenance exit " HOST_ARG),
+	    rank, msg->name);
 }
 
 int
@@ -78,8 +80,8 @@ srv_guard_self_heal(const struct sys_db *db, const struct uuid *pool, struct fau
 {
 	if (!sys_db_policy_is_overridden(db, pool))
 		return 0;
-	return fault_plain(
-	    f, -EINVAL,
-	    "the pool's self_heal is overridden while ranks are absent, and gets its earlier value "
-	    "back afterwards: set it then; dmg system health names the ranks");
+	return fault_plain(f, -EINVAL,
+			   "the pool's self_heal is overridden while ranks are absent, and gets "
+			   "its earlier value back afterwards: " MARK_FIX
+			   "set it then; " CMD_NAME("dmg system health") " names the ranks");
 }

@@ -204,8 +204,9 @@ on_holder_label(const struct rpc_status *failed, ProtobufCMessage *resp, void *a
 	    srv_pool_is_locked(x->s, &x->holder)) {
 		r = fault_plain(
 		    &f, -EEXIST,
-		    "pool %s is listed with the label %s already; add --label with a new label for "
-		    "this one, and see whether dmg system health reports that pool as missing",
+		    "pool %s is listed with the label %s already; " MARK_FIX
+		    "add --label with a new label for this one, and see whether " CMD_NAME(
+			"dmg system health") " reports that pool as missing",
 		    x->holder.s, x->record.label);
 	} else {
 		r = sys_db_pool_update(db, &x->holder, &(struct sys_pool_change){.label = ""},
@@ -247,7 +248,8 @@ take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f
 	if (resp->active_targets == 0 || resp->total_engines == 0 ||
 	    resp->n_tier_stats < SYS_POOL_TIERS)
 		return fault_plain(f, -ENODATA,
-				   "no target of pool %s reports its size; start its ranks",
+				   "no target of pool %s reports its size; " MARK_FIX
+				   "start its ranks",
 				   p->uuid.s);
 	for (; p->n_tiers < SYS_POOL_TIERS; p->n_tiers++)
 		p->tier_bytes[p->n_tiers] = resp->tier_stats[p->n_tiers]->total /
@@ -357,7 +359,8 @@ take_service(struct import *x, const ProtobufCMessage *resp, struct fault *f)
 		return fault_plain(f, -EPROTO, "pool %s does not name its service ranks",
 				   x->record.uuid.s);
 	if (!x->renames && (!label_is_valid(own) || str_eq(own, POOL_LABEL_UNSET)))
-		return fault_plain(f, -EINVAL, "pool %s has no label; give it one with --label",
+		return fault_plain(f, -EINVAL,
+				   "pool %s has no label; " MARK_FIX "give it one with --label",
 				   x->record.uuid.s);
 	if (!x->renames)
 		x->record.label = strdup(own);
@@ -461,17 +464,18 @@ check_request(const struct srv_pools *s, const Admin__PoolImportReq *req, struct
 	const struct sys_pool *listed;
 
 	if (uuid_read(req->id, ret) < 0)
-		return fault_plain(
-		    f, -EINVAL,
-		    "\"%.64s\" is not a UUID; dmg system health names the pools to import",
-		    req->id);
+		return fault_plain(f, -EINVAL,
+				   "\"%.64s\" is not a UUID; " MARK_FIX CMD_NAME(
+				       "dmg system health") " names the pools to import",
+				   req->id);
 	if (!str_empty(req->label) && !label_is_valid(req->label))
 		return fault_plain(f, -EINVAL, "invalid label \"%.200s\"", req->label);
 	listed = sys_db_pool(srv_db_get(s->database), ret);
 	if (listed != NULL && listed->state != SYS_POOL_READY)
 		return fault_plain(f, -EEXIST,
-				   "pool %s is listed in state %s; see dmg system health", ret->s,
-				   sys_pool_state_name(listed->state));
+				   "pool %s is listed in state %s; " MARK_FIX
+				   "find the cause: " CMD("dmg system health"),
+				   ret->s, sys_pool_state_name(listed->state));
 	if (srv_pool_is_left(s, ret))
 		return fault_plain(
 		    f, -EEXIST, "pool %s was destroyed, and its remains are being removed", ret->s);

@@ -152,8 +152,8 @@ void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 /* What DER_NO_HDL means when upstream's engine is to put a pool on further ranks. */
 #define SRV_POOL_FAULTY_DRIVE_HINT                                                                 \
-	"a rank with a faulty drive takes no new pool, so leave it out with --ranks; see dmg "     \
-	"system health"
+	"a rank with a faulty drive takes no new pool, so leave it out with --ranks; " MARK_FIX    \
+	"find that rank: " CMD("dmg system health")
 
 /* ---- pool_reintegrate.c ---- */
 

@@ -56,8 +56,10 @@ finish(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 
 	ext.warnings   = &warning;
 	ext.n_warnings = 1;
-	if (failed == NULL && x->left_out.len > 0)
+	if (failed == NULL && x->left_out.len > 0) {
+		(void)marks_strip(warning);
 		(void)pool_ext_add(resp, &ext); /* the answer matters more */
+	}
 	x->o.cb(failed, resp, x->o.arg);
 	reintegration_free(x);
 }
@@ -132,7 +134,7 @@ explain(struct reintegration *x, const struct rank_set *targets)
 		strbuf_addf(&x->left_out, "drive %s is faulty or gone", x->drive);
 	else
 		strbuf_add(&x->left_out, "the engine started while their drive was faulty");
-	strbuf_add(&x->left_out, "; the next step is in: dmg system health");
+	strbuf_add(&x->left_out, "; " MARK_FIX "the next step is in: " CMD("dmg system health"));
 }
 
 /* Sets *ret to the requested targets that can return, or to none if the request must be refused. */
@@ -178,7 +180,7 @@ on_map(const Health__PoolStatus *status, void *arg)
 	    (x->left_out.len > 0 && set_targets(x->req, &targets) < 0))
 		refuse(x, -DER_UNREACH,
 		       "the rank has a faulty drive, and the pool does not say which targets are "
-		       "out; see dmg system health");
+		       "out; " MARK_FIX "find the cause: " CMD("dmg system health"));
 	else if (x->left_out.len > 0 && rank_set_empty(&targets))
 		refuse(x, -DER_NVME_IO, strbuf_str(&x->left_out));
 	else
@@ -222,10 +224,12 @@ wait_or_refuse(struct reintegration *x, const Health__HostFacts *facts)
 		loop_timer_start(x->retry, RETRY_MS, 0);
 		return;
 	}
-	(void)snprintf(reason, sizeof(reason), "rank %u %s; see dmg system health", x->req->rank,
-		       facts == NULL ? "may have a faulty drive, and its server does not answer"
-		       : may_pass    ? "has not listed its drives"
-				     : "does not run");
+	(void)marks_snprintf(
+	    reason, sizeof(reason),
+	    "rank %u %s; " MARK_FIX "find the cause: " CMD("dmg system health"), x->req->rank,
+	    facts == NULL ? "may have a faulty drive, and its server does not answer"
+	    : may_pass    ? "has not listed its drives"
+			  : "does not run");
 	refuse(x, -DER_UNREACH, reason);
 }
 

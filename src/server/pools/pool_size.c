@@ -17,7 +17,7 @@ too_small(struct fault *f, enum fault_code code, const char *tier, uint64_t min_
                           code == FAULT_SERVER_POOL_SCM_TOO_SMALL ? "is " : "",
 			   size_format_iec(min_target, target));
 
-	fault_resolve(f, "ask for a pool of at least %s, of which %s are %s (dmg pool create)",
+	fault_resolve(f, "ask for a pool of at least %s, of which %s are %s",
 		      size_format_iec(min_total + MIB, total),
 		      size_format_iec(min_tier + MIB, part), tier);
 	return r;

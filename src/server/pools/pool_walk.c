@@ -129,10 +129,10 @@ check_rank_runs(const struct srv_pools *s, uint32_t rank, struct rpc_status *ret
 	if (m == NULL || m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY ||
 	    m->state == SYS_MEMBER_STARTING)
 		return 0;
-	(void)snprintf(
-	    reason, sizeof(reason),
-	    "rank %u does not run (it is %s); start it with `dmg system start --ranks %u`", rank,
-	    sys_member_state_name(m->state), rank);
+	(void)marks_snprintf(reason, sizeof(reason),
+			     "rank %u does not run (it is %s); " MARK_FIX
+			     "start it: " CMD("dmg system start --ranks %u"),
+			     rank, sys_member_state_name(m->state), rank);
 	rpc_status_from_daos_reason(ret, -DER_UNREACH, reason);
 	return -EHOSTUNREACH;
 }

@@ -28,7 +28,8 @@ srv_error_status(int err, struct fault *f, struct rpc_status *ret)
 		(void)fault_plain(f, err, "%s", strerror(-err));
 	/* Only faults with a code have a resolution on the wire. */
 	if (!fault_is_coded(f) && fault_has_resolution(f) && f->advice[0] == '\0')
-		rpc_status_set(ret, RPC_UNKNOWN, "%s; %s", f->description, f->resolution);
+		rpc_status_set(ret, RPC_UNKNOWN, "%s; " MARK_FIX "%s", f->description,
+			       f->resolution);
 	else
 		rpc_status_from_fault(ret, f);
 }
@@ -79,7 +80,10 @@ srv_resolve_peer_failure(struct fault *f, const char *address, const struct rpc_
 		    "system's CA, and the same allow_insecure",
 		    address);
 	else if (status->code == RPC_UNAVAILABLE || status->code == RPC_DEADLINE_EXCEEDED)
-		fault_resolve(f, "start daos_server at %s, then repeat the command", address);
+		fault_resolve(f,
+			      "start daos_server at %s: " CMD(
+				  "systemctl start daos_server") "; then repeat the command",
+			      address);
 	else
 		fault_resolve(f, "see the log of daos_server at %s", address);
 }

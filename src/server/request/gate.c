@@ -114,8 +114,9 @@ refuse_command(const char *own, const char *caller, struct fault *f)
 		  ": the host belongs to system %s, but the request came from "
 		  "system %s",
 		  own, caller);
-	fault_resolve(f, "the host was left unchanged; check that dmg talks to the system that you "
-			 "mean, then see dmg system health");
+	fault_resolve(f, "the host was left unchanged; " MARK_FIX
+			 "check that dmg talks to the system that you mean, then run: " CMD(
+			     "dmg system health"));
 }
 
 static void
@@ -128,10 +129,13 @@ refuse_host(const char *own, const char *caller, const char *address, struct fau
 	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = "?"),
 		     "name the replicas of system %s in mgmt_svc_replicas of the calling host",
 		     caller);
-	fault_advise(f, ADVICE(INSPECT), "if those were formatted, daos_server ms restore or ms "
-					 "rebuild brings it back (docs/recovery.md)");
+	fault_advise(
+	    f, ADVICE(INSPECT),
+	    "if those were formatted, " CMD_NAME(
+		"daos_server ms restore") " or ms rebuild brings it back (docs/recovery.md)");
 	fault_advise(f, ADVICE(FORGET_SYSTEM, .hosts = "?"),
-		     "only if its data belong to system %s, run daos_server forget-system there",
+		     "only if its data belong to system %s, run this on that host: " CMD_HARM(
+			 FORGET_SYSTEM, "daos_server forget-system"),
 		     own);
 }
 
@@ -230,9 +234,8 @@ check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
 	} else {
 		return true;
 	}
-	fault_resolve(&f,
-		      "the host was left unchanged; dmg system health shows which database each "
-		      "host follows");
+	fault_resolve(&f, "the host was left unchanged; " MARK_FIX
+			  "see which database each host follows: " CMD("dmg system health"));
 	rpc_status_from_fault(ret, &f);
 	return false;
 }
@@ -344,7 +347,10 @@ refuse_in_conflict(struct rpc_status *ret)
 			  "the replicas hold different system databases, and none has a majority");
 	fault_advise(
 	    &f, ADVICE(CHOOSE_REPLICA, .hosts = "?"),
-	    "see what each holds with dmg system health, then run dmg system replica choose HOST");
+	    "see what each holds: " CMD(
+		"dmg system health") "; then keep one, which sets the changes of the others "
+				     "aside: " CMD_HARM(CHOOSE_REPLICA,
+							"dmg system replica choose HOST"));
 	srv_error_status(-EEXIST, &f, ret);
 	return false;
 }

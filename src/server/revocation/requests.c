@@ -164,11 +164,13 @@ refuse_server(const char *address, const char *serial, bool is_replica, struct f
 		     "first install another certificate and key there and reload");
 	if (is_replica)
 		fault_advise(f, ADVICE(REMOVE_REPLICA, .hosts = address),
-			     "if the host was stolen, run dmg system replica remove");
+			     "if the host was stolen, remove it from the replicas: " CMD_HARM(
+				 REMOVE_REPLICA, "dmg system replica remove " HOST_ARG),
+			     address);
 	else
 		fault_advise(f, ADVICE(EXCLUDE_RANKS, .hosts = address),
 			     "only if that host is to be cut off, stop and exclude its ranks, and "
-			     "then run dmg system revoke --force");
+			     "then run " CMD_NAME("dmg system revoke --force"));
 	return -EBADE;
 }
 
@@ -182,8 +184,8 @@ check_caller(const struct srv_waiting_call *w, struct fault *f)
 	(void)fault_plain(f, -EBADE,
 			  "nothing was revoked: this command itself uses the certificate %s of %s",
 			  caller->serial, caller->name);
-	fault_resolve(f, "run it with another administrator's certificate, which daos_server cert "
-			 "issue makes");
+	fault_resolve(f, "run it with another administrator's certificate, which " CMD_NAME(
+			     "daos_server cert issue") " makes");
 	return -EBADE;
 }
 

@@ -120,9 +120,8 @@ what_is_needed_is_said(void **state)
 	assert_true(srv_pool_size(&env, &req, &f) < 0);
 	assert_string_equal(f.description,
 			    "requested SCM capacity is too small (min 16 MiB per target)");
-	assert_string_equal(
-	    f.resolution,
-	    "ask for a pool of at least 8.1 GiB, of which 129 MiB are SCM (dmg pool create)");
+	assert_string_equal(f.resolution,
+			    "ask for a pool of at least 8.1 GiB, of which 129 MiB are SCM");
 }
 
 int
