@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "agent/client_log_private.h"
+#include "common/marks.h"
 #include "common/str.h"
 #include "common/vec.h"
 #include "control/ms.h"
@@ -40,10 +41,11 @@ static void
 batch_finish(struct batch *b, const char *failure)
 {
 	if (failure != NULL)
-		agent_client_log(b->user->uid, LOG_LEVEL_ERROR,
-				 "pool %s: failed to evict %zu handles: %s; run dmg system cleanup "
-				 "for this host when no job uses it",
-				 b->pool.s, b->handles.n, failure);
+		agent_client_log(
+		    b->user->uid, LOG_LEVEL_ERROR,
+		    "pool %s: failed to evict %zu handles: %s; when no job uses this host, close "
+		    "all its handles: " CMD_HARM(EVICT_HANDLES, "dmg system cleanup HOST"),
+		    b->pool.s, b->handles.n, failure);
 	TAILQ_REMOVE(&b->user->batches, b, link);
 	b->user->n_handles -= b->handles.n;
 	vec_fini(&b->handles);

@@ -74,10 +74,11 @@ add_mapped(struct cfg_list *names, const struct cfg_agent *cfg, uid_t uid, struc
 	int                           r;
 
 	if (entry == NULL)
-		return fault_plain(f, -ENOENT,
-				   "uid %u has no name; add it to the user database or to "
-				   "credential_config.client_user_map",
-				   uid);
+		return fault_plain(
+		    f, -ENOENT,
+		    "uid %u has no name; " MARK_FIX
+		    "add it to the user database or to credential_config.client_user_map",
+		    uid);
 	r = add_name(names, entry->user);
 	if (r == 0)
 		r = add_name(names, entry->group);

@@ -30,11 +30,11 @@ ace_compare(const struct ace *a, const struct ace *b)
 static int
 too_large(size_t n, struct fault *f)
 {
-	return fault_plain(
-	    f, -E2BIG,
-	    "an ACL of %zu entries exceeds the limit of %d bytes (at most %d entries, "
-	    "fewer with long names); grant access to groups instead",
-	    n, ACL_BYTES_MAX, ACL_ENTRIES_MAX);
+	return fault_plain(f, -E2BIG,
+			   "an ACL of %zu entries exceeds the limit of %d bytes (at most %d "
+			   "entries, fewer with long names); " MARK_FIX
+			   "grant access to groups instead",
+			   n, ACL_BYTES_MAX, ACL_ENTRIES_MAX);
 }
 
 int
@@ -89,7 +89,8 @@ acl_check(char *const *entries, const size_t *lines, size_t n, struct fault *f)
 
 		if (ace_compare(&v[i - 1].ace, &v[i].ace) != 0)
 			continue;
-		(void)fault_plain(f, -EINVAL, "%s already has an entry (%s %zu); combine the two",
+		(void)fault_plain(f, -EINVAL,
+				  "%s already has an entry (%s %zu); " MARK_FIX "combine the two",
 				  v[i].ace.principal, lines != NULL ? "line" : "number",
 				  lines != NULL ? lines[first] : first + 1);
 		return bad_entry(entries, lines, v[i].index, f);

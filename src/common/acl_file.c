@@ -82,9 +82,9 @@ decode(char *data, size_t len, struct strbuf *text, struct fault *f)
 		return 0;
 	for (char *rest = text->s; next_line(&rest) != NULL;)
 		line++;
-	return fault_plain(f, -EBADMSG,
-			   "line %zu: cannot be read as %s text; save the file as UTF-8",
-			   MAX(line, (size_t)1), encoding != NULL ? encoding : "UTF-8");
+	return fault_plain(
+	    f, -EBADMSG, "line %zu: cannot be read as %s text; " MARK_FIX "save the file as UTF-8",
+	    MAX(line, (size_t)1), encoding != NULL ? encoding : "UTF-8");
 }
 
 static size_t
@@ -122,7 +122,8 @@ check_characters(char *entry, struct fault *f)
 	int                                  r    = to_utf8("UTF-8", entry, strlen(entry), &copy);
 
 	if (r == -EILSEQ)
-		return fault_plain(f, -EBADMSG, "the entry is not UTF-8; save the file as UTF-8");
+		return fault_plain(f, -EBADMSG,
+				   "the entry is not UTF-8; " MARK_FIX "save the file as UTF-8");
 	for (const char *p = entry; *p != '\0'; p++)
 		if ((unsigned char)*p < ' ' || (*p != ' ' && blank_len(p) > 0))
 			return fault_plain(f, -EBADMSG,

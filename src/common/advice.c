@@ -38,17 +38,18 @@ advice_check_first(enum advice_action action, unsigned known)
 
 	if ((unknown & (ADVICE_QUORUM | ADVICE_CURRENT_DATABASE)) != 0)
 		return "further steps must wait until one leader serves the database that all "
-		       "hosts "
-		       "follow: see dmg system replica list, and the errors of dmg system health";
+		       "hosts follow: see " CMD_NAME(
+			   "dmg system replica list") ", and the errors of " CMD_NAME("dmg system "
+										      "health");
 	if ((unknown & ADVICE_ALL_RANKS) != 0)
-		return "bring back or retire the ranks that are down, then run dmg system health "
-		       "again";
+		return "bring back or retire the ranks that are down, then check again: " CMD(
+		    "dmg system health");
 	if ((unknown & ADVICE_NO_SYSTEM) != 0)
 		return "start daos_server on all hosts of the host list, since one may belong to a "
-		       "system; then run dmg system health again";
+		       "system; then check again: " CMD("dmg system health");
 	if ((unknown & (ADVICE_NO_COPY | ADVICE_A_COPY)) != 0)
-		return "any replica may still have the database, so all must answer first; see dmg "
-		       "system replica list";
+		return "any replica may still have the database, so all must answer first; see "
+		       "which do: " CMD("dmg system replica list");
 	return NULL;
 }
 

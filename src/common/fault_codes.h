@@ -7,6 +7,7 @@
  *   errno       what the raising function returns (negated)
  *   resolution  what a person should do when the raising place knows nothing more exact
  *
+ * A resolution here has no action, so it advises no command that destroys or stops: see fault_advise().
  * The description is given where the fault is raised, because it names the file, key, device or rank.
  * No include guard: this file is included once per expansion.
  */
@@ -25,9 +26,9 @@ FAULT_CODE(PRIVILEGED_HELPER_REQUEST_FAILED, 5, "pbin", EPERM,
 FAULT_CODE(SOCKET_FILE_IN_USE, 6, "drpc", EADDRINUSE,
 	   "stop the other daos_server or daos_agent that listens there (a server safely: docs/maintenance.md), or set another socket_dir; delete the socket file if no process listens")
 FAULT_CODE(STORAGE_UNKNOWN, 100, "unknown", EINVAL,
-	   "name the storage that failed in the report; dmg storage scan shows the state of all devices")
+	   "name the storage that failed in the report; this shows the state of all devices: " CMD("dmg storage scan"))
 FAULT_CODE(STORAGE_ALREADY_FORMATTED, 101, "scm", EEXIST,
-	   "keep the data; only if it is not needed, destroy it with dmg storage format --force")
+	   "keep the data; " MARK_OR "only if it is not needed, follow \"Discard the data of one engine\" in docs/repair.md")
 FAULT_CODE(STORAGE_FILESYSTEM_ALREADY_MOUNTED, 102, "unknown", EEXIST,
 	   "unmount the file system with umount before formatting")
 FAULT_CODE(STORAGE_DEVICE_ALREADY_MOUNTED, 103, "scm", EEXIST,
@@ -39,9 +40,9 @@ FAULT_CODE(STORAGE_PATH_ACCESS_DENIED, 105, "storage", EACCES,
 FAULT_CODE(STORAGE_DEVICE_WITH_FS_NO_MOUNTPOINT, 106, "storage", EINVAL,
 	   "create the mount point directory named by scm_mount (mkdir -p) and start daos_server again")
 FAULT_CODE(STORAGE_HUGEPAGES_DISABLED, 107, "storage", ENOTSUP,
-	   "set disable_hugepages: false in the server configuration, or drop the option from the command line; if engines were formatted without hugepages and their data is not needed, run dmg storage format --force")
+	   "set disable_hugepages: false in the server configuration, or drop the option from the command line; " MARK_OR "only if an engine was formatted without hugepages and its data is not needed, follow \"Discard the data of one engine\" in docs/repair.md")
 FAULT_CODE(SCM_UNKNOWN, 200, "scm", EINVAL,
-	   "daos_server scm scan shows what is known about the PMem modules and namespaces")
+	   "see what is known about the PMem modules and namespaces: " CMD("daos_server scm scan"))
 FAULT_CODE(SCM_FORMAT_INVALID_SIZE, 201, "scm", EINVAL,
 	   "set scm_size of the class ram tier to 4 GiB or more, or remove the key to have it computed")
 FAULT_CODE(SCM_FORMAT_INVALID_DEVICE_COUNT, 202, "scm", EINVAL,
@@ -49,7 +50,7 @@ FAULT_CODE(SCM_FORMAT_INVALID_DEVICE_COUNT, 202, "scm", EINVAL,
 FAULT_CODE(SCM_FORMAT_MISSING_MOUNTPOINT, 203, "scm", ENOENT,
 	   "set scm_mount of the SCM tier")
 FAULT_CODE(SCM_FORMAT_MISSING_DEVICE, 204, "scm", ENOENT,
-	   "correct scm_list, or make the namespace with daos_server scm prepare")
+	   "correct scm_list, or make the namespace with " CMD_NAME("daos_server scm prepare"))
 FAULT_CODE(SCM_FORMAT_MISSING_PARAM, 205, "scm", ENOENT,
 	   "set class of the SCM tier to ram, dcpm or dir")
 FAULT_CODE(SCM_FORMAT_CONFLICTING_PARAM, 206, "scm", EINVAL,
@@ -59,15 +60,15 @@ FAULT_CODE(SCM_PATH_ACCESS_DENIED, 207, "unknown", EACCES,
 FAULT_CODE(SCM_DISCOVERY_FAILED, 208, "scm", EIO,
 	   "check the modules with ipmctl show -dimm and their driver with ndctl list, then repeat the scan")
 FAULT_CODE(SCM_DUPLICATES_IN_DEVICE_LIST, 209, "scm", EINVAL,
-	   "name each PMem module once in the device list of the dmg firmware command")
+	   "name each PMem module once in the device list of the " CMD_NAME("dmg firmware") " command")
 FAULT_CODE(SCM_NO_DEVICES_MATCH_FILTER, 210, "scm", EINVAL,
-	   "name modules that dmg storage scan lists, or leave the filter out")
+	   "name modules that " CMD_NAME("dmg storage scan") " lists, or leave the filter out")
 FAULT_CODE(SCM_NO_P_MEM, 211, "storage", EINVAL,
 	   "install PMem modules, or use class ram for the SCM tier")
 FAULT_CODE(SCM_BAD_REGION, 212, "storage", EINVAL,
-	   "run daos_server scm reset, reboot, daos_server scm prepare, reboot, daos_server scm prepare; replace modules that are unhealthy first")
+	   "replace the modules that ipmctl shows as unhealthy; " MARK_OR "to set the PMem up again, which destroys its data, see docs/provisioning.md")
 FAULT_CODE(SCM_INVALID_P_MEM, 213, "storage", EINVAL,
-	   "run daos_server scm reset, reboot, daos_server scm prepare, reboot, daos_server scm prepare")
+	   "look at the namespaces: " CMD("daos_server scm scan") "; " MARK_OR "to set the PMem up again, which destroys its data, see docs/provisioning.md")
 FAULT_CODE(SCM_RAMDISK_LOW_MEM, 214, "storage", ENOMEM,
 	   "free memory, or lower targets, nr_hugepages, system_ram_reserved or scm_size in the server configuration")
 FAULT_CODE(SCM_RAMDISK_BAD_SIZE, 215, "storage", EINVAL,
@@ -75,19 +76,19 @@ FAULT_CODE(SCM_RAMDISK_BAD_SIZE, 215, "storage", EINVAL,
 FAULT_CODE(SCM_CONFIG_TIER_MISSING, 216, "storage", ENOENT,
 	   "add a tier of class ram, dcpm or dir as the first entry of storage and start daos_server again")
 FAULT_CODE(BDEV_UNKNOWN, 300, "bdev", EINVAL,
-	   "dmg storage scan --nvme-health shows the state of the controllers")
+	   "see the state of the controllers: " CMD("dmg storage scan --nvme-health"))
 FAULT_CODE(BDEV_FORMAT_UNKNOWN_CLASS, 301, "bdev", EINVAL,
 	   "set class of the tier to nvme, file or kdev and start daos_server again")
 FAULT_CODE(BDEV_FORMAT_FAILURE, 302, "bdev", EIO,
-	   "if you can correct the device's fault, run dmg storage format again; devices already formatted are kept")
+	   "if you can correct the device's fault, repeat " CMD_NAME("dmg storage format") "; devices already formatted are kept")
 FAULT_CODE(BDEV_BAD_PCI_ADDRESS, 303, "bdev", EINVAL,
-	   "write the address in bdev_list as DDDD:BB:DD.F, as dmg storage scan lists it")
+	   "write the address in bdev_list as DDDD:BB:DD.F, as " CMD_NAME("dmg storage scan") " lists it")
 FAULT_CODE(BDEV_NOT_FOUND, 304, "storage", ENOENT,
-	   "name in bdev_list only addresses that dmg storage scan lists; daos_server nvme prepare makes a device visible")
+	   "name in bdev_list only addresses that " CMD_NAME("dmg storage scan") " lists; to make a device visible, run: " CMD("daos_server nvme prepare"))
 FAULT_CODE(BDEV_DUPLICATES_IN_DEVICE_LIST, 305, "bdev", EINVAL,
-	   "name each device once in the device list of the dmg firmware command")
+	   "name each device once in the device list of the " CMD_NAME("dmg firmware") " command")
 FAULT_CODE(BDEV_NO_DEVICES_MATCH_FILTER, 306, "bdev", EINVAL,
-	   "name controllers that dmg storage scan lists, or leave the filter out")
+	   "name controllers that " CMD_NAME("dmg storage scan") " lists, or leave the filter out")
 FAULT_CODE(BDEV_ACCEL_ENGINE_UNKNOWN, 307, "storage", EINVAL,
 	   "set acceleration.engine to none, spdk or dml and start daos_server again")
 FAULT_CODE(BDEV_CONFIG_OPT_FLAG_UNKNOWN, 308, "storage", EINVAL,
@@ -115,13 +116,13 @@ FAULT_CODE(BDEV_CONFIG_ROLES_NO_CONTROL_METADATA, 318, "storage", EINVAL,
 FAULT_CODE(BDEV_CONFIG_ROLES_WAL_DATA_NO_META, 319, "storage", EINVAL,
 	   "add meta to bdev_roles of the tier, or give wal and data to different tiers")
 FAULT_CODE(SYSTEM_UNKNOWN, 400, "unknown", EINVAL,
-	   "dmg system query shows the members and their states")
+	   "see the members and their states: " CMD("dmg system query -v"))
 FAULT_CODE(SYSTEM_BAD_FAULT_DOMAIN_DEPTH, 401, "system", EINVAL,
-	   "set fault_path to as many levels as the other members have (dmg system query -v) and start daos_server again")
+	   "set fault_path to as many levels as the other members have (" CMD_NAME("dmg system query -v") ") and start daos_server again")
 FAULT_CODE(SYSTEM_POOL_LOCKED, 402, "system", EBUSY,
-	   "repeat the command once the other change of the pool is done; dmg pool list shows its state")
+	   "repeat the command once the other change of the pool is done; this shows its state: " CMD("dmg pool list"))
 FAULT_CODE(SYSTEM_JOIN_REPLACE_RANK_NOT_FOUND, 403, "system", ENOENT,
-	   "compare this host's addresses, fault domain, targets and helpers with dmg system query -v")
+	   "compare this host's addresses, fault domain, targets and helpers with " CMD_NAME("dmg system query -v"))
 FAULT_CODE(CLIENT_UNKNOWN, 500, "client", EINVAL,
 	   "dmg --debug shows the requests that were sent")
 FAULT_CODE(CLIENT_CONFIG_BAD_CONTROL_PORT, 501, "client", EINVAL,
@@ -141,7 +142,7 @@ FAULT_CODE(CLIENT_CONNECTION_CLOSED, 507, "client", ECONNRESET,
 FAULT_CODE(CLIENT_CONNECTION_TIMED_OUT, 508, "client", ETIMEDOUT,
 	   "check that daos_server runs on that host and that no firewall drops its port (default 10001)")
 FAULT_CODE(CLIENT_FORMAT_RUNNING_SYSTEM, 509, "client", EBUSY,
-	   "if a host is new, name it alone: dmg storage format -l HOST")
+	   "if a host is new, name it alone: " CMD("dmg storage format -l HOST"))
 FAULT_CODE(CLIENT_RPC_TIMEOUT, 510, "client", ETIMEDOUT,
 	   "repeat the command; if it times out again, look in control_log_file of the host that is named")
 FAULT_CODE(CLIENT_CONFIG_VMD_IMBALANCE, 511, "client", EINVAL,
@@ -149,58 +150,58 @@ FAULT_CODE(CLIENT_CONFIG_VMD_IMBALANCE, 511, "client", EINVAL,
 FAULT_CODE(SERVER_UNKNOWN, 600, "server", EINVAL,
 	   "control_log_file of the host that is named holds the request and its error")
 FAULT_CODE(SERVER_SCM_UNMANAGED, 601, "server", EINVAL,
-	   "create the directory of scm_mount and mount the file system there by hand, then start the engine with dmg system start")
+	   "create the directory of scm_mount and mount the file system there by hand, then start the engine: " CMD("dmg system start"))
 FAULT_CODE(SERVER_IOMMU_DISABLED, 602, "server", ENOTSUP,
 	   "enable the IOMMU in the firmware and on the kernel command line (intel_iommu=on or amd_iommu=on), or run daos_server as root")
 FAULT_CODE(SERVER_WRONG_SYSTEM, 603, "server", EINVAL,
 	   "set name in daos_control.yml or daos_agent.yml to the name of the running system")
 FAULT_CODE(SERVER_POOL_SCM_TOO_SMALL, 604, "server", ENOSPC,
-	   "ask for a pool of at least that total size and SCM size (dmg pool create --size or --scm-size)")
+	   "ask for a pool of at least that total size and SCM size (" CMD_NAME("dmg pool create --size") " or --scm-size)")
 FAULT_CODE(SERVER_POOL_NVME_TOO_SMALL, 605, "server", ENOSPC,
-	   "ask for a pool of at least that total size and NVMe size (dmg pool create --size or --nvme-size)")
+	   "ask for a pool of at least that total size and NVMe size (" CMD_NAME("dmg pool create --size") " or --nvme-size)")
 FAULT_CODE(SERVER_POOL_INVALID_RANKS, 606, "server", EINVAL,
-	   "name in --ranks only ranks that dmg system query shows as joined")
+	   "name in --ranks only ranks that " CMD_NAME("dmg system query") " shows as joined")
 FAULT_CODE(SERVER_POOL_INVALID_NUM_RANKS, 607, "server", EINVAL,
-	   "set --nranks to at most the number of joined ranks in dmg system query")
+	   "set --nranks to at most the number of joined ranks in " CMD_NAME("dmg system query"))
 FAULT_CODE(SERVER_POOL_INVALID_SERVICE_REPS, 608, "server", EINVAL,
 	   "set --nsvc to an odd number not above that limit")
 FAULT_CODE(SERVER_POOL_DUPLICATE_LABEL, 609, "server", EINVAL,
-	   "choose a label that dmg pool list does not show")
+	   "choose a label that " CMD_NAME("dmg pool list") " does not show")
 FAULT_CODE(SERVER_HARNESS_NOT_STARTED, 610, "server", EAGAIN,
-	   "wait until dmg system query shows the engines of this host, then repeat; control_log_file says why they do not start")
+	   "wait until " CMD_NAME("dmg system query") " shows the engines of this host, then repeat; control_log_file says why they do not start")
 FAULT_CODE(SERVER_DATA_PLANE_NOT_STARTED, 611, "server", EAGAIN,
-	   "start the engine with dmg system start, then repeat; its log_file says why it stopped")
+	   "read in its log_file why the engine stopped, and start it: " CMD("dmg system start") "; then repeat")
 FAULT_CODE(SERVER_INSTANCES_NOT_STOPPED, 612, "server", EBUSY,
-	   "stop the ranks with dmg system stop --ranks and repeat the command")
+	   "repeat the command when the engines of this host are stopped; see docs/maintenance.md")
 FAULT_CODE(SERVER_CONFIG_INVALID_NET_DEV_CLASS, 613, "serverconfig", EINVAL,
-	   "set fabric_iface of all engines to interfaces of one kind (all Ethernet or all InfiniBand); daos_server network scan lists them")
+	   "set fabric_iface of all engines to interfaces of one kind (all Ethernet or all InfiniBand); this lists them: " CMD("daos_server network scan"))
 FAULT_CODE(SERVER_VFIO_DISABLED, 614, "server", ENOTSUP,
 	   "set disable_vfio: false in the server configuration, or run daos_server as root")
 FAULT_CODE(SERVER_POOL_NO_LABEL, 615, "server", EINVAL,
-	   "give the pool a label: dmg pool create LABEL")
+	   "give the pool a label: " CMD("dmg pool create --size SIZE LABEL"))
 FAULT_CODE(SERVER_INCOMPATIBLE_COMPONENTS, 616, "server", EINVAL,
 	   "install the same release of DAOS for both programs")
 FAULT_CODE(SERVER_NO_COMPATIBILITY_INSECURE, 617, "server", EPERM,
 	   "set allow_insecure: false with certificates on both sides, or install exactly the same version")
 FAULT_CODE(SERVER_POOL_HAS_CONTAINERS, 618, "server", EINVAL,
-	   "destroy the containers first; daos container list, or daos_kv cont list, names them")
+	   "destroy the containers first; " CMD_NAME("daos container list") ", or " CMD_NAME("daos_kv cont list") ", names them")
 FAULT_CODE(SERVER_POOL_MEM_RATIO_NO_ROLES, 619, "server", EINVAL,
 	   "leave --mem-ratio out, or set bdev_roles in the server configuration")
 FAULT_CODE(SERVER_BAD_FAULT_DOMAIN_LABELS, 620, "server", EINVAL,
 	   "use the same labels in fault_path (or in the output of fault_cb) on all servers")
 FAULT_CODE(SERVER_JOIN_REPLACE_ENABLED_POOL_RANK, 621, "server", EBUSY,
-	   "check that the rank's storage is mounted; only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, where dmg system exclude first excludes the rank from its pools")
+	   "check that the rank's storage is mounted; " MARK_OR "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, where " CMD_NAME("dmg system exclude") " first excludes the rank from its pools")
 FAULT_CODE(SERVER_RANK_ADMIN_EXCLUDED, 622, "server", EINVAL,
-	   "leave the excluded ranks out, or bring them back with dmg system clear-exclude")
+	   "leave the excluded ranks out, or bring them back: " CMD("dmg system clear-exclude --ranks RANKS"))
 FAULT_CODE(SERVER_TRANSPARENT_HUGEPAGE_ENABLED, 623, "server", EBUSY,
 	   "boot with transparent_hugepage=never on the kernel command line, or set allow_thp: true")
 /* Not in DAOS 2.8. */
 FAULT_CODE(SERVER_OTHER_SYSTEM, 690, "server", EXDEV,
 	   "check that mgmt_svc_replicas names the replicas of the system that the host belongs to")
 FAULT_CODE(SERVER_CONFIG_UNKNOWN, 700, "serverconfig", EINVAL,
-	   "daos_server config check lists every problem of the configuration file")
+	   "list every problem of the configuration file: " CMD("daos_server config check"))
 FAULT_CODE(SERVER_BAD_CONFIG, 701, "serverconfig", EINVAL,
-	   "daos_server config check lists every problem of the configuration file with its line")
+	   "list every problem of the configuration file with its line: " CMD("daos_server config check"))
 FAULT_CODE(SERVER_NO_CONFIG_PATH, 702, "serverconfig", EINVAL,
 	   "name the configuration file with daos_server --config PATH")
 FAULT_CODE(SERVER_CONFIG_BAD_CONTROL_PORT, 703, "serverconfig", EINVAL,
@@ -282,11 +283,11 @@ FAULT_CODE(SERVER_CONFIG_CONTROL_INTERFACE_MISMATCH, 740, "serverconfig", EINVAL
 FAULT_CODE(SPDK_UNKNOWN, 800, "spdk", EINVAL,
 	   "the engine's log_file holds what SPDK reported")
 FAULT_CODE(SPDK_CTRLR_NO_HEALTH, 801, "spdk", EINVAL,
-	   "the device gives no health data; dmg storage scan lists the devices that do")
+	   "the device gives no health data; " MARK_FIX "list the devices that do: " CMD("dmg storage scan"))
 FAULT_CODE(SPDK_BINDING_RET_NULL, 802, "spdk", EINVAL,
-	   "run daos_server nvme reset, then daos_server nvme prepare, and repeat the command")
+	   "while no engine runs on this host, bind the drives anew: " CMD("daos_server nvme reset") "; " CMD("daos_server nvme prepare") "; then repeat the command")
 FAULT_CODE(SPDK_BINDING_FAILED, 803, "spdk", EIO,
-	   "run daos_server nvme reset, then daos_server nvme prepare, and repeat; the engine's log_file holds SPDK's message")
+	   "while no engine runs on this host, bind the drives anew: " CMD("daos_server nvme reset") "; " CMD("daos_server nvme prepare") "; then repeat; the engine's log_file holds SPDK's message")
 FAULT_CODE(SPDK_INVALID_CONFIGURATION, 804, "storage", EINVAL,
 	   "remove daos_nvme.conf of the engine and start daos_server, which writes it anew")
 FAULT_CODE(SECURITY_UNKNOWN, 900, "security", EINVAL,
@@ -302,10 +303,10 @@ FAULT_CODE(CONTROL_METADATA_UNKNOWN, 1000, "controlmetadata", EINVAL,
 FAULT_CODE(CONTROL_METADATA_BAD_FILESYSTEM, 1001, "controlmetadata", EINVAL,
 	   "set control_metadata.path to a directory on a local file system mounted without nosuid")
 FAULT_CODE(SYSTEM_CHECKER_UNKNOWN, 1100, "unknown", EINVAL,
-	   "dmg check query shows the state of the checker")
+	   "see the state of the checker: " CMD("dmg check query"))
 FAULT_CODE(SYSTEM_CHECKER_INVALID_MEMBER_STATES, 1101, "checker", EINVAL,
-	   "stop the system with dmg system stop, or exclude members that cannot be reached, then repeat")
+	   "repeat when every member is stopped or excluded; this shows their states: " CMD("dmg system query -v"))
 FAULT_CODE(SYSTEM_CHECKER_NOT_ENABLED, 1102, "checker", EBUSY,
-	   "enable the checker with dmg check enable")
+	   "enable the checker with: " CMD("dmg check enable"))
 FAULT_CODE(SYSTEM_CHECKER_ENABLED, 1103, "checker", EBUSY,
-	   "disable the checker with dmg check disable")
+	   "disable the checker with: " CMD("dmg check disable"))

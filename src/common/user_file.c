@@ -13,6 +13,7 @@
 
 #include "common/fd_io.h"
 #include "common/fs.h"
+#include "common/marks.h"
 
 int
 user_file_descriptor(const char *path, int dash_fd)
@@ -93,7 +94,8 @@ user_file_write(const char *path, const void *data, size_t len, bool keep_existi
 const char *
 user_file_strerror(int err)
 {
-	return err == -ENODATA ? "no program writes to this FIFO; start its writer first"
+	return err == -ENODATA ? "no program writes to this FIFO; " MARK_FIX
+				 "start its writer first"
 			       : strerror(-err);
 }
 

@@ -57,7 +57,7 @@ check_name(struct check *c)
 		       SYSTEM_NAME_MAX);
 	if (str_empty(c->cfg->runtime_dir))
 		report(c, CFG_ERROR, "runtime_dir",
-		       "runtime_dir is empty; name a directory or remove the key");
+		       "runtime_dir is empty; " MARK_FIX "name a directory or remove the key");
 }
 
 static void
@@ -87,7 +87,7 @@ check_access_points(struct check *c)
 		       f.description);
 	else if (cfg->hosts.n == 0)
 		report(c, CFG_ERROR, "access_points",
-		       "access_points is empty; list the hosts of mgmt_svc_replicas");
+		       "access_points is empty; " MARK_FIX "list the hosts of mgmt_svc_replicas");
 }
 
 static void
@@ -144,8 +144,9 @@ read_duration(struct check *c, const char *key, const char *text, uint64_t *ret_
 		return;
 	}
 	*ret_ms = (ns + 999999) / 1000000;
-	report(c, CFG_NOTICE, key, "%s has no unit, so it means nanoseconds; write %ss or %sm",
-	       text, text, text);
+	report(c, CFG_NOTICE, key,
+	       "%s has no unit, so it means nanoseconds; " MARK_FIX "write %ss or %sm", text, text,
+	       text);
 }
 
 static void
@@ -183,8 +184,8 @@ check_mapped_user(struct check *c, const struct cfg_mapped_user *entry)
 
 	(void)snprintf(key, sizeof(key), "credential_config.client_user_map.%.60s", entry->key);
 	if (!str_eq(entry->key, DEFAULT_USER) && str_to_u32(entry->key, 10, &uid) < 0)
-		report(c, CFG_ERROR, key, "invalid uid %.60s; write a number or default",
-		       entry->key);
+		report(c, CFG_ERROR, key,
+		       "invalid uid %.60s; " MARK_FIX "write a number or default", entry->key);
 	else if (uid == UINT32_MAX)
 		report(c, CFG_ERROR, key, "uid %u is reserved", uid);
 	else if (cfg_agent_mapped_user(c->cfg, str_eq(entry->key, DEFAULT_USER) ? UINT32_MAX
@@ -221,9 +222,9 @@ check_ignored(struct check *c)
 		       "least");
 	if (cfg->provideridx > 0)
 		report(c, CFG_NOTICE, "provideridx",
-		       "provideridx %" PRIu32
-		       " names a secondary provider; servers of DAOS 2.8 have "
-		       "none, so every client would fail; remove the key",
+		       "provideridx %" PRIu32 " names a secondary provider; servers of DAOS 2.8 "
+					      "have none, so every client would fail; " MARK_FIX
+		       "remove the key",
 		       cfg->provideridx);
 }
 

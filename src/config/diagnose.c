@@ -129,12 +129,13 @@ diagnose_line(struct cursor text, size_t number, yaml_mark_t *ret, struct fault 
 	if (cfg_is_template(line.text)) {
 		(void)fault_plain(f, -EINVAL, CFG_TEMPLATE_TEXT);
 	} else if (str_starts(line.text, "<<<<<<<") || str_starts(line.text, ">>>>>>>")) {
-		(void)fault_plain(f, -EINVAL, "a merge conflict marker; resolve the conflict");
+		(void)fault_plain(f, -EINVAL,
+				  "a merge conflict marker; " MARK_FIX "resolve the conflict");
 	} else if (str_starts(line.text + column, "```")) {
-		(void)fault_plain(f, -EINVAL, "a Markdown code fence; remove the line");
+		(void)fault_plain(f, -EINVAL, "a Markdown code fence; " MARK_FIX "remove the line");
 	} else if (line.lookalike != 0) {
 		column = line.lookalike_column;
-		(void)fault_plain(f, -EINVAL, "%s (U+%04X); retype it in ASCII",
+		(void)fault_plain(f, -EINVAL, "%s (U+%04X); " MARK_FIX "retype it in ASCII",
 				  lookalike_name(line.lookalike), line.lookalike);
 	} else {
 		return false;
@@ -151,13 +152,14 @@ diagnose_encoding(struct cursor c, const yaml_parser_t *parser, struct fault *f)
 	while (c.p < c.end)
 		(void)next_char(&c);
 	if (!str_starts(parser->problem, "control characters"))
-		(void)fault_plain(f, -EINVAL, "%s; save the file as UTF-8", parser->problem);
+		(void)fault_plain(f, -EINVAL, "%s; " MARK_FIX "save the file as UTF-8",
+				  parser->problem);
 	else if (parser->problem_value == 0)
 		(void)fault_plain(f, -EINVAL,
-				  "a NUL byte, as in binary files and in UTF-16 without a "
-				  "byte order mark; save the file as UTF-8");
+				  "a NUL byte, as in binary files and in UTF-16 without a byte "
+				  "order mark; " MARK_FIX "save the file as UTF-8");
 	else
-		(void)fault_plain(f, -EINVAL, "control character U+%04X; remove it",
+		(void)fault_plain(f, -EINVAL, "control character U+%04X; " MARK_FIX "remove it",
 				  (unsigned)parser->problem_value);
 	return c.at;
 }
@@ -214,7 +216,7 @@ cfg_diagnose_syntax(const char *text, size_t len, const yaml_parser_t *parser,
 			last->style == YAML_DOUBLE_QUOTED_SCALAR_STYLE))
 		return blame(last->start, open_quote, f);
 	if (at.column < LINE_CHARS && line.text[at.column] == '\t')
-		return blame(at, "a tab; indent with spaces", f);
+		return blame(at, "a tab; " MARK_FIX "indent with spaces", f);
 	if (diagnose_line(c, at.line, &at, f) ||
 	    (runs_on && diagnose_line(c, last->start.line, &at, f)))
 		return at;
@@ -253,28 +255,31 @@ cfg_diagnose_scalar(const yaml_node_t *node, struct fault *f)
 	if (str_eq((const char *)node->tag, CFG_TAG_LITERAL))
 		return false;
 	if (str_starts(text, "$ANSIBLE_VAULT"))
-		return fault_plain(f, -EINVAL, "encrypted text; decrypt it with ansible-vault") < 0;
+		return fault_plain(f, -EINVAL,
+				   "encrypted text; " MARK_FIX "decrypt it with ansible-vault") < 0;
 	if (cfg_is_template(text))
 		return fault_plain(f, -EINVAL,
 				   CFG_TEMPLATE_TEXT ", or write !!str before literal text") < 0;
 	if ((style == YAML_LITERAL_SCALAR_STYLE || style == YAML_FOLDED_SCALAR_STYLE) &&
 	    str_ends(text, "\n"))
 		return fault_plain(f, -EINVAL,
-				   "the value ends in a line break; start it with >- or |-") < 0;
+				   "the value ends in a line break; " MARK_FIX
+				   "start it with >- or |-") < 0;
 	if (style != YAML_PLAIN_SCALAR_STYLE)
 		return false;
 	if (str_starts(text, "u'") && str_ends(text, "'"))
 		return fault_plain(f, -EINVAL,
-				   "a Python string literal; remove the u before the quote") < 0;
+				   "a Python string literal; " MARK_FIX
+				   "remove the u before the quote") < 0;
 	while (c.p < c.end) {
 		uint32_t value = next_char(&c);
 
 		if (lookalike_name(value) != NULL)
-			return fault_plain(
-				   f, -EINVAL,
-				   "the text contains %s (U+%04X); retype it in ASCII, or put the "
-				   "text in ASCII quotes if the character is intended",
-				   lookalike_name(value), value) < 0;
+			return fault_plain(f, -EINVAL,
+					   "the text contains %s (U+%04X); " MARK_FIX
+					   "retype it in ASCII, or put the text in ASCII quotes if "
+					   "the character is intended",
+					   lookalike_name(value), value) < 0;
 	}
 	return false;
 }

@@ -153,8 +153,10 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 
 	if (p->n == 0)
 		return fault_plain(f, -ENODEV,
-				   "there is no prepared PMem: run daos_server scm prepare, or use "
-				   "--use-tmpfs-scm");
+				   "there is no prepared PMem: " MARK_FIX
+				   "use --use-tmpfs-scm; " MARK_OR
+				   "or prepare it, which destroys its content: " CMD_HARM(
+				       RESET_PMEM, "daos_server scm prepare"));
 	if (p->n < p->engines)
 		return fault_plain(f, -ENODEV,
 				   "%u engines need %s on as many NUMA nodes, but %zu ha%s some",
@@ -170,8 +172,8 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 	if (kept < p->engines)
 		return fault_plain(
 		    f, -ENODEV,
-		    "NUMA node %u has no NVMe drive, but each of %u engine%s needs one; try "
-		    "--scm-only%s",
+		    "NUMA node %u has no NVMe drive, but each of %u engine%s needs one; " MARK_FIX
+		    "try --scm-only%s",
 		    poor, p->engines, p->engines == 1 ? "" : "s", or_fewer(p));
 	kept = 0;
 	for (size_t i = 0; i < p->n; i++) {
@@ -251,13 +253,13 @@ no_provider(const struct plan *p, struct fault *f)
 	bool named = !str_empty(p->opts->provider);
 	bool ether = p->opts->net_class == 1;
 
-	return fault_plain(
-	    f, -ENODEV,
-	    "no fabric provider%s%s has an %s interface on each of the %u NUMA node%s needed; try "
-	    "--net-class %s%s%s",
-	    named ? " " : "", named ? p->opts->provider : "", ether ? "Ethernet" : "InfiniBand",
-	    p->engines, p->engines == 1 ? "" : "s", ether ? "infiniband" : "ethernet",
-	    named ? " or another --net-provider" : "", or_fewer(p));
+	return fault_plain(f, -ENODEV,
+			   "no fabric provider%s%s has an %s interface on each of the %u NUMA "
+			   "node%s needed; " MARK_FIX "try --net-class %s%s%s",
+			   named ? " " : "", named ? p->opts->provider : "",
+			   ether ? "Ethernet" : "InfiniBand", p->engines,
+			   p->engines == 1 ? "" : "s", ether ? "infiniband" : "ethernet",
+			   named ? " or another --net-provider" : "", or_fewer(p));
 }
 
 /* Best provider first, then most drives, then the lowest nodes. */
@@ -372,7 +374,8 @@ share_ssds(struct plan *p, struct fault *f)
 
 	if (r == 0 && count == 0)
 		return fault_plain(f, -ENODEV,
-				   "there are %zu NVMe drives or VMDs for %u engine%s; try --scm-only%s",
+				   "there are %zu NVMe drives or VMDs for %u engine%s; " MARK_FIX
+				   "try --scm-only%s",
 				   spare.n, p->engines, p->engines == 1 ? "" : "s", or_fewer(p));
 	for (size_t i = 0; r == 0 && i < p->n; i++) {
 		_cleanup_(pci_set_fini) struct pci_set own = PCI_SET_INIT;
@@ -581,7 +584,8 @@ list_replicas(const char *text, struct cfg_list *hosts, struct fault *f)
 		r    = item != NULL ? add_replica_item(str_trim(item), hosts, f) : -ENOMEM;
 		if (r == 0 && hosts->n > CFG_REPLICAS_MAX)
 			r = fault_plain(f, -EINVAL,
-					"--ms-replicas names more than %d hosts; use 3, 5 or 7",
+					"--ms-replicas names more than %d hosts; " MARK_FIX
+					"use 3, 5 or 7",
 					CFG_REPLICAS_MAX);
 		if (r < 0 || text[len] == '\0')
 			return r;
@@ -657,11 +661,12 @@ fit_memory(const struct plan *p, const struct strbuf *text, struct cfg_server *c
 	(void)cfg_server_free(trial);
 	if (r != -EINVAL)
 		return r;
-	return fault_plain(f, -ENODEV,
-			   "%" PRIu64 " MiB of memory are too little for the ramdisks and hugepages "
-			   "of %u engine%s; try PMem or --scm-only%s",
-			   host.mem_total_kib / 1024, p->engines, p->engines == 1 ? "" : "s",
-			   or_fewer(p));
+	return fault_plain(
+	    f, -ENODEV,
+	    "%" PRIu64
+	    " MiB of memory are too little for the ramdisks and hugepages of %u engine%s; " MARK_FIX
+	    "try PMem or --scm-only%s",
+	    host.mem_total_kib / 1024, p->engines, p->engines == 1 ? "" : "s", or_fewer(p));
 }
 
 static int

@@ -95,24 +95,25 @@ cfg_problems_first_error(const struct cfg_problems *p)
 	return NULL;
 }
 
-/* All texts of the parse stage as upstream's decoder joins them. */
+/* All texts of the parse stage as upstream's decoder joins them. Only a single one keeps its fix apart. */
 static void
 add_decoder_texts(const struct cfg_problems *p, struct strbuf *out)
 {
-	bool first = true;
+	size_t n = 0, added = 0;
 
+	for (size_t i = 0; i < p->n; i++)
+		n += p->v[i].severity == CFG_ERROR && p->v[i].stage == CFG_STAGE_PARSE;
 	for (size_t i = 0; i < p->n; i++) {
 		const struct cfg_problem *q = &p->v[i];
 
 		if (q->severity != CFG_ERROR || q->stage != CFG_STAGE_PARSE)
 			continue;
-		strbuf_add(out, first ? "" : "; ");
+		strbuf_add(out, added++ == 0 ? "" : "; " MARK_REASON);
 		if (q->line > 0)
 			strbuf_addf(out, "line %u: ", q->line);
-		strbuf_add(out, q->fault.description);
+		(n == 1 ? strbuf_add : marks_add_stripped)(out, q->fault.description);
 		if (q->suggestion != NULL)
 			strbuf_addf(out, " (%s)", q->suggestion);
-		first = false;
 	}
 }
 
@@ -136,7 +137,7 @@ cfg_problems_summary(const struct cfg_problems *p, struct fault *f)
 		break;
 	case CFG_STAGE_PARSE:
 		strbuf_addf(&out, "failed to load config from %s: parse of \"%s\" failed%s: ", file,
-			    file, q->key[0] != '\0' ? "; " PARSE_HINT : "");
+			    file, q->key[0] != '\0' ? "; " MARK_REASON PARSE_HINT : "");
 		if (q->fault.code != FAULT_UNKNOWN)
 			strbuf_add(&out, fault_format(&q->fault, text, sizeof(text)));
 		else

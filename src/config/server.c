@@ -36,7 +36,7 @@ cfg_find_in_config_dirs(const char *name, const char *option, char **ret_path, s
 		if (i == 0 || !str_eq(dirs[i], dirs[0]))
 			strbuf_addf(&tried, "%s%s", i > 0 ? ", " : "", dirs[i]);
 	}
-	return fault_plain(f, -ENOENT, "no %s in %s; name one with %s", name,
+	return fault_plain(f, -ENOENT, "no %s in %s; " MARK_FIX "name one with %s", name,
 			   strbuf_str(&tried), option);
 }
 
@@ -164,15 +164,16 @@ resolve_replicas(struct cfg_server *cfg, struct cfg_problems *problems)
 	struct fault f = FAULT_INIT;
 
 	if (cfg->access_points.n > 0 && cfg->mgmt_svc_replicas.n > 0) {
-		(void)fault_plain(&f, -EINVAL,
-				  "access_points is deprecated and mgmt_svc_replicas is set; "
-				  "remove access_points");
+		(void)fault_plain(
+		    &f, -EINVAL,
+		    "access_points is deprecated and mgmt_svc_replicas is set; " MARK_FIX
+		    "remove access_points");
 		return add_load_problem(cfg, problems, CFG_ERROR, "access_points", &f);
 	}
 	if (cfg->access_points.n > 0) {
-		(void)fault_plain(
-		    &f, -EINVAL,
-		    "access_points is deprecated; please use mgmt_svc_replicas instead");
+		(void)fault_plain(&f, -EINVAL,
+				  "access_points is deprecated; " MARK_FIX
+				  "please use mgmt_svc_replicas instead");
 		cfg->mgmt_svc_replicas = cfg->access_points;
 		cfg->access_points     = (struct cfg_list){0};
 		return add_load_problem(cfg, problems, CFG_NOTICE, "access_points", &f);

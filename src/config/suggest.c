@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "common/marks.h"
 #include "config/config_private.h"
 
 static const struct {
@@ -13,7 +14,7 @@ static const struct {
     {"enable_vmd", "the key was removed; use disable_vmd with the opposite value"},
     {"user_name", "the key was removed; engines run as the user of daos_server"},
     {"group_name", "the key was removed; engines run as the group of daos_server"},
-    {"recreate_superblocks", "the key was removed; use dmg storage format"},
+    {"recreate_superblocks", "the key was removed; use " CMD_NAME("dmg storage format")},
     {"bdev_include", "the key was removed; delete it and name the drives in each bdev_list"},
     {"crt_ctx_share_addr", "the key was removed; delete it, nothing replaces it"},
     {"rank", "the key was removed; delete it, the system assigns ranks when engines join"},

@@ -68,8 +68,9 @@ add_binary(yaml_document_t *doc, const char *text, struct fault *f)
 		strbuf_add_char(&out, (char)(bits >> n_bits & 0x7f));
 	}
 	if (text[strspn(text, "= \n")] != '\0')
-		return fault_plain(
-		    f, -EINVAL, "the !!binary value is not ASCII text in base64; write it as text");
+		return fault_plain(f, -EINVAL,
+				   "the !!binary value is not ASCII text in base64; " MARK_FIX
+				   "write it as text");
 	if (strbuf_error(&out) < 0)
 		return -ENOMEM;
 	return add_node(doc, CFG_TAG_LITERAL, strbuf_str(&out), out.len,
@@ -95,8 +96,8 @@ cfg_tag_add_scalar(yaml_document_t *doc, const yaml_event_t *e, struct fault *f)
 		return add_binary(doc, text, f);
 	if (str_starts(tag, "!vault"))
 		return fault_plain(f, -EINVAL,
-				   "the value is encrypted (!vault); deploy it through a "
-				   "template, so that Ansible decrypts it");
+				   "the value is encrypted (!vault); " MARK_FIX
+				   "deploy it through a template, so that Ansible decrypts it");
 	scalar_resolve(text, true, &value);
 	if (value.kind == SCALAR_NULL)
 		style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;

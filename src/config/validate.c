@@ -59,9 +59,9 @@ rule_hotplug_alias(struct cfg_check *c)
 	}
 	cfg->disable_hotplug = cfg->enable_hotplug == CFG_TRUE ? CFG_FALSE : CFG_TRUE;
 	cfg->enable_hotplug  = CFG_UNSET;
-	(void)fault_plain(
-	    &f, -EINVAL,
-	    "enable_hotplug is deprecated; please use disable_hotplug instead (false by default)");
+	(void)fault_plain(&f, -EINVAL,
+			  "enable_hotplug is deprecated; " MARK_FIX
+			  "please use disable_hotplug instead (false by default)");
 	cfg_check_notice(c, "enable_hotplug", &f);
 }
 

@@ -95,7 +95,8 @@ check_engine(struct cfg_check *c, size_t index)
 	const struct cfg_engine *e      = &c->cfg->engines[index];
 	const char              *shared = c->cfg->fabric.provider;
 	const struct ignorable   rows[] = {
-            {"modules", !str_empty(e->modules), "use the option --modules of daos_server start"},
+            {"modules", !str_empty(e->modules),
+	       "use the option --modules of " CMD_NAME("daos_server start")},
             {"provider", !str_empty(shared) && !str_eq(e->fabric.provider, shared),
 	       "all engines use the provider of the top level"},
             {"pinned_numa_node", e->pinned_numa_node.set && uses_first_core(c->cfg),

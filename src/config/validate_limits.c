@@ -37,7 +37,7 @@ check_counts(struct cfg_check *c)
 	if (cfg->mgmt_svc_replicas.n > CFG_REPLICAS_MAX) {
 		(void)fault_plain(&f, -EINVAL,
 				  "mgmt_svc_replicas names %zu hosts, but at most %d replicas are "
-				  "supported; use 3, 5 or 7",
+				  "supported; " MARK_FIX "use 3, 5 or 7",
 				  cfg->mgmt_svc_replicas.n, CFG_REPLICAS_MAX);
 		report_tolerated(c, "mgmt_svc_replicas", &f);
 	}

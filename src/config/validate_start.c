@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/marks.h"
 #include "config/config_private.h"
 
 static void _printf_(3, 4) refuse(struct cfg_check *c, const char *key, const char *format, ...)
@@ -15,7 +16,7 @@ static void _printf_(3, 4) refuse(struct cfg_check *c, const char *key, const ch
 	va_list      ap;
 
 	va_start(ap, format);
-	(void)vsnprintf(f.description, sizeof(f.description), format, ap);
+	(void)marks_vsnprintf(f.description, sizeof(f.description), format, ap);
 	va_end(ap);
 	cfg_check_report(c, key, NULL, &f);
 }
@@ -31,7 +32,8 @@ check_provider(struct cfg_check *c)
 	else if (c->cfg->n_engines > 0 && !str_empty(name) && !str_starts(name, "ofi+") &&
 		 !str_starts(name, "ucx+"))
 		refuse(c, "provider",
-		       "there is no fabric provider \"%.60s\"; use one such as ofi+tcp", name);
+		       "there is no fabric provider \"%.60s\"; " MARK_FIX "use one such as ofi+tcp",
+		       name);
 }
 
 static void
@@ -89,7 +91,8 @@ cfg_check_start(struct cfg_check *c)
 	if (key != NULL)
 		cfg_check_report(c, key, NULL, &f);
 	if (str_empty(c->cfg->socket_dir))
-		refuse(c, "socket_dir", "socket_dir is empty; name a directory or remove the key");
+		refuse(c, "socket_dir",
+		       "socket_dir is empty; " MARK_FIX "name a directory or remove the key");
 	check_provider(c);
 	check_ports(c);
 	check_replicas(c);

@@ -209,5 +209,5 @@ dev_claim_refusal(const char *kind, const char *addr, const char *driver, const 
 {
 	return str_format("%s %s stays with %s: %s%s%s", kind, addr,
 			  dev_is_user_driver(driver) ? driver : "the kernel", why->description,
-			  why->resolution[0] ? "; " : "", why->resolution);
+			  why->resolution[0] ? "; " MARK_FIX : "", why->resolution);
 }

@@ -185,8 +185,8 @@ dev_drive_describe_failure(const struct dev_drive *d, const struct fault *why,
 	ret->pci_type  = strdup(d->addr.behind_vmd ? "vmd" : "pci");
 	ret->dev_state = strdup("UNKNOWN");
 	ret->led_state = strdup("NA");
-	ret->info =
-	    str_format("%s%s%s", why->description, why->resolution[0] ? "; " : "", why->resolution);
+	ret->info = str_format("%s%s%s", why->description, why->resolution[0] ? "; " MARK_FIX : "",
+			       why->resolution);
 	return ret->pci_addr && ret->pci_type && ret->dev_state && ret->led_state && ret->info
 		   ? 0
 		   : -ENOMEM;

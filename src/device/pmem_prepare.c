@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "claim.h"
+#include "common/advice.h"
 #include "common/str.h"
 #include "common/uuid.h"
 #include "ipmctl.h"
@@ -353,11 +354,16 @@ refuse_unmapped(struct ndctl_dimm *d, struct fault *f)
 			       "PMem region on socket %d is unhealthy: the firmware could not map module %s",
 			       socket, ndctl_dimm_get_unique_id(d) ?: ndctl_dimm_get_devname(d));
 
-	fault_resolve(f,
-		      "check the modules of socket %d (ipmctl show -dimm) and reboot. If their data "
-		      "may be lost, run daos_server scm reset --socket %d and reboot. To prepare "
-		      "only another socket, give it with --socket",
-		      socket, socket);
+	fault_advise(
+	    f, ADVICE(INSPECT, .hosts = ADVICE_THIS_HOST),
+	    "check the modules of socket %d: " CMD(
+		"ipmctl show -dimm") "; then reboot. " MARK_FIX
+				     "To prepare only another socket, give it with --socket",
+	    socket);
+	fault_advise(f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST),
+		     "Only if their data may be lost, run " CMD_HARM(
+			 RESET_PMEM, "daos_server scm reset --socket %d") " and reboot",
+		     socket);
 	return r;
 }
 
@@ -434,7 +440,12 @@ dev_pmem_check_dax(const struct dev_env *env, const struct pbin_scm_scan_resp *f
 		    "PMem is in an invalid state: namespace %s (%s) cannot be mounted with "
 		    "dax",
 		    n->name, n->blockdev);
-		fault_resolve(f, "run daos_server scm reset, then daos_server scm prepare");
+		fault_advise(
+		    f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST),
+		    "destroy all data on the PMem: " CMD_HARM(
+			RESET_PMEM,
+			"daos_server scm reset") "; then: " CMD_HARM(RESET_PMEM,
+								     "daos_server scm prepare"));
 		return r;
 	}
 	return 0;

@@ -3,6 +3,7 @@
  */
 #include "pmem_state.h"
 
+#include "common/advice.h"
 #include "common/str.h"
 
 #define ALIGN (2 * MIB)
@@ -57,6 +58,18 @@ dev_pmem_state(const struct pmem_region *regions, size_t n)
 	return s;
 }
 
+#define START_OVER                                                                                 \
+	"destroy all data on the PMem: " CMD_HARM(                                                 \
+	    RESET_PMEM,                                                                            \
+	    "daos_server scm reset") "; reboot, then prepare it: " CMD_HARM(RESET_PMEM,            \
+									    "daos_server scm "     \
+									    "prepare") "; "        \
+										       "reboot, "  \
+										       "and "      \
+										       "prepare "  \
+										       "it once "  \
+										       "more"
+
 int
 dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f)
 {
@@ -66,18 +79,15 @@ dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f)
 		const char         *cure;
 	} rows[] = {
 	    {PBIN_SCM_NOT_INTERLEAVED, "is in non-interleaved mode which is unsupported",
-	     "run daos_server scm reset, reboot, run daos_server scm prepare, reboot and run it "
-	     "again"},
-	    {PBIN_SCM_NOT_HEALTHY, "is unhealthy",
-	     "replace the faulty modules, then run daos_server scm reset, reboot, run daos_server "
-	     "scm "
-	     "prepare, reboot and run it again"},
+	     START_OVER},
+	    {PBIN_SCM_NOT_HEALTHY, "is unhealthy", "replace the faulty modules, then " START_OVER},
 	    {PBIN_SCM_PARTIAL_FREE_CAPACITY, "only has partial capacity free",
-	     "run daos_server scm reset, then daos_server scm prepare; no reboot is needed between "
-	     "them"},
-	    {PBIN_SCM_UNKNOWN_MODE, "has an unsupported persistent memory type",
-	     "run daos_server scm reset, reboot, run daos_server scm prepare, reboot and run it "
-	     "again"},
+	     "destroy all data on the PMem: " CMD_HARM(
+		 RESET_PMEM,
+		 "daos_server scm reset") "; then, without a reboot: " CMD_HARM(RESET_PMEM,
+										"daos_server scm "
+										"prepare")},
+	    {PBIN_SCM_UNKNOWN_MODE, "has an unsupported persistent memory type", START_OVER},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -87,7 +97,7 @@ dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f)
 			continue;
 		r = fault_set(f, FAULT_SCM_BAD_REGION, "PMem region on socket %lld %s",
 			      (long long)s->socket_id.value, rows[i].what);
-		fault_resolve(f, "%s", rows[i].cure);
+		fault_advise(f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST), "%s", rows[i].cure);
 		return r;
 	}
 	return 0;
@@ -111,9 +121,7 @@ dev_pmem_verify(const struct pbin_scm_socket *s, size_t want, size_t have, struc
 	r = fault_set(f, FAULT_SCM_INVALID_P_MEM,
 		      "PMem is in an invalid state: unexpected num namespaces, want %zu got %zu",
 		      want, have);
-	fault_resolve(
-	    f, "run daos_server scm reset, reboot, run daos_server scm prepare, reboot and run "
-	       "it again");
+	fault_advise(f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST), START_OVER);
 	return r;
 }
 

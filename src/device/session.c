@@ -43,8 +43,9 @@ unreachable(const struct dev_drive *d, struct fault *f)
 			      d->text, d->driver[0] ? "driver " : "no driver", d->driver,
                           user ? ", and the module for SPDK is not installed" : "");
 
-	fault_resolve(f, "give the drive back to the kernel: daos_server nvme reset %s%s", d->text,
-		      user ? "; or install " DEV_MODULE_INSTALLED : "");
+	fault_resolve(f,
+		      "give the drive back to the kernel: " CMD("daos_server nvme reset " ARG) "%s",
+		      d->text, user ? "; or install " DEV_MODULE_INSTALLED : "");
 	return r;
 }
 

@@ -94,8 +94,8 @@ start_env(struct fault *f)
 	fault_resolve(f,
 		      rc == -ENOTSUP
 			  ? "use an SPDK that was built for this host's processor (--target-arch)"
-			  : "allocate hugepages with daos_server nvme prepare, or end other "
-			    "programs that use them");
+			  : "end other programs that use hugepages, or allocate more: " CMD(
+				"daos_server nvme prepare"));
 	return r;
 }
 
@@ -177,11 +177,10 @@ attach(const struct dev_drive *d, void **ret_ctrl, struct fault *f)
 	}
 	r = fault_set(f, FAULT_SPDK_BINDING_FAILED, "SPDK cannot attach drive %s (driver %s)",
 		      d->text, d->driver);
-	fault_resolve(
-	    f,
-	    "end what else uses the drive, or give it back to the kernel: daos_server nvme "
-	    "reset %s",
-	    d->text);
+	fault_resolve(f,
+		      "end what else uses the drive, or give it back to the kernel: " CMD(
+			  "daos_server nvme reset " ARG),
+		      d->text);
 	return r;
 }
 

@@ -105,7 +105,8 @@ clear_stale(const char *path, struct fault *f)
 			   ? 0
 			   : fault_plain(f, -errno, "socket %s: %s", path, strerror(errno));
 	if (!S_ISSOCK(st.st_mode))
-		return fault_plain(f, -EEXIST, "%s exists and is not a socket; move it away", path);
+		return fault_plain(f, -EEXIST,
+				   "%s exists and is not a socket; " MARK_FIX "move it away", path);
 	r = drpc_socket_connect(path, &fd);
 	if (r == 0 || r == -EAGAIN ||
 	    r == -EPROTOTYPE) /* alive, or alive and speaking something else */

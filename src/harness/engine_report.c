@@ -37,10 +37,11 @@ har_output_summary(const struct output_ring *o, struct strbuf *b)
 
 		if (line == NULL)
 			continue;
-		strbuf_addf(b, "%s%.200s", n++ == 0 ? "; its last output: " : " | ", line);
+		strbuf_addf(b, "%s%.200s", n++ == 0 ? "; " MARK_REASON "its last output: " : " | ",
+			    line);
 	}
 	if (n == 0)
-		strbuf_add(b, "; it printed nothing");
+		strbuf_add(b, "; " MARK_REASON "it printed nothing");
 }
 
 void

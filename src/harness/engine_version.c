@@ -90,8 +90,8 @@ static enum har_engine_version
 unknown(const char *name, struct fault *f)
 {
 	(void)fault_plain(f, -ENODATA,
-			  "the DAOS version of engine program %s cannot be determined; make sure "
-			  "that the engine is " SUPPORTED_SERIES " or later",
+			  "the DAOS version of engine program %s cannot be determined; " MARK_FIX
+			  "make sure that the engine is " SUPPORTED_SERIES " or later",
 			  name);
 	return HAR_ENGINE_VERSION_UNKNOWN;
 }

@@ -501,11 +501,10 @@ har_instance_joined(struct har_instance *i, const struct har_join_result *res)
 	if (res->state == HAR_JOIN_OUT) {
 		fault_plain(&f, -EPERM, "engine %u: rank %u is excluded from the system", i->idx,
 			    res->rank);
-		fault_resolve(
-		    &f,
-		    "clear the exclusion with `dmg system clear-exclude --ranks %u`, then "
-		    "start the rank",
-		    res->rank);
+		fault_resolve(&f,
+			      "clear the exclusion: " CMD(
+				  "dmg system clear-exclude --ranks %u") "; then start the rank",
+			      res->rank);
 		start_failed(i, &f);
 		return;
 	}

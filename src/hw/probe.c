@@ -138,9 +138,10 @@ probe_spawn(struct loop *l, struct hw_probe *p, const struct hw_probe_opts *opts
 		r               = loop_child_start(l, &child_opts, &p->child);
 	}
 	if (r < 0)
-		return fault_plain(f, r, "cannot start %s: %s; install it beside %s or on PATH",
-				   opts->program ? opts->program : PROBE_NAME, strerror(-r),
-				   program_invocation_short_name);
+		return fault_plain(
+		    f, r, "cannot start %s: %s; " MARK_FIX "install it beside %s or on PATH",
+		    opts->program ? opts->program : PROBE_NAME, strerror(-r),
+		    program_invocation_short_name);
 	return 0;
 }
 

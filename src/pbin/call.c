@@ -22,6 +22,7 @@
 #include "envelope.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
+#include "pbin/user.h"
 
 extern char **environ;
 
@@ -91,14 +92,31 @@ pbin_find(const char *name, char **ret, struct fault *f)
 
 /* ---- running it ---- */
 
+/* The caller frees only the array. NULL without memory. */
+static char **
+helper_environment(void)
+{
+	static char marks[] = PBIN_MARKS_ENV "=1";
+	size_t      n       = 0;
+	char      **env;
+
+	while (environ != NULL && environ[n] != NULL)
+		n++;
+	env = calloc(n + 2, sizeof(*env));
+	for (size_t i = 0; env != NULL && i <= n; i++)
+		env[i] = i < n ? environ[i] : marks_enabled() ? marks : NULL;
+	return env;
+}
+
 static int
 spawn(const char *program, const int fds[3], pid_t *ret)
 {
 	char                      *argv[] = {(char *)(uintptr_t)program, NULL};
+	_cleanup_(freep) char    **env    = helper_environment();
 	posix_spawn_file_actions_t fa;
 	posix_spawnattr_t          attr;
 	sigset_t                   none, all;
-	int                        r = posix_spawn_file_actions_init(&fa);
+	int                        r = env != NULL ? posix_spawn_file_actions_init(&fa) : ENOMEM;
 
 	if (r != 0)
 		return -r;
@@ -118,7 +136,7 @@ spawn(const char *program, const int fds[3], pid_t *ret)
 	if (r == 0)
 		r = posix_spawnattr_setsigdefault(&attr, &all);
 	if (r == 0)
-		r = posix_spawn(ret, program, &fa, &attr, argv, environ);
+		r = posix_spawn(ret, program, &fa, &attr, argv, env);
 	(void)posix_spawnattr_destroy(&attr); /* neither fails after a successful init */
 	(void)posix_spawn_file_actions_destroy(&fa);
 	return -r;
@@ -282,10 +300,10 @@ replaced_caller(const struct run *run, const char *method, struct fault *f)
 	/* The cure is in the description too: the result for a drive has no resolution. */
 	int r = fault_set(f, FAULT_PRIVILEGED_HELPER_REQUEST_FAILED,
 			  "%s refuses %s because the program file of the running daos_server was "
-			  "replaced; it needs a daos_server reexec",
+			  "replaced; it needs a " CMD_NAME("daos_server reexec"),
 			  run->program, method);
 
-	fault_resolve(f, "run daos_server reexec on that host");
+	fault_resolve(f, "on that host, run: " CMD("daos_server reexec"));
 	return r;
 }
 

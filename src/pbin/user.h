@@ -7,6 +7,8 @@
 
 /* The server names its configuration file to the helper in this variable. */
 #define PBIN_CONFIG_ENV "DAOS_HELPER_SERVER_CONFIG"
+/* Set if the caller lays messages out: faults then keep their marks and their actions. */
+#define PBIN_MARKS_ENV "DAOS_HELPER_MARKS"
 
 struct pbin_user {
 	uid_t       uid; /* the real ids at start, never those of a request */

@@ -72,6 +72,7 @@ main(int argc, char **argv)
         };
 
 	fd_open_standard();
+	marks_enable(getenv(PBIN_MARKS_ENV) != NULL);
 	if (str_eq(name, PBIN_FIRMWARE_HELPER)) {
 		if (!firmware_is_enabled()) {
 			(void)fprintf(stderr, "ERROR: root has not installed %s beside %s\n", name,

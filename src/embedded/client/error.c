@@ -1,8 +1,10 @@
 /* Errors in words, with the errno that programs look at. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "client/client_private.h"
+#include "common/marks.h"
 
 int
 dae_error(struct daos_kv_error *e, int err, const char *fmt, ...)
@@ -13,7 +15,7 @@ dae_error(struct daos_kv_error *e, int err, const char *fmt, ...)
 		return err;
 	e->status = 0;
 	va_start(ap, fmt);
-	(void)vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	(void)marks_vsnprintf(e->text, sizeof(e->text), fmt, ap);
 	va_end(ap);
 	return err;
 }
@@ -54,16 +56,15 @@ dae_refused(struct daos_kv_error *e, int32_t status, const char *fmt, ...)
 {
 	char    text[256];
 	va_list ap;
-	int     n;
+	size_t  n;
 
 	if (e == NULL)
 		return errno_of(status);
 	e->status = status;
 	va_start(ap, fmt);
-	n = vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	n = strlen(marks_vsnprintf(e->text, sizeof(e->text), fmt, ap));
 	va_end(ap);
-	if (n >= 0 && n < (int)sizeof(e->text))
-		(void)snprintf(e->text + n, sizeof(e->text) - (size_t)n, ": %s",
-			       der_format(status, text, sizeof(text)));
+	(void)snprintf(e->text + n, sizeof(e->text) - n, ": %s",
+		       der_format(status, text, sizeof(text)));
 	return errno_of(status);
 }

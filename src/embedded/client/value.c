@@ -6,6 +6,7 @@
 #include "client/client_private.h"
 #include "client/slow_rank.h"
 #include "common/crc.h"
+#include "common/marks.h"
 #include "common/str.h"
 
 #define PART     MIB
@@ -61,7 +62,8 @@ take(const struct dae_answer *a)
 static int
 io_failed(const struct daos_kv_cont *c, size_t place, struct daos_kv_error *e)
 {
-	return dae_refused(e, -DER_IO, "rank %u reports an I/O error (see `dmg system health`)",
+	return dae_refused(e, -DER_IO,
+			   "rank %u reports an I/O error (see `" CMD_NAME("dmg system health") "`)",
 			   c->opened->targets[place]->rank);
 }
 
@@ -78,7 +80,7 @@ ask_until_answered(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__I
 	if (t->state != TARGET_UP_IN && t->state != TARGET_DRAIN)
 		return dae_refused(e, -DER_UNREACH,
 				   "target %u of rank %u is out of the pool; its values are "
-				   "unavailable (see `dmg pool query`)",
+				   "unavailable (see `" CMD_NAME("dmg pool query") "`)",
 				   t->index, t->rank);
 	address(c, place, req);
 	while ((now = loop_now_ms(s->loop)) < end) {

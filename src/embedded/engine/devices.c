@@ -166,8 +166,9 @@ add_drive(struct eng_devices *list, const char *name, const char *addr, struct f
 	    "the kernel's driver does not have NVMe drive %s, and this engine has no other way "
 	    "to it",
 	    addr);
-	fault_resolve(f, "run daos_server nvme reset %s, or name another engine in engine_path",
-		      addr);
+	fault_resolve(
+	    f, "run " CMD("daos_server nvme reset " ARG) ", or name another engine in engine_path",
+	    addr);
 	return r;
 }
 

@@ -340,10 +340,12 @@ upgrade(struct eng_pool_call *c)
 static void
 rebuild(struct eng_pool_call *c)
 {
-	eng_pool_reply_status(c, fault_plain(&c->notes.why, -DER_NOTSUPPORTED,
-					     "the embedded engine keeps one copy of each value and "
-					     "has no rebuild; `dmg pool reintegrate` brings back the "
-					     "values of an excluded rank"));
+	eng_pool_reply_status(
+	    c,
+	    fault_plain(
+		&c->notes.why, -DER_NOTSUPPORTED,
+		"the embedded engine keeps one copy of each value and has no rebuild; `" CMD_NAME(
+		    "dmg pool reintegrate") "` brings back the values of an excluded rank"));
 }
 
 /* What the system wants done by itself; -DER_INVAL: a word that is none. */

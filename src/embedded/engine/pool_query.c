@@ -3,6 +3,7 @@
  * missing from the space and from the number of active targets; the answer comes all the same. Targets that say they have lost
  * their part of the pool are taken out of the map first.
  */
+#include "common/marks.h"
 #include "common/str.h"
 #include "engine/elog.h"
 #include "engine/pool_call.h"
@@ -227,8 +228,8 @@ lost_excluded(int32_t status, void *arg)
 	if (status == 0 && l->n > 0)
 		eng_log(mgmt, ERROR,
 			"pool %s: rank %u has lost or damaged storage (see its log), targets taken "
-			"out: %u; "
-			"`dmg pool reintegrate` takes them back when that is mended",
+			"out: %u; `" CMD_NAME(
+			    "dmg pool reintegrate") "` takes them back when that is mended",
 			c->pool.s, l->rank, l->n);
 	c->count = status != 0; /* once more, but then as it is */
 	free(c->extra);
@@ -260,10 +261,11 @@ warn_about_devices(struct eng_pool_call *c, const struct eng_answer *a)
 	for (size_t t = 0; a->status == 0 && t < a->resp->n_targets; t++)
 		n += a->resp->targets[t]->device_unavailable;
 	if (n > 0)
-		eng_notes_warn(&c->notes,
-			       "rank %u: the device of %zu of its targets is missing or faulty; "
-			       "see `dmg storage query list-devices`",
-			       a->rank, n);
+		eng_notes_warn(
+		    &c->notes,
+		    "rank %u: the device of %zu of its targets is missing or faulty; see `" CMD(
+			"dmg storage query list-devices") "`",
+		    a->rank, n);
 }
 
 static void

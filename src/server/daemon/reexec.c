@@ -226,9 +226,11 @@ await_contact(struct srv_reexec *x)
 	(void)fault_plain(&f, -EHOSTUNREACH,
 			  "daos_server was replaced, but cannot call the management service: %s",
 			  x->contact.failure);
-	fault_resolve(&f, "check the replicas with dmg system health; if the new program, "
-			  "configuration or certificates are the cause, restore the previous ones "
-			  "and repeat the command");
+	fault_resolve(
+	    &f,
+	    "check the replicas: " CMD(
+		"dmg system health") "; if the new program, configuration or certificates are the "
+				     "cause, restore the previous ones and repeat the command");
 	fail(x, &f);
 }
 
@@ -258,10 +260,11 @@ await_service(struct srv_reexec *x)
 				  "daos_server was replaced, but its replica has found no leader "
 				  "within %d s",
 				  SERVING_MS / 1000);
-		fault_resolve(&f,
-			      "check the replicas with dmg system health; if the new program or "
-			      "configuration is the cause, restore the previous one and repeat "
-			      "the command");
+		fault_resolve(
+		    &f,
+		    "check the replicas: " CMD(
+			"dmg system health") "; if the new program or configuration is the cause, "
+					     "restore the previous one and repeat the command");
 		fail(x, &f);
 	} else if (!resume->state->database->serving && has_rank(x)) {
 		await_contact(x);
@@ -308,7 +311,7 @@ open_listener(struct srv_reexec *x)
 
 	x->listen_fd = srv_reexec_listen(x->deps.host->cfg->socket_dir, &f);
 	if (x->listen_fd < 0) {
-		log_notice("daos_server reexec is not available: %s",
+		log_notice(CMD_NAME("daos_server reexec") " is not available: %s",
 			   f.set ? f.description : strerror(-x->listen_fd));
 		return 0;
 	}

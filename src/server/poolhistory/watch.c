@@ -1,5 +1,6 @@
 /* Records the failures that the maps of the pools show, and the drains that commands ask for. */
 #include "common/log.h"
+#include "common/marks.h"
 #include "server/poolhistory/poolhistory_private.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pools.h"
@@ -35,8 +36,8 @@ log_loss(const struct srv_poolhistory *s, const struct uuid *pool,
 	if (failure == NULL || (before != NULL && before->exceeded != NULL &&
 				before->exceeded->time_ms == failure->time_ms))
 		return;
-	log_error("pool %s has lost more fault domains than its rd_fac %u allows; see dmg system "
-		  "health",
+	log_error("pool %s has lost more fault domains than its rd_fac %u allows; see " CMD(
+		      "dmg system health"),
 		  srv_pool_name(srv_poolhistory_db(s), pool).s, failure->rd_fac);
 }
 

@@ -9,6 +9,7 @@
 
 #include "common/fault.h"
 #include "common/fs.h"
+#include "common/marks.h"
 #include "common/str.h"
 
 #define MAX_BYTES 65536
