@@ -41,11 +41,10 @@ static void
 batch_finish(struct batch *b, const char *failure)
 {
 	if (failure != NULL)
-		agent_client_log(
-		    b->user->uid, LOG_LEVEL_ERROR,
-		    "pool %s: failed to evict %zu handles: %s; when no job uses this host, close "
-		    "all its handles: " CMD_HARM(EVICT_HANDLES, "dmg system cleanup HOST"),
-		    b->pool.s, b->handles.n, failure);
+		agent_client_log(b->user->uid, LOG_LEVEL_ERROR,
+				 "pool %s: failed to evict %zu handles: %s; when no job uses this "
+				 "host, " CMD_NAME("dmg system cleanup") " closes all its handles",
+				 b->pool.s, b->handles.n, failure);
 	TAILQ_REMOVE(&b->user->batches, b, link);
 	b->user->n_handles -= b->handles.n;
 	vec_fini(&b->handles);

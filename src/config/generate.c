@@ -156,7 +156,7 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 				   "there is no prepared PMem: " MARK_FIX
 				   "use --use-tmpfs-scm; " MARK_OR
 				   "or prepare it, which destroys its content: " CMD_HARM(
-				       RESET_PMEM, "daos_server scm prepare"));
+				       ERASE_DEVICE, "daos_server scm prepare"));
 	if (p->n < p->engines)
 		return fault_plain(f, -ENODEV,
 				   "%u engines need %s on as many NUMA nodes, but %zu ha%s some",

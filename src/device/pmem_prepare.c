@@ -360,9 +360,9 @@ refuse_unmapped(struct ndctl_dimm *d, struct fault *f)
 		"ipmctl show -dimm") "; then reboot. " MARK_FIX
 				     "To prepare only another socket, give it with --socket",
 	    socket);
-	fault_advise(f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST),
+	fault_advise(f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
 		     "Only if their data may be lost, run " CMD_HARM(
-			 RESET_PMEM, "daos_server scm reset --socket %d") " and reboot",
+			 ERASE_DEVICE, "daos_server scm reset --socket %d") " and reboot",
 		     socket);
 	return r;
 }
@@ -441,10 +441,10 @@ dev_pmem_check_dax(const struct dev_env *env, const struct pbin_scm_scan_resp *f
 		    "dax",
 		    n->name, n->blockdev);
 		fault_advise(
-		    f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST),
+		    f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
 		    "destroy all data on the PMem: " CMD_HARM(
-			RESET_PMEM,
-			"daos_server scm reset") "; then: " CMD_HARM(RESET_PMEM,
+			ERASE_DEVICE,
+			"daos_server scm reset") "; then: " CMD_HARM(ERASE_DEVICE,
 								     "daos_server scm prepare"));
 		return r;
 	}

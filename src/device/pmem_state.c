@@ -60,8 +60,8 @@ dev_pmem_state(const struct pmem_region *regions, size_t n)
 
 #define START_OVER                                                                                 \
 	"destroy all data on the PMem: " CMD_HARM(                                                 \
-	    RESET_PMEM,                                                                            \
-	    "daos_server scm reset") "; reboot, then prepare it: " CMD_HARM(RESET_PMEM,            \
+	    ERASE_DEVICE,                                                                          \
+	    "daos_server scm reset") "; reboot, then prepare it: " CMD_HARM(ERASE_DEVICE,          \
 									    "daos_server scm "     \
 									    "prepare") "; "        \
 										       "reboot, "  \
@@ -83,8 +83,8 @@ dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f)
 	    {PBIN_SCM_NOT_HEALTHY, "is unhealthy", "replace the faulty modules, then " START_OVER},
 	    {PBIN_SCM_PARTIAL_FREE_CAPACITY, "only has partial capacity free",
 	     "destroy all data on the PMem: " CMD_HARM(
-		 RESET_PMEM,
-		 "daos_server scm reset") "; then, without a reboot: " CMD_HARM(RESET_PMEM,
+		 ERASE_DEVICE,
+		 "daos_server scm reset") "; then, without a reboot: " CMD_HARM(ERASE_DEVICE,
 										"daos_server scm "
 										"prepare")},
 	    {PBIN_SCM_UNKNOWN_MODE, "has an unsupported persistent memory type", START_OVER},
@@ -97,7 +97,8 @@ dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f)
 			continue;
 		r = fault_set(f, FAULT_SCM_BAD_REGION, "PMem region on socket %lld %s",
 			      (long long)s->socket_id.value, rows[i].what);
-		fault_advise(f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST), "%s", rows[i].cure);
+		fault_advise(f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST), "%s",
+			     rows[i].cure);
 		return r;
 	}
 	return 0;
@@ -121,7 +122,7 @@ dev_pmem_verify(const struct pbin_scm_socket *s, size_t want, size_t have, struc
 	r = fault_set(f, FAULT_SCM_INVALID_P_MEM,
 		      "PMem is in an invalid state: unexpected num namespaces, want %zu got %zu",
 		      want, have);
-	fault_advise(f, ADVICE(RESET_PMEM, .hosts = ADVICE_THIS_HOST), START_OVER);
+	fault_advise(f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST), START_OVER);
 	return r;
 }
 

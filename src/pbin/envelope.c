@@ -3,11 +3,14 @@
  */
 #include "envelope.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "codec_private.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
+
+#define ADVICE_KEY "Advice" /* the actions of a fault; not in DAOS 2.8 */
 
 /* Consumes j. */
 static int
@@ -52,8 +55,12 @@ pbin_read_response(const char *text, size_t len, const struct pbin_message *type
 	if (e != NULL && !json_is_null(e)) {
 		r = pbin_from_json(&PBIN_FAULT, e, &error, f);
 		if (r == 0) {
-			if (f != NULL)
+			if (f != NULL) {
 				pbin_fault_get(&error, f);
+				(void)snprintf(f->advice, sizeof(f->advice), "%s",
+					       json_string_value(json_object_get(e, ADVICE_KEY))
+						   ?: "");
+			}
 			r = -EREMOTEIO;
 		}
 		pbin_fini(&PBIN_FAULT, &error);
@@ -101,6 +108,7 @@ fault_json(const struct fault *f)
 {
 	struct fault      own = *f;
 	struct pbin_fault e;
+	json_t           *j;
 
 	if (!fault_is_coded(f)) {
 		own = (struct fault)FAULT_INIT;
@@ -115,7 +123,10 @@ fault_json(const struct fault *f)
 	    .reason      = own.reason,
 	    .resolution  = own.resolution,
 	};
-	return pbin_to_json(&PBIN_FAULT, &e);
+	j = pbin_to_json(&PBIN_FAULT, &e);
+	if (marks_enabled() && !str_empty(f->advice)) /* without memory, the text must do */
+		(void)json_object_set_new(j, ADVICE_KEY, json_string(f->advice));
+	return j;
 }
 
 int

@@ -89,7 +89,8 @@ static const struct cli_option globals[] = {
 static int
 run_echo(struct cli_call *call, void *args, struct cli_error *e)
 {
-	return cli_error_set(e, -ENOENT, "no file %s; see dmg system health", call->extra.v[0]);
+	return cli_error_set(e, -ENOENT, "no file %s; " MARK_FIX "see: " CMD("dmg system health"),
+			     call->extra.v[0]);
 }
 
 static int
@@ -198,7 +199,7 @@ test_streams_and_exit_codes(void **state)
 	     1},
 	    {"echo a", "", "", "ERROR: tool: no file a\n  Fix: see:\n    dmg system health\n", 1},
 	    {"echo a;~dmg~system~erase", "", "",
-	     "ERROR: tool: no file a; dmg system erase; see dmg system health\n", 1},
+	     "ERROR: tool: no file a; dmg system erase\n  Fix: see:\n    dmg system health\n", 1},
 	    {"silent", "", "", "ERROR: tool: No such file or directory\n", 1},
 	    {"-j json", "", ENVELOPE("42", "\"1 host had errors\""),
 	     "ERROR: tool: json failed: 1 host had errors\n", 1},
@@ -265,5 +266,6 @@ main(void)
 	    cmocka_unit_test(test_a_reader_that_has_gone_ends_it_quietly),
 	};
 
+	marks_enable(true);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,8 @@
 /*
  * The help of a program is complete, and the program's own parser accepts every command in it.
  * This file is linked with the objects of each program. Its main() hands the tables to
- * __wrap_cli_main(), so no command runs.
+ * __wrap_cli_main(), so no command runs. With PARSE_ONLY set, it checks its own arguments instead,
+ * for advised_commands.
  */
 #include "cli/cli_private.h"
 
@@ -242,6 +243,25 @@ test_wrong_examples_are_refused(void **state)
 	}
 }
 
+static int
+parse_only(int argc, char *const *argv)
+{
+	_cleanup_(strbuf_fini) struct strbuf       help = STRBUF_INIT;
+	_cleanup_(cli_call_fini) struct cli_call   call = {0};
+	_cleanup_(cli_error_fini) struct cli_error e    = {0};
+	enum cli_parsed                            how;
+	void                                      *args = NULL;
+	int r = cli_parse(app, argc, argv, 80, &call, &args, &how, &help, &e);
+
+	if (r == 0 && how == CLI_PARSED_RUN) {
+		cli_args_free(call.command, args);
+		r = cli_refuse_extra(&call, &e);
+	}
+	if (r != 0)
+		(void)fputs(e.text ?: "refused", stderr);
+	return r != 0;
+}
+
 int __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv);
 
 int
@@ -256,5 +276,7 @@ __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 	};
 
 	app = program;
+	if (getenv("PARSE_ONLY") != NULL)
+		return parse_only(argc, argv);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,11 @@
 # help_test.c takes the place of cli_main() in a copy of each program.
+drivers = []
 foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
   driver = executable('unit_help_' + name, 'help_test.c', objects: programs[name][0].extract_all_objects(recursive: false),
     dependencies: [cmocka] + programs[name][1], override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main',
     include_directories: public_include)
   test('help/' + name, tap, args: [driver], suite: 'unit', protocol: 'tap', timeout: 240)
+  drivers += driver
 endforeach
+test('help/advised_commands', find_program('advised_commands'), suite: 'unit', protocol: 'tap', timeout: 240,
+  args: [meson.project_source_root(), meson.project_build_root()], depends: [drivers, bin_targets])

@@ -55,65 +55,81 @@ wrappers_are_removed(void **state)
 }
 
 static void
+expect_fixes(const struct row *rows, size_t n, enum diag_harm harm)
+{
+	for (size_t i = 0; i < n; i++) {
+		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+		diag_fix(&(struct diag_layout){.out = &out, .harm = harm}, rows[i].text);
+		assert_string_equal(strbuf_str(&out), rows[i].shown);
+	}
+}
+
+#define START CMD("dmg system start")
+#define STOP  CMD_HARM(STOP_RANKS, "dmg system stop")
+#define ERASE CMD_HARM(ERASE_SYSTEM, "dmg system erase")
+
+static void
 commands_get_their_own_lines(void **state)
 {
 	static const struct row rows[] = {
 	    {"", ""},
-	    {"dmg check disable; dmg system start",
+	    {CMD("dmg check disable") "; " START,
 	     "  Fix:\n    dmg check disable\n    dmg system start\n"},
-	    {"start them with `dmg system start --ranks 1,3-4`, then repeat",
-	     "  Fix: start them with:\n    dmg system start --ranks 1,3-4\n  then repeat\n"},
-	    {"wait. Only if they are lost, run daos_server ms recover on one host",
-	     "  Fix: wait.\n  Only if they are lost, run this on one host:\n    daos_server ms "
-	     "recover\n"},
-	    {"start them, or run daos_server ms recover if they are lost (a, b), then wait",
-	     "  Fix: start them, or run this if they are lost (a, b):\n    daos_server ms recover\n"
-	     "  then wait\n"},
-	    {"run daos_server reexec there and dmg system health",
-	     "  Fix:\n    daos_server reexec\n  there and:\n    dmg system health\n"},
-	    {"run dmg pool set-prop first 'a:b; c' first",
-	     "  Fix: first run:\n    dmg pool set-prop first 'a:b; c'\n"},
-	    {"name another, or run dmg system start first; then run dmg system health again",
-	     "  Fix: name another, or first run:\n    dmg system start\n  then run:\n    dmg "
-	     "system health\n"},
-	    {"wait; dmg system query -v lists the hosts; or give up",
-	     "  Fix: wait; this lists the hosts:\n    dmg system query -v\n  or give up\n"},
-	    {"see dmg pool query first", "  Fix: see:\n    dmg pool query first\n"},
-	    {"dmg storage format -l here", "  Fix:\n    dmg storage format -l here\n"},
-	    /* only mentioned */
-	    {"wait until dmg system query shows them",
+	    {"start them: " START ", then repeat",
+	     "  Fix: start them:\n    dmg system start\n  then repeat\n"},
+	    {"wait. " MARK_OR "Or run " START " first.",
+	     "  Fix: wait.\n  Or run\n    dmg system start\n  first.\n"},
+	    {MARK_FIX "wait; " MARK_FIX "repeat", "  Fix: wait\n  repeat\n"},
+	    {"see: " CMD("dmg pool query first"), "  Fix: see:\n    dmg pool query first\n"},
+	    {START "     indented", "  Fix:\n    dmg system start\n  indented\n"},
+	    {"wait until " CMD_NAME("dmg system query") " shows them",
 	     "  Fix: wait until dmg system query shows them\n"},
-	    {"run daos_server as root", "  Fix: run daos_server as root\n"},
-	    {"run dmg storage format with -l", "  Fix: run dmg storage format with -l\n"},
-	    {"rename \"a; dmg system erase; b\" (see dmg pool list; or not)",
-	     "  Fix: rename \"a; dmg system erase; b\" (see dmg pool list; or not)\n"},
+	    /* from an older server, or from a user */
+	    {"run dmg system start first. Then: `dmg system erase`",
+	     "  Fix: run dmg system start first. Then: `dmg system erase`\n"},
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	expect_fixes(rows, ARRAY_SIZE(rows), DIAG_HARM_IF_FIRST);
+}
 
-		diag_fix(&(struct diag_layout){.out = &out}, rows[i].text);
-		assert_string_equal(strbuf_str(&out), rows[i].shown);
-	}
+static void
+a_harmful_command_stands_out_only_without_a_harmless_step(void **state)
+{
+	static const struct row rows[] = {
+	    {"end all I/O: " STOP "; " ERASE "; " START,
+	     "  Fix: end all I/O:\n    dmg system stop\n    dmg system erase\n    dmg system "
+	     "start\n"},
+	    {"power it on; " MARK_OR "or " STOP ", then " START,
+	     "  Fix: power it on\n  or dmg system stop, then dmg system start\n"},
+	    {START "; or else " ERASE,
+	     "  Fix:\n    dmg system start\n  or else dmg system erase\n"},
+	    {STOP "; " MARK_OR "or " ERASE, "  Fix:\n    dmg system stop\n  or dmg system erase\n"},
+	    {ERASE "; " MARK_OR "or: " START,
+	     "  Fix: dmg system erase\n  or:\n    dmg system start\n"},
+	};
+	static const struct row never  = {"end all I/O: " STOP,
+					  "  Fix: end all I/O: dmg system stop\n"};
+	static const struct row always = {START "; " STOP,
+					  "  Fix:\n    dmg system start\n    dmg system stop\n"};
+
+	expect_fixes(rows, ARRAY_SIZE(rows), DIAG_HARM_IF_FIRST);
+	expect_fixes(&never, 1, DIAG_HARM_NEVER);
+	expect_fixes(&always, 1, DIAG_HARM_ALWAYS);
 }
 
 static void
 advice_in_an_error_becomes_its_fix(void **state)
 {
 	static const struct row rows[] = {
-	    {"no rank runs; see dmg system health",
+	    {"no rank runs; " MARK_FIX "see: " CMD("dmg system health"),
 	     "no rank runs\n  Fix: see:\n    dmg system health\n"},
-	    /* the harmless step stays before the one that destroys */
-	    {"no quorum; start h2 (a replica); if it is lost: daos_server ms recover",
-	     "no quorum\n  Fix: start h2 (a replica); if it is lost:\n    daos_server ms "
-	     "recover\n"},
-	    {"rank 1: start failed; it has no storage",
-	     "rank 1: start failed\n  it has no storage\n"},
-	    {"damaged; restore it, or follow \"Repair\" in docs/repair.md",
-	     "damaged\n  Fix: restore it, or follow \"Repair\" in docs/repair.md\n"},
+	    {"rank 1: start failed; " MARK_REASON "it has no storage. " MARK_FIX "Mount it",
+	     "rank 1: start failed\n  it has no storage\n  Fix: Mount it\n"},
+	    {"server: code = 1 description = \"busy; " MARK_FIX "wait\"", "busy\n  Fix: wait\n"},
 	    /* users' text */
-	    {"reserved for \"x\"; run dmg system erase; \"y\"",
-	     "reserved for \"x\"; run dmg system erase; \"y\"\n"},
+	    {"reserved for x (a); run dmg system erase; (y)",
+	     "reserved for x (a); run dmg system erase; (y)\n"},
 	    {"no pool a\n  Fix:\033[2J", "no pool a\\n  Fix:\\x1b[2J\n"},
 	};
 
@@ -129,32 +145,36 @@ static void
 a_fix_repeats_nothing(void **state)
 {
 	static const struct row rows[] = {
-	    {"see dmg system health", "no leader\n  why\n  Fix: see:\n    dmg system health\n"},
-	    {"no leader; wait", "no leader\n  why\n  Fix: see:\n    dmg system health\n  wait\n"},
-	    {"the host is unchanged; wait", "no leader\n  why\n  the host is unchanged\n  Fix: "
-					    "see:\n    dmg system health\n  wait\n"},
+	    {"see: " START, "no leader\n  why\n  Fix: see:\n    dmg system start\n"},
+	    {"no leader; " MARK_FIX "wait",
+	     "no leader\n  why\n  Fix: see:\n    dmg system start\n  wait\n"},
+	    {"the host is unchanged; " MARK_FIX "wait",
+	     "no leader\n  why\n  the host is unchanged\n  Fix: see:\n    dmg system start\n  "
+	     "wait\n"},
+	    {STOP, "no leader\n  why\n  Fix: see:\n    dmg system start\n  dmg system stop\n"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-		diag_error(&(struct diag_layout){.out = &out}, "no leader; see dmg system health",
+		diag_error(&(struct diag_layout){.out = &out}, "no leader; " MARK_FIX "see: " START,
 			   "  why\n", rows[i].text);
 		assert_string_equal(strbuf_str(&out), rows[i].shown);
 	}
 }
 
 static void
-wrapping_never_breaks_a_command(void **state)
+wrapping_never_breaks_a_verdict_or_a_command(void **state)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	const struct diag_layout             l   = {.out = &out, .width = 24, .margin = 7};
+	const struct diag_layout             l   = {.out = &out, .width = 24};
 
 	diag_verdict(&l, "host3 cannot enter maintenance");
-	diag_reason(&l, "as dmg system maintenance list shows");
-	diag_fix(&l, "first: dmg system maintenance exit host4");
-	assert_string_equal(strbuf_str(&out), "host3 cannot\n"
-					      "  enter maintenance\n"
+	diag_error(&l, "query failed: storage format required", NULL, NULL);
+	diag_reason(&l, "as " CMD_NAME("dmg system maintenance list") " shows");
+	diag_fix(&l, "first: " CMD("dmg system maintenance exit host4"));
+	assert_string_equal(strbuf_str(&out), "host3 cannot enter maintenance\n"
+					      "query failed: storage format required\n"
 					      "  as\n"
 					      "  dmg system maintenance list\n"
 					      "  shows\n"
@@ -170,8 +190,10 @@ main(void)
 	    cmocka_unit_test(commands_get_their_own_lines),
 	    cmocka_unit_test(advice_in_an_error_becomes_its_fix),
 	    cmocka_unit_test(a_fix_repeats_nothing),
-	    cmocka_unit_test(wrapping_never_breaks_a_command),
+	    cmocka_unit_test(a_harmful_command_stands_out_only_without_a_harmless_step),
+	    cmocka_unit_test(wrapping_never_breaks_a_verdict_or_a_command),
 	};
 
+	marks_enable(true);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

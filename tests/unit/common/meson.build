@@ -18,6 +18,7 @@ unit_tests = [
   'log',
   'logmask',
   'manual',
+  'marks',
   'memory',
   'names',
   'pci',
