@@ -62,10 +62,9 @@ signal.pause()' "$FABRIC_PORT" >"$H/peer" 3>&- &
 	wait_until 20 is_probed
 }
 
-@test "a reexec protects an engine that was started without keep-alive, and its connections" {
-	start_unprivileged
-	connect_peer
-	wait_until 20 is_probed
+# The server would turn it on again within seconds.
+turn_keepalive_off() {
+	kill -STOP "$SERVER_PID"
 	python3 -c 'import ctypes, os, socket, sys
 PIDFD_GETFD = 438
 pidfd = os.pidfd_open(int(sys.argv[1]))
@@ -74,8 +73,44 @@ for number in os.listdir(f"/proc/{sys.argv[1]}/fd"):
         with socket.socket(fileno=ctypes.CDLL(None).syscall(PIDFD_GETFD, pidfd, int(number), 0)) as copy:
             copy.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 0)' "$(engine_pids)"
 	[[ $(accepted) != *keepalive* ]]
-	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	kill -CONT "$SERVER_PID"
+}
+
+@test "a reexec or a crash recovery protects an engine that was started without keep-alive, and its connections" {
+	export CRASHES_EXPECTED=1
+	ulimit -c 0
+	start_unprivileged
+	connect_peer
 	wait_until 20 is_probed
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	turn_keepalive_off
+	wait_until 20 is_probed
+	kill -ABRT "$SERVER_PID"
+	wait_until 60 grep -q 'it recovered and took over' "$H/log/server.log"
+	turn_keepalive_off
+	wait_until 20 is_probed
+}
+
+# pause_connection: the engine no longer polls the accepted connection for input, as after a late reply.
+pause_connection() {
+	python3 -c 'import ctypes, glob, os, re, struct, sys
+PIDFD_GETFD, EPOLL_CTL_MOD = 438, 3
+libc, pidfd, number = ctypes.CDLL(None), os.pidfd_open(int(sys.argv[1])), int(sys.argv[2])
+for info in glob.glob(f"/proc/{sys.argv[1]}/fdinfo/*"):
+    if entry := re.search(rf"tfd: +{number} events: +\w+ data: +(\w+)", open(info).read()):
+        epoll = libc.syscall(PIDFD_GETFD, pidfd, int(os.path.basename(info)), 0)
+        os.dup2(libc.syscall(PIDFD_GETFD, pidfd, number, 0), number) # epoll knows it by this number
+        sys.exit(libc.epoll_ctl(epoll, EPOLL_CTL_MOD, number, struct.pack("=IQI", 0, int(entry[1], 16), 0)))
+sys.exit(1)' "$(engine_pids)" "$(ss -Htnp state established "sport = :$FABRIC_PORT" | sed 's/.*"daos_engine",pid=[0-9]*,fd=\([0-9]*\).*/\1/')"
+}
+
+@test "the server resets a connection that a new engine has stopped reading" {
+	start_unprivileged
+	connect_peer
+	wait_until 20 is_probed
+	wait_until 20 pause_connection
+	wait_until 60 grep -q 'had stopped reading 1 of its connections' "$H/log/server.log"
+	has_no_connection
 }
 
 @test "health names an engine that the server cannot protect, while it runs" {

@@ -219,7 +219,7 @@ srv_engines_join(struct srv_engines *s, struct har_instance *i)
 static void
 on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 {
-	srv_keepalive_set(arg, har_instance_index(i));
+	srv_keepalive_watch(arg, har_instance_index(i));
 	srv_engines_join(arg, i);
 }
 

@@ -6,6 +6,7 @@
 #include "ctl/smd.pb-c.h"
 #include "drpc/drpc.h"
 #include "harness/harness.h"
+#include "server/engines/blocked.h"
 #include "server/engines/drive_record.h"
 #include "server/engines/engines.h"
 #include "server/events/events.h"
@@ -33,6 +34,9 @@ struct srv_crash_series {
 struct srv_keepalive {
 	bool is_running, is_due; /* a pass over the engine's sockets, and another after it */
 	int  error;              /* of the latest */
+
+	uint64_t           watch_end_ms; /* until then, passes look for blocked connections */
+	struct srv_blocked blocked;
 };
 
 /* The drives of one engine since its latest start; see drives.h. */
@@ -69,6 +73,7 @@ struct srv_engines {
 	bool has_foreign_rank[HAR_INSTANCES_MAX]; /* by the last answer to a join of this start */
 	struct srv_drives    drives[HAR_INSTANCES_MAX];
 	struct srv_keepalive keepalive[HAR_INSTANCES_MAX];
+	struct loop_timer      *watch_timer;
 	struct srv_crash_series crashes[HAR_INSTANCES_MAX];
 	struct srv_subscribers  on_ready;
 	srv_storage_cb          on_storage;
@@ -101,8 +106,12 @@ void srv_drives_list(struct srv_engines *s, unsigned idx);
 void srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event *e);
 
 /* ---- keepalive.c ---- */
+int  srv_keepalive_init(struct srv_engines *s);
+void srv_keepalive_fini(struct srv_engines *s);
 /* Protects the sockets that the engine has now, and those that it accepts later. Does not wait. */
 void srv_keepalive_set(struct srv_engines *s, unsigned idx);
+/* The same for an engine that has started or was taken over, again and again for some minutes. */
+void srv_keepalive_watch(struct srv_engines *s, unsigned idx);
 /* After the engine's exit. */
 void srv_keepalive_forget(struct srv_engines *s, unsigned idx);
 

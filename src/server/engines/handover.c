@@ -70,7 +70,7 @@ srv_engines_announce(struct srv_engines *s)
 	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
 		struct har_instance *engine = har_harness_get(s->harness, i);
 
-		srv_keepalive_set(s, (unsigned)i);
+		srv_keepalive_watch(s, (unsigned)i);
 		if (har_instance_state(engine) == HAR_STATE_JOINING)
 			srv_engines_join(s, engine);
 		if (har_instance_state(engine) != HAR_STATE_READY)

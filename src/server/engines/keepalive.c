@@ -6,7 +6,8 @@
  * kernel resets that connection. docs/engine-faults.md describes the defect.
  *
  * Accepted sockets inherit the option from their listener. Outgoing ones cannot, so each report of
- * a dead rank repeats the pass.
+ * a dead rank repeats the pass. For some minutes after an engine's start, a timer repeats it too, and
+ * each pass then also resets the connections that the engine has stopped reading (blocked.h).
  */
 #include <dirent.h>
 #include <netinet/in.h>
@@ -14,7 +15,6 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -22,6 +22,7 @@
 #include "common/str.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
+#include "server/engines/pidfd.h"
 #include "server/host/failures.h"
 
 /*
@@ -32,9 +33,9 @@
 #define INTERVAL_S 10
 #define PROBES     90
 
-#ifndef SYS_pidfd_getfd
-#define SYS_pidfd_getfd 438 /* on all architectures that DAOS runs on */
-#endif
+/* Peers reply within a crt_timeout, and Mercury tries to send a reply for two more minutes. */
+#define WATCH_MS          300000
+#define WATCH_INTERVAL_MS 5000
 
 /* One pass over the sockets of an engine. */
 struct pass {
@@ -42,6 +43,10 @@ struct pass {
 	unsigned            idx;
 	pid_t               pid;
 	struct sockaddr_un  listener; /* the engine's, for dRPC */
+	uint64_t            now_ms;
+	bool                is_watched;
+	struct srv_blocked  blocked; /* the engine's, while the pass runs */
+	int                 n_reset;
 	int                 error;
 };
 
@@ -66,7 +71,7 @@ set_option(int fd, int level, int name, int value)
 static int
 protect_socket(int pidfd, int number)
 {
-	_cleanup_(closep) int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+	_cleanup_(closep) int fd = srv_pidfd_getfd(pidfd, number);
 	int                   r  = 0;
 
 	if (fd < 0)
@@ -85,7 +90,7 @@ protect_socket(int pidfd, int number)
 static int
 protect_process(pid_t pid)
 {
-	_cleanup_(closep) int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
+	_cleanup_(closep) int pidfd = srv_pidfd_open(pid);
 	char                  path[32];
 	DIR                  *dir;
 	int                   listeners = 0;
@@ -131,15 +136,17 @@ find_owner(const struct sockaddr_un *listener)
 static void
 run_pass(void *arg)
 {
-	struct pass *p = arg;
-	int          r = protect_process(p->pid);
+	struct pass *p   = arg;
+	pid_t        pid = p->pid;
+	int          r   = protect_process(pid);
 
 	/* A process without a listener may be a wrapper around the engine. */
 	if (r == 0) {
-		pid_t pid = find_owner(&p->listener);
-
-		r = pid < 0 ? pid : protect_process(pid);
+		pid = find_owner(&p->listener);
+		r   = pid < 0 ? pid : protect_process(pid);
 	}
+	if (r > 0 && p->is_watched)
+		r = p->n_reset = srv_blocked_reset(&p->blocked, pid, p->now_ms);
 	p->error =
 	    r == -ESRCH || r == -ENOENT || r == -ECONNREFUSED ? 0 : MIN(r, 0); /* it has ended */
 }
@@ -176,8 +183,15 @@ finish_pass(void *arg)
 	struct srv_keepalive         *k = &s->keepalive[p->idx];
 
 	k->is_running = false;
-	if (s->harness == NULL)
+	k->blocked    = p->blocked;
+	if (s->harness == NULL) {
+		srv_blocked_fini(&k->blocked);
 		return;
+	}
+	if (p->n_reset > 0)
+		log_notice(
+		    "engine %u had stopped reading %d of its connections, so they were reset",
+		    p->idx, p->n_reset);
 	if (har_instance_pid(har_harness_get(s->harness, p->idx)) == p->pid) {
 		k->error = p->error;
 		report(s);
@@ -200,21 +214,66 @@ srv_keepalive_set(struct srv_engines *s, unsigned idx)
 		return;
 	p = malloc(sizeof(*p));
 	if (p != NULL) {
-		*p = (struct pass){s, idx, har_instance_pid(engine), {.sun_family = AF_UNIX}};
+		*p = (struct pass){.s                   = s,
+				   .idx                 = idx,
+				   .pid                 = har_instance_pid(engine),
+				   .listener.sun_family = AF_UNIX,
+				   .now_ms              = loop_now_ms(s->loop),
+				   .is_watched          = loop_now_ms(s->loop) < k->watch_end_ms,
+				   .blocked             = k->blocked};
 		(void)snprintf(p->listener.sun_path, sizeof(p->listener.sun_path), "%s",
 			       notify->drpc_path);
 		k->is_running = loop_work_submit(s->loop, run_pass, finish_pass, p) == 0;
 	}
-	if (k->is_running)
+	if (k->is_running) {
+		k->blocked = (struct srv_blocked){0};
 		return;
+	}
 	free(p);
 	k->error = -ENOMEM;
 	report(s);
 }
 
+static void
+on_watch_timer(struct loop_timer *t, void *arg)
+{
+	struct srv_engines *s = arg;
+
+	for (unsigned i = 0; i < har_harness_count(s->harness); i++) {
+		if (loop_now_ms(s->loop) >= s->keepalive[i].watch_end_ms)
+			continue;
+		loop_timer_start(t, WATCH_INTERVAL_MS, 0);
+		srv_keepalive_set(s, i);
+	}
+}
+
+void
+srv_keepalive_watch(struct srv_engines *s, unsigned idx)
+{
+	s->keepalive[idx].watch_end_ms = loop_now_ms(s->loop) + WATCH_MS;
+	if (!loop_timer_active(s->watch_timer))
+		loop_timer_start(s->watch_timer, WATCH_INTERVAL_MS, 0);
+	srv_keepalive_set(s, idx);
+}
+
+int
+srv_keepalive_init(struct srv_engines *s)
+{
+	return loop_timer_new(s->loop, on_watch_timer, s, &s->watch_timer);
+}
+
+void
+srv_keepalive_fini(struct srv_engines *s)
+{
+	s->watch_timer = loop_timer_free(s->watch_timer);
+	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
+		srv_blocked_fini(&s->keepalive[i].blocked);
+}
+
 void
 srv_keepalive_forget(struct srv_engines *s, unsigned idx)
 {
-	s->keepalive[idx].error = 0;
+	s->keepalive[idx].error        = 0;
+	s->keepalive[idx].watch_end_ms = 0;
 	report(s);
 }

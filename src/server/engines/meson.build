@@ -1,4 +1,5 @@
 room_sources = files(
+  'blocked.c',
   'drive_record.c',
   'drives.c',
   'engines.c',

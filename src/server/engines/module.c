@@ -39,7 +39,7 @@ srv_engines_new(const struct srv_engines_deps *deps, struct srv_engines **ret, s
 	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
 		srv_drives_reset(s, i);
 
-	r = srv_restart_init(s);
+	r = srv_restart_init(s) ?: srv_keepalive_init(s);
 	if (r == 0)
 		r = open_harness(s, deps, f);
 	if (r < 0) {
@@ -58,6 +58,7 @@ srv_engines_detach(struct srv_engines *s)
 		return;
 	s->harness = har_harness_free(s->harness);
 	srv_restart_fini(s);
+	srv_keepalive_fini(s);
 }
 
 struct srv_engines *

@@ -1,4 +1,5 @@
 unit_tests = [
+  'blocked',
   'drive_record',
   'restart',
 ]
