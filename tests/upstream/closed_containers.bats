@@ -37,6 +37,28 @@ start_pool() {
 	expect '^OK$' health
 }
 
+@test "the rebuild that reopens containers ends although the excluded hosts had lost power" {
+	start_pool 5 rd_fac:1
+	fill tank coded EC_2P1GX --dir-oclass RP_2G1
+	ranks=$(rank_of 4),$(rank_of 5)
+	cut_power 4 5
+	expect RANK_AWAITED health
+	dmg system exclude --ranks "$ranks"
+	wait_until 400 is_rebuilt tank 4
+	is_damaged tank/coded
+
+	dmg system clear-exclude --ranks "$ranks"
+	start_host ours 4
+	start_host ours 5
+	wait_until 240 all_joined 5
+	block repair reopen-closed-containers.2
+	wait_until 400 is_rebuilt tank 0
+	container=coded block repair reopen-closed-containers.3
+	is_intact tank/coded
+	fill tank after RP_2GX
+	is_intact tank/after
+}
+
 @test "a pool without redundancy can wait for a failed rank" {
 	start_pool 3 rd_fac:0,svc_rf:1
 	fill tank bare SX

@@ -69,6 +69,32 @@ start_six() {
 	never_rebuilt one
 }
 
+leader_has_changed() { [ "$(leader_host)" != "$1" ]; }
+
+@test "writes go on when two hosts return from a power cut, one of them late and under a new leader" {
+	export CRASHES_EXPECTED=1
+	start_six
+	pool_of tank rd_fac:1 1 2 3 4 5 6
+	store tank coded --file-oclass EC_2P1GX --dir-oclass RP_2G1
+	daos container create tank box
+	start_load tank box
+	cut_power 5 6
+	wait_until 120 reports RANK_AWAITED
+	start_host ours 5
+	wait_until 180 reports POWER_ON_WAIT
+	leader=$(leader_host)
+	kill -ABRT "${HOSTS[leader]}"
+	wait_until 60 leader_has_changed "$leader"
+	wait_until 60 reports POWER_ON_WAIT
+	start_host ours 6
+	wait_until 180 unreserved
+	timed 'the first write of a new client' store tank after --file-oclass RP_2GX --dir-oclass RP_2G1
+	stop_load
+	is_intact tank coded
+	is_intact tank after
+	never_rebuilt tank
+}
+
 @test "during a hold another pool takes new clients and rebuilds a failed rank" {
 	start_six
 	pool_of held rd_fac:0,svc_rf:1 1 2 3 6
