@@ -322,6 +322,40 @@ test_a_port_in_use_is_named(void **state)
 	fixture_stop(&f);
 }
 
+/* Both sides are in this process, so marks are off while a client that knows none sends its request. */
+static void
+test_only_a_client_that_asks_gets_marks(void **state)
+{
+	for (int asks = 0; asks <= 1; asks++) {
+		struct fixture       f     = {0};
+		struct fixture_reply r     = {0};
+		struct fault         fault = FAULT_INIT;
+		Mgmt__SystemEraseReq req   = MGMT__SYSTEM_ERASE_REQ__INIT;
+
+		marks_enable(asks);
+		fixture_start(&f, 0, false, NULL);
+		fixture_connect(&f);
+		fixture_start_call(&f, f.ch, "SystemErase", &req.base, 0, &r, NULL);
+		while (f.held == NULL)
+			loop_run_once(f.loop, true);
+		marks_enable(true);
+		(void)fault_set(&fault, FAULT_SYSTEM_UNKNOWN, "busy; " MARK_FIX "wait");
+		fault_resolve(&fault, CMD("dmg system query"));
+		rpc_call_fail_fault(TAKE_PTR(f.held), &fault);
+		fixture_wait(&f, &r.n, 1);
+		assert_string_equal(r.status.fault.description,
+				    asks ? fault.description : "busy; wait");
+		assert_string_equal(r.status.fault.resolution,
+				    asks ? fault.resolution : "dmg system query");
+		r.n = 0;
+		fixture_echo_call(&f, f.ch, "see " CMD("dmg system query"), &r);
+		assert_string_equal(r.text, "see dmg system query");
+		fixture_reply_fini(&r);
+		fixture_stop(&f);
+	}
+	marks_enable(false);
+}
+
 int
 main(void)
 {
@@ -337,6 +371,7 @@ main(void)
 	    cmocka_unit_test(test_a_stopping_server_finishes_what_it_has),
 	    cmocka_unit_test(test_a_call_that_outlives_its_server_can_still_be_answered),
 	    cmocka_unit_test(test_a_port_in_use_is_named),
+	    cmocka_unit_test(test_only_a_client_that_asks_gets_marks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
