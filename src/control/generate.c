@@ -148,8 +148,8 @@ check_network(const struct daosctl_network_resp *r, struct daosctl_error *e)
 	return r->n_hosts == 1
 		   ? 0
 		   : ctl_error_set(e, -EINVAL,
-				   "network hardware not consistent across hosts: %s; generate a "
-				   "configuration for each kind with --host-list",
+				   "network hardware not consistent across hosts: %s; " MARK_FIX
+				   "generate a configuration for each kind with --host-list",
 				   strbuf_str(&text));
 }
 
@@ -163,8 +163,8 @@ check_storage(const struct daosctl_storage_resp *r, struct daosctl_error *e)
 	return r->n_hosts == 1
 		   ? 0
 		   : ctl_error_set(e, -EINVAL,
-				   "storage hardware not consistent across hosts: %s; generate a "
-				   "configuration for each kind with --host-list",
+				   "storage hardware not consistent across hosts: %s; " MARK_FIX
+				   "generate a configuration for each kind with --host-list",
 				   strbuf_str(&text));
 }
 

@@ -75,10 +75,10 @@ stor_claim_check(const struct stor_host *h, const char *path, struct fault *f)
 	    fcntl(h->claim_fd, F_OFD_GETLK, &lock) < 0 || lock.l_type == F_UNLCK || lock.l_len != 1)
 		return 0;
 	return fault_plain(f, -EBUSY,
-			   "an engine of another server runs or is stopped on "
-			   "%s, and that server runs on this machine; give each server paths and "
-			   "devices of its own, and restart the one whose configuration was wrong "
-			   "(safely: docs/maintenance.md)",
+			   "an engine of another server runs or is stopped on %s, and that server "
+			   "runs on this machine; " MARK_FIX
+			   "give each server paths and devices of its own, and restart the one "
+			   "whose configuration was wrong (safely: docs/maintenance.md)",
 			   path);
 }
 
@@ -120,8 +120,9 @@ stor_check_unlocked(const struct stor_engine *e, struct fault *f)
 
 	if (fd < 0 || flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK)
 		return 0;
-	return fault_plain(f, -EBUSY,
-			   "an engine of another server runs on the storage of engine %u, with %s; "
-			   "correct scm_mount or control_metadata in the configuration",
-			   e->idx, e->superblock);
+	return fault_plain(
+	    f, -EBUSY,
+	    "an engine of another server runs on the storage of engine %u, with %s; " MARK_FIX
+	    "correct scm_mount or control_metadata in the configuration",
+	    e->idx, e->superblock);
 }

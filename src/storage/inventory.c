@@ -89,10 +89,10 @@ stor_inventory_mount(const struct stor_engine *e, const struct stor_scm_state *s
 	if (s->interrupted && has_engine_data(e->scm_mount)) {
 		(void)fault_plain(
 		    why, -ENOTEMPTY,
-		    "%s of engine %u has a superblock or pools beside the marker of an "
-		    "unfinished format. If you restored them, delete %s and restart the "
-		    "server safely (docs/maintenance.md). If a forced format was "
-		    "interrupted, repeat it",
+		    "%s of engine %u has a superblock or pools beside the marker of an unfinished "
+		    "format. " MARK_FIX
+		    "If you restored them, delete %s and restart the server safely "
+		    "(docs/maintenance.md). If a forced format was interrupted, repeat it",
 		    e->scm_mount, e->idx, e->marker);
 		return HOLDS(OWNED);
 	}
@@ -108,8 +108,8 @@ check_nesting(const struct stor_engine *inner, const struct stor_engine *outer, 
 		: !stor_path_is_within(inner->scm_mount, outer->scm_mount))
 		return 0;
 	return fault_plain(why, -EEXIST,
-			   "%s of engine %u is within %s, the scm_mount of engine %u; move it out, "
-			   "and correct the configuration",
+			   "%s of engine %u is within %s, the scm_mount of engine %u; " MARK_FIX
+			   "move it out, and correct the configuration",
 			   inner->scm_mount, inner->idx, outer->scm_mount, outer->idx);
 }
 
@@ -120,12 +120,12 @@ check_other_engine(const struct stor_host *h, const struct stor_engine *e,
 	/* After a format of engine 0, the first replica would create a new, empty database. */
 	if (e->idx == 0 && h->meta_path == NULL && !stor_dir_has(e->scm_mount, "control_raft") &&
 	    stor_dir_has(other->scm_mount, "control_raft") && stor_engine_has_data(h, other))
-		return fault_plain(
-		    why, -EEXIST,
-		    "the system database belongs to the first engine, but engine %u has "
-		    "one in %s/control_raft; list that engine first again or, only if "
-		    "that copy is not needed, move it away",
-		    other->idx, other->scm_mount);
+		return fault_plain(why, -EEXIST,
+				   "the system database belongs to the first engine, but engine %u "
+				   "has one in %s/control_raft; " MARK_FIX
+				   "list that engine first again or, only if that copy is not "
+				   "needed, move it away",
+				   other->idx, other->scm_mount);
 	return check_nesting(e, other, why) ?: check_nesting(other, e, why);
 }
 
@@ -242,18 +242,17 @@ examine_block(const char *path, unsigned namespace_id, void *arg)
 		is_own = true;
 		if (other != x->e && stor_engine_has_data(x->h, other))
 			return fault_plain(x->why, -EEXIST,
-					   "%s has the label of a device of engine %u; check which "
-					   "disk is at that path, and bdev_list",
+					   "%s has the label of a device of engine %u; " MARK_FIX
+					   "check which disk is at that path, and bdev_list",
 					   path, i);
 	}
 	if (is_own || head.owner[0] != '/' || !has_labelled(head.owner, &head.label) ||
 	    stor_dir_has(head.owner, "superblock.erased"))
 		return 0;
-	return fault_plain(
-	    x->why, -EEXIST,
-	    "%s has the label of a device of the engine in %s; correct bdev_list, or "
-	    "restore that scm_mount in the configuration",
-	    path, head.owner);
+	return fault_plain(x->why, -EEXIST,
+			   "%s has the label of a device of the engine in %s; " MARK_FIX
+			   "correct bdev_list, or restore that scm_mount in the configuration",
+			   path, head.owner);
 }
 
 /* dir is where an engine of this server had its superblock. */
@@ -265,12 +264,11 @@ check_former_dir(const char *dir, const char *device, struct fault *why)
 	(void)snprintf(conf, sizeof(conf), "%s/daos_nvme.conf", dir);
 	if (!stor_dir_has(dir, "superblock") || !stor_nvme_conf_names(conf, device))
 		return 0;
-	return fault_plain(
-	    why, -EEXIST,
-	    "%s belongs to the engine that ran in %s; restore that path in the "
-	    "configuration, or move its files. Only if its data is not needed, delete "
-	    "its superblock",
-	    device, dir);
+	return fault_plain(why, -EEXIST,
+			   "%s belongs to the engine that ran in %s; " MARK_FIX
+			   "restore that path in the configuration, or move its files. " MARK_OR
+			   "Only if its data is not needed, delete its superblock",
+			   device, dir);
 }
 
 static int
@@ -284,8 +282,8 @@ check_records(const struct stor_host *h, const struct stor_engine *e, const char
 		if (i != e->idx && stor_engine_has_data(h, &h->engines[i]) &&
 		    stor_nvme_conf_names(h->engines[i].nvme_conf, device))
 			return fault_plain(why, -EEXIST,
-					   "%s belongs to engine %u, according to %s; correct "
-					   "bdev_list or the order of the engines",
+					   "%s belongs to engine %u, according to %s; " MARK_FIX
+					   "correct bdev_list or the order of the engines",
 					   device, i, h->engines[i].nvme_conf);
 	for (unsigned slot = 0; r == 0 && slot < STOR_MAX_RECORDS; slot++) {
 		_cleanup_(freep) char *path = stor_recorded_path(h, slot);

@@ -46,10 +46,9 @@ stor_ramdisk_check_owner(const struct stor_host *h, const struct stor_engine *e,
 		return 0;
 	return fault_plain(
 	    f, -ENOTEMPTY,
-	    "the ramdisk at %s holds %s, but %s/engine%u has no "
-	    "record of that; restore control_metadata and the order of the engines in "
-	    "the configuration. Only if the data of that ramdisk and its devices is not "
-	    "needed, unmount it",
+	    "the ramdisk at %s holds %s, but %s/engine%u has no record of that; " MARK_FIX
+	    "restore control_metadata and the order of the engines in the configuration. " MARK_OR
+	    "Only if the data of that ramdisk and its devices is not needed, unmount it",
 	    e->scm_mount, has_superblock ? "an engine with its superblock" : "pools", h->meta_dir,
 	    e->idx);
 }

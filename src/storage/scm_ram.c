@@ -235,8 +235,8 @@ stor_ram_resize(const struct stor_host *h, const struct stor_engine *e, struct f
 	r = h->ops->mount(h->ops, &args);
 	if (r < 0)
 		return fault_plain(f, r,
-				   "cannot apply scm_size to the ramdisk at %s: %s; set the former "
-				   "size, or move other files out of it",
+				   "cannot apply scm_size to the ramdisk at %s: %s; " MARK_FIX
+				   "set the former size, or move other files out of it",
 				   e->scm_mount, strerror(-r));
 	return 0;
 }

@@ -51,10 +51,11 @@ check_down(const struct sys_move *move, const struct sys_member *m, struct fault
 	if (m->last_update_ns > move->asked_ns)
 		return fault_plain(f, -EPERM, "rank %u has just joined from %s", m->rank, m->addr);
 	if (move->from.contact == SYS_CONTACT_NONE && !move->force)
-		return fault_plain(f, -EPERM,
-				   "rank %u may still be running: it is joined, and %s does not "
-				   "answer; make sure that no engine runs there, then use --force",
-				   m->rank, m->addr);
+		return fault_plain(
+		    f, -EPERM,
+		    "rank %u may still be running: it is joined, and %s does not answer; " MARK_FIX
+		    "make sure that no engine runs there, then use --force",
+		    m->rank, m->addr);
 	return 0;
 }
 

@@ -87,7 +87,8 @@ store_entries(const struct reservation_op *x, struct sys_txn *t, struct fault *f
 		if (strcmp(sys_state_attr(&t->scratch, entry->key) ?: "", entry->value) == 0)
 			continue;
 		if (bytes >= SYS_TXN_FULL)
-			return fault_plain(f, -E2BIG, "too many hosts in one request; name fewer");
+			return fault_plain(f, -E2BIG,
+					   "too many hosts in one request; " MARK_FIX "name fewer");
 		bytes += strlen(entry->key) + strlen(entry->value) + ENTRY_OVERHEAD;
 		changed[n++] = (struct sys_attr){entry->key, entry->value};
 	}
@@ -228,7 +229,8 @@ remove_rank(struct sys_txn *t, uint32_t rank, struct fault *f)
 	if (m == NULL)
 		return 0;
 	if ((m->state & SYS_MEMBERS_AVAILABLE) != 0)
-		return fault_plain(f, -EPERM, "rank %u runs again; repeat the command", rank);
+		return fault_plain(f, -EPERM, "rank %u runs again; " MARK_FIX "repeat the command",
+				   rank);
 	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%s", m->uuid.s);
 	r = sys_txn_set_attr(t, key, rank_format(rank, number));
 	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%s", number);

@@ -21,6 +21,7 @@ class Literal:
     kind: str  # one of KINDS, or ""
     action: str  # of CMD_HARM
     calls: list[str]  # the functions and macros that it is an argument of
+    field: str  # that it is assigned to, or ""
 
     @property
     def place(self) -> str:
@@ -52,12 +53,12 @@ def read_file(top: Path, path: Path) -> Iterator[Literal]:
     macros = dict(re.findall(r'^#define (\w+) +"([^"\\]*)"$', source, re.M))
     calls: list[str] = []
     literal: Literal | None = None
-    before = action = ""
+    before = action = field = ""
     for line, token in tokens(source):
         text = None if before == "define" else piece(token, macros)
         if text is not None:
             kind = calls[-1] if calls and calls[-1] in KINDS else ""
-            literal = literal or Literal(path, line, "", kind, action if kind == "CMD_HARM" else "", list(calls))
+            literal = literal or Literal(path, line, "", kind, action, list(calls), field)
             literal.text += text
         elif literal is not None:
             yield literal
@@ -68,6 +69,7 @@ def read_file(top: Path, path: Path) -> Iterator[Literal]:
             calls.pop()
         elif before == "(" and calls[-1:] == ["CMD_HARM"]:
             action = token
+        field = before if token == "=" else ""
         before = token
     if literal is not None:
         yield literal

@@ -205,7 +205,7 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	text = cfg_problems_print(&problems);
 	if (text == NULL || check.error < 0 || r == -ENOMEM)
 		return -ENOMEM;
-	(void)fputs(text, stderr);
+	(void)marks_fputs(text, stderr);
 	if (problems.n_errors > 0)
 		return cli_error_set(e, -EINVAL, "%s: %zu problem%s found", s.path,
 				     problems.n_errors, problems.n_errors == 1 ? "" : "s");

@@ -303,7 +303,7 @@ check_host(void *listing, struct fault *f)
 		return fault_plain(f, r, "cannot look at this host: %s", strerror(-r));
 	if (n == 0)
 		return check_reachable(x, f);
-	(void)fputs(strbuf_str(&out), stderr);
+	(void)marks_fputs(strbuf_str(&out), stderr);
 	r = fault_plain(f, -ENODEV, "nothing was installed: a server would not start on this host");
 	fault_resolve(f, "correct the errors above, or give --skip-host-check");
 	return r;

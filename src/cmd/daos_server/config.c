@@ -233,7 +233,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	if (text == NULL && r != -ENOMEM)
 		r = -ENOMEM;
 	if (text != NULL)
-		(void)fputs(text, stderr);
+		(void)marks_fputs(text, stderr);
 	if (r < 0)
 		(void)cli_error_set(e, r, "%s: %zu problem%s found", path, problems.n_errors,
 				    problems.n_errors == 1 ? "" : "s");

@@ -220,7 +220,7 @@ ds_check_hardware(const char *path, struct cfg_server *cfg, bool passed, struct 
 	if (r == 0)
 		r = check_engines(cfg, passed, &report);
 	if (r == 0)
-		(void)fputs(strbuf_str(&report.text), stderr);
+		(void)marks_fputs(strbuf_str(&report.text), stderr);
 	strbuf_fini(&report.text);
 	if (r < 0)
 		return cli_error_set(e, r, "cannot look at this host: %s", strerror(-r));

@@ -105,7 +105,7 @@ ds_ms_confirm(const char *text, struct cli_error *e)
 {
 	int r;
 
-	(void)fputs(text, stdout);
+	(void)marks_fputs(text, stdout);
 	r = cli_confirm("Are you sure you want to continue?", e);
 	if (r < 0)
 		cli_error_wrap(e, "the database was not changed (answer yes, or use --force)");
@@ -246,7 +246,7 @@ ds_ms_status(struct cli_call *call, void *args, struct cli_error *e)
 		cli_error_wrap(e, "failed to get raft configuration");
 	} else {
 		format_status(upstream != NULL ? &upstream->status : &st, upstream, &ms, &b);
-		(void)fputs(strbuf_str(&b), stdout);
+		(void)marks_fputs(strbuf_str(&b), stdout);
 	}
 	strbuf_fini(&b);
 	sys_ms_status_fini(&st);

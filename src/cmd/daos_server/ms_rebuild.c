@@ -296,7 +296,7 @@ ds_ms_run_rebuild(const struct ds_ms *ms, const char *hosts, bool force, struct 
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
 	warn_of_backups(ms->cfg, &plan);
-	(void)fputs(strbuf_str(&plan.warnings), stderr);
+	(void)marks_fputs(strbuf_str(&plan.warnings), stderr);
 	strbuf_add_char(&question, '\n');
 	ds_ms_add_paragraph(&question,
 			    "This replica starts a new database for its system. Go on only "
@@ -305,7 +305,7 @@ ds_ms_run_rebuild(const struct ds_ms *ms, const char *hosts, bool force, struct 
 	if (!force && ds_ms_confirm(strbuf_str(&question), e) != 0)
 		return -ECANCELED;
 	r = rebuild(ms, &plan, &out, &f);
-	(void)fputs(strbuf_str(&out), stdout);
+	(void)marks_fputs(strbuf_str(&out), stdout);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 

@@ -185,7 +185,7 @@ report(const struct ds_ms *ms, const char *what, bool is_copy,
 								       "repair: " CMD("dmg system "
 										      "health"));
 	r = ds_ms_add_precautions(ms, &b, f);
-	(void)fputs(strbuf_str(&b), stdout);
+	(void)marks_fputs(strbuf_str(&b), stdout);
 	strbuf_fini(&b);
 	sys_ms_status_fini(&st);
 	return r;

@@ -96,7 +96,7 @@ export_database(const struct ds_ms *ms, const char *to, struct fault *f)
 		    "current.\n"
 		    "Copy it to the other replicas. Do not go by the DB version.\n",
 		    ms->peers);
-	(void)fputs(strbuf_str(&out), stdout);
+	(void)marks_fputs(strbuf_str(&out), stdout);
 	return 0;
 }
 
@@ -187,7 +187,7 @@ ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
 		n_replicas += *c == ',';
 	r = mig_preview(dir, n_replicas, &text, &f);
 	escape_add_lines(&out, strbuf_str(&text));
-	(void)fputs(strbuf_str(&out), stdout);
+	(void)marks_fputs(strbuf_str(&out), stdout);
 	if (r == 0)
 		return 0;
 	r = ds_error_from_fault(e, r, &f);

@@ -94,7 +94,7 @@ dmg_system_backup(struct cli_call *call, void *args, struct cli_error *e)
 	strbuf_addf(&out, "  DB Version: %" PRIu64 "\n  Ranks: %u\n  Pools: %u\n",
 		    info.data_version, info.n_ranks, info.n_pools);
 	if (user_file_is_stdout(a->file)) {
-		(void)fputs(strbuf_str(&out), stderr); /* the backup is complete either way */
+		(void)marks_fputs(strbuf_str(&out), stderr); /* the backup is complete either way */
 		return 0;
 	}
 	r = dmg_print_text(call, &out, e);

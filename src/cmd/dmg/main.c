@@ -195,7 +195,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 	call->context = c;
 	if (!g->json)
 		ctl_use_host_names(c);
-	(void)fputs(daosctl_config_notices(c), stderr);
+	(void)marks_fputs(daosctl_config_notices(c), stderr);
 	dmg_show_pool_warnings(c);
 	dmg_show_progress(call);
 	r = set_hosts(c, call, args, e);

@@ -31,6 +31,12 @@ check_states(const struct srv_checker *s, uint32_t mask, const char *names, stru
 		r    = fault_set(f, FAULT_SYSTEM_CHECKER_INVALID_MEMBER_STATES,
 				 "members not in expected states (%s): %s", names,
                               text == NULL ? "" : text);
+		if ((mask & SYS_MEMBER_STOPPED) != 0)
+			fault_advise(
+			    f, ADVICE(STOP_RANKS),
+			    "stop the system, which ends all I/O: " CMD_HARM(
+				STOP_RANKS, "dmg system stop") "; exclude the members that cannot "
+							       "be reached, then repeat");
 	}
 	rank_set_fini(&wrong);
 	return r;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/str.h"
 #include "ctl/firmware.pb-c.h"
 #include "loop/job.h"
@@ -213,12 +214,19 @@ srv_firmware_update(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
 		struct har_instance *i = har_harness_get(s->harness, k);
+		char                 rank[16];
 
 		if (!har_state_has_process(har_instance_state(i)))
 			continue;
 		fault_set(&f, FAULT_SERVER_INSTANCES_NOT_STOPPED,
 			  "firmware update not supported when rank %u is running",
 			  har_instance_rank(i));
+		(void)marks_snprintf(rank, sizeof(rank), "%u", har_instance_rank(i));
+		fault_advise(
+		    &f, ADVICE(STOP_RANKS, .ranks = rank),
+		    "stop the rank, which makes its data unavailable: " CMD_HARM(
+			STOP_RANKS, "dmg system stop --ranks " OPT_ARG) "; then repeat the command",
+		    rank);
 		rpc_call_fail_fault(call, &f);
 		return;
 	}

@@ -381,8 +381,8 @@ check_replacement(struct manage_op *op, const struct target *t)
 	else
 		return 0;
 	return fault_plain(&op->f, -EOPNOTSUPP,
-			   "nothing was replaced: the engine %s; follow \"Replace a drive by a "
-			   "format\" in docs/repair.md",
+			   "nothing was replaced: the engine %s; " MARK_FIX
+			   "follow \"Replace a drive by a format\" in docs/repair.md",
 			   why);
 }
 

@@ -66,8 +66,9 @@ op_fail(struct erase_op *op, int err)
 	char *text = op->fault.description;
 
 	vec_foreach (&op->notes, note)
-		(void)snprintf(text + strlen(text), sizeof(op->fault.description) - strlen(text),
-			       "; %s", *note);
+		(void)marks_snprintf(text + strlen(text),
+				     sizeof(op->fault.description) - strlen(text),
+				     "; " MARK_REASON "%s", *note);
 	srv_call_fail(op->call, err, &op->fault);
 	op_free(op);
 }

@@ -203,12 +203,11 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 		srv_publish(j->s->events, &e);
 	}
 	if (o->reason == SYS_JOIN_WRONG_PROVIDER)
-		(void)fault_plain(
-		    &f, -EPERM,
-		    "%s, which leader %s has in its configuration; correct `provider` on "
-		    "the host where it is wrong and restart that server "
-		    "in maintenance (docs/maintenance.md)",
-		    o->fault.description, j->s->host->net.replica_addr);
+		(void)fault_plain(&f, -EPERM,
+				  "%s, which leader %s has in its configuration; " MARK_FIX
+				  "correct `provider` on the host where it is wrong and restart "
+				  "that server in maintenance (docs/maintenance.md)",
+				  o->fault.description, j->s->host->net.replica_addr);
 	if (owner != NULL)
 		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
 	join_fail_with(j, -EPERM, &f, owner != NULL ? RPC_CAUSE_FOREIGN_RANK : RPC_CAUSE_NONE);

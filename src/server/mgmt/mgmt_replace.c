@@ -72,7 +72,7 @@ find_lost_ranks(const struct sys_db *db, const Admin__CheckReplacementReq *req, 
 	if (r == 0 && n_replaceable < req->engines)
 		r = fault_plain(f, -ENOENT,
 				"%s has %zu lost ranks that are not administratively excluded, and "
-				"needs %u; see " CMD_NAME("dmg system query -v"),
+				"needs %u; " MARK_FIX "see " CMD_NAME("dmg system query -v"),
 				address, n_replaceable, req->engines);
 	return r;
 }

@@ -68,7 +68,8 @@ fail_waiting(const struct srv_waiting_call *w, int err, struct fault *f)
 		return;
 	}
 	if (f->set)
-		text = str_format("%s%s%s", f->description, fault_has_resolution(f) ? "; " : "",
+		text = str_format("%s%s%s", f->description,
+				  fault_has_resolution(f) ? "; " MARK_FIX : "",
 				  fault_has_resolution(f) ? f->resolution : "");
 	resp.refusal = text;
 	if (text != NULL)
