@@ -196,8 +196,12 @@ acl_read_file(const char *path, struct acl *ret, struct fault *f)
 		return fault_plain(f, r, "opening ACL file: open %s: %s", path,
 				   user_file_strerror(r));
 	r = decode(data, len, &text, f);
+	if (r == 0 && marks_find(strbuf_str(&text)) != NULL)
+		r = fault_plain(f, -EINVAL,
+				"the file has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
+				"remove it");
 	if (r == 0)
-		r = parse_lines(marks_defuse(text.s), &acl, f);
+		r = parse_lines(text.s, &acl, f);
 	if (r < 0) {
 		fault_wrap(f, "%s", path);
 		return r;

@@ -92,15 +92,23 @@ add_wrapped(const struct diag_layout *l, size_t column, const char *text, const 
 	strbuf_add_char(l->out, '\n');
 }
 
-/* One level below the verdict. Only commands are indented further, so blanks are skipped. */
+/* Only commands are indented further than reasons, so no other line may begin with blanks. */
+static const char *
+skip_blanks(const char *text, const char *end)
+{
+	while (text < end && (*text == ' ' || (marks_at(text) && !marks_at_command(text))))
+		text = marks_skip(text);
+	return MIN(text, end);
+}
+
+/* One level below the verdict. */
 static void
 add_prose(const struct diag_layout *l, const char *label, const char *text, const char *end)
 {
 	size_t      indent = l->indent + DIAG_INDENT;
 	const char *blank;
 
-	while (text < end && (*text == ' ' || (marks_at(text) && !marks_at_command(text))))
-		text = marks_skip(text);
+	text = skip_blanks(text, end);
 	if (text >= end && *label == '\0')
 		return;
 	blank = *label != '\0' && text < end ? " " : "";
@@ -113,6 +121,7 @@ add_prose(const struct diag_layout *l, const char *label, const char *text, cons
 static void
 add_unwrapped(const struct diag_layout *l, unsigned depth, const char *text, const char *end)
 {
+	text = skip_blanks(text, end);
 	strbuf_pad(l->out, ' ', l->indent + depth * DIAG_INDENT);
 	escape_add_part(l->out, text, (size_t)(end - text));
 	strbuf_add_char(l->out, '\n');

@@ -63,8 +63,16 @@ void
 marks_start(char *const *argv)
 {
 	enabled = true;
-	for (; *argv != NULL; argv++)
-		(void)marks_defuse(*argv);
+	for (size_t i = 0; argv[i] != NULL; i++) {
+		if (i == 0 || marks_find(argv[i]) == NULL)
+			continue;
+		/* It may be a path or a value, so it must not be changed. */
+		(void)fprintf(stderr,
+			      "ERROR: argument %zu has a Unicode noncharacter (U+FDD0 to U+FDDC)\n "
+			      " Fix: remove it\n",
+			      i);
+		exit(1);
+	}
 	for (char **variable = environ; variable != NULL && *variable != NULL; variable++)
 		(void)marks_defuse(*variable);
 }

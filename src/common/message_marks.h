@@ -18,6 +18,14 @@ message_count_values(const ProtobufCMessage *msg, const ProtobufCFieldDescriptor
 	       *(const uint32_t *)quantifier == field->id;
 }
 
+/* System attributes are users' data, and no part of a message. They pass unchanged. */
+static inline bool
+message_field_is_data(const ProtobufCMessage *msg, const ProtobufCFieldDescriptor *field)
+{
+	return (str_starts(field->name, "key") || str_eq(field->name, "value")) &&
+	       strstr(msg->descriptor->name, "Attr") != NULL;
+}
+
 /* Calls edit() for each string that has a mark, at any depth. */
 static inline void
 message_edit_marked(ProtobufCMessage *msg, char *(*edit)(char *text))
@@ -34,7 +42,8 @@ message_edit_marked(ProtobufCMessage *msg, char *(*edit)(char *text))
 		for (size_t k = 0; k < n && values[k] != NULL; k++)
 			if (field->type == PROTOBUF_C_TYPE_MESSAGE)
 				message_edit_marked(values[k], edit);
-			else if (marks_find(values[k]) != NULL)
+			else if (marks_find(values[k]) != NULL &&
+				 !message_field_is_data(msg, field))
 				(void)edit(values[k]);
 	}
 }

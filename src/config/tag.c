@@ -36,10 +36,7 @@ add_node(yaml_document_t *doc, const char *tag, const void *text, size_t len,
 	int id =
 	    yaml_document_add_scalar(doc, (yaml_char_t *)tag, (yaml_char_t *)text, (int)len, style);
 
-	if (id <= 0)
-		return -ENOMEM;
-	(void)marks_defuse((char *)yaml_document_get_node(doc, id)->data.scalar.value);
-	return id;
+	return id > 0 ? id : -ENOMEM;
 }
 
 /* Python writes byte strings, such as the output of a command, as !!binary. */
@@ -87,6 +84,11 @@ cfg_tag_add_scalar(yaml_document_t *doc, const yaml_event_t *e, struct fault *f)
 	const char         *name;
 	struct scalar       value;
 
+	if (marks_find(text) != NULL || marks_find(tag ?: "") != NULL)
+		return fault_plain(
+		    f, -EINVAL,
+		    "the text has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
+		    "remove it");
 	if (tag == NULL || str_eq(tag, "!"))
 		return add_node(doc, NULL, text, len, style);
 	name = str_starts(tag, STANDARD) ? tag + strlen(STANDARD) : "";

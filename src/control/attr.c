@@ -61,8 +61,9 @@ take_attrs(const ProtobufCMessage *message, void *arg)
 		return r;
 	v = ctl_arena_alloc(a, m->n_attributes, sizeof(*v));
 	for (size_t i = 0; v != NULL && i < m->n_attributes; i++)
-		v[i] = (struct daosctl_pair){.key   = ctl_arena_text(a, m->attributes[i]->key),
-					     .value = ctl_arena_text(a, m->attributes[i]->value)};
+		v[i] = (struct daosctl_pair){
+		    .key   = ctl_arena_take(a, strdup(m->attributes[i]->key)),
+		    .value = ctl_arena_take(a, strdup(m->attributes[i]->value))};
 	if (v != NULL && m->n_attributes > 1)
 		qsort(v, m->n_attributes, sizeof(*v), by_pair_key);
 	*ret = (struct daosctl_pairs){.v = v, .n = m->n_attributes};

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/keyval.h"
 #include "dmg.h"
 
@@ -168,6 +169,15 @@ write_attrs(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
+static void
+set_cell(struct cli_table *t, size_t column, const char *data)
+{
+	_cleanup_(strbuf_fini) struct strbuf shown = STRBUF_INIT;
+
+	escape_add_len(&shown, data, strlen(data));
+	cli_table_cell(t, column, "%s", strbuf_error(&shown) == 0 ? strbuf_str(&shown) : data);
+}
+
 static int
 print_attrs(struct cli_call *call, const struct daosctl_pairs *p, struct cli_error *e)
 {
@@ -180,8 +190,8 @@ print_attrs(struct cli_call *call, const struct daosctl_pairs *p, struct cli_err
 	}
 	for (size_t i = 0; t != NULL && i < p->n; i++) {
 		cli_table_row(t);
-		cli_table_cell(t, 0, "%s", p->v[i].key);
-		cli_table_cell(t, 1, "%s", p->v[i].value);
+		set_cell(t, 0, p->v[i].key);
+		set_cell(t, 1, p->v[i].value);
 	}
 	return dmg_print_table(call, t, "", e);
 }

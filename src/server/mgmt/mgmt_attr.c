@@ -125,8 +125,12 @@ store_attrs(struct srv_mgmt *s, struct rpc_call *call, const struct sys_attr *at
 static int
 check_key(const char *key, struct fault *f)
 {
-	if (str_starts(key, SYS_ATTR_PROP) || str_starts(key, SYS_ATTR_MGMT))
-		return fault_plain(f, -EPERM, "cannot set reserved key \"%s\"", key);
+	_cleanup_(freep) char *shown = NULL;
+
+	if (str_starts(key, SYS_ATTR_PROP) || str_starts(key, SYS_ATTR_MGMT)) {
+		shown = marks_defuse(strdup(key));
+		return fault_plain(f, -EPERM, "cannot set reserved key \"%s\"", shown ?: "");
+	}
 	if (key[0] == '\0' || strlen(key) > KEYVAL_KEY_MAX)
 		return fault_plain(f, -EINVAL, "attribute names have 1 to %d characters",
 				   KEYVAL_KEY_MAX);
@@ -208,7 +212,10 @@ add_row(const char *key, const char *value, void *arg)
 static int
 refuse_missing(const char *key, struct fault *f)
 {
-	return fault_plain(f, -ENOENT, "unable to find system attribute with key \"%s\"", key);
+	_cleanup_(freep) char *shown = marks_defuse(strdup(key));
+
+	return fault_plain(f, -ENOENT, "unable to find system attribute with key \"%s\"",
+			   shown ?: "");
 }
 
 /*
@@ -285,11 +292,16 @@ static int
 add_few(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
 	for (size_t i = 0; i < n && rows->bytes <= TOTAL_MAX_BYTES; i++) { /* a key may be repeated */
-		_cleanup_(freep) char *full  = str_format(SYS_ATTR_USER "%s", keys[i]);
-		const char            *value = full != NULL ? sys_db_attr(db, full) : NULL;
+		_cleanup_(strbuf_fini) struct strbuf full = STRBUF_INIT;
+		const char                          *value;
 
+		strbuf_add(&full, SYS_ATTR_USER);
+		strbuf_add_len(&full, keys[i], strlen(keys[i]));
+		if (strbuf_error(&full) < 0)
+			return -ENOMEM;
+		value = sys_db_attr(db, full.s);
 		if (value == NULL)
-			return full != NULL ? refuse_missing(keys[i], f) : -ENOMEM;
+			return refuse_missing(keys[i], f);
 		add_pair(rows, keys[i], value);
 	}
 	return 0;

@@ -1,5 +1,6 @@
 /* Server and client against each other over loopback: answers, errors, deadlines, limits of
  * messages, shutdown. */
+#include "common/message_marks.h"
 #include "rpc_fixture.h"
 
 struct variant {
@@ -356,6 +357,28 @@ test_only_a_client_that_asks_gets_marks(void **state)
 	marks_enable(false);
 }
 
+static void
+test_attributes_keep_what_looks_like_marks(void **state)
+{
+	typedef Mgmt__SystemSetAttrReq__AttributesEntry entry;
+	entry pair = MGMT__SYSTEM_SET_ATTR_REQ__ATTRIBUTES_ENTRY__INIT, *list = &pair;
+	Mgmt__SystemSetAttrReq req = MGMT__SYSTEM_SET_ATTR_REQ__INIT, *got;
+	uint8_t                packed[64];
+
+	pair.key         = (char *)"k" MARK_FIX;
+	pair.value       = (char *)MARK_COMMAND "v";
+	req.sys          = (char *)"s" MARK_FIX;
+	req.n_attributes = 1;
+	req.attributes   = &list;
+	got = mgmt__system_set_attr_req__unpack(NULL, message_pack_unmarked(&req.base, packed),
+						packed);
+	message_defuse(got);
+	assert_string_equal(got->sys, "s");
+	assert_string_equal(got->attributes[0]->key, pair.key);
+	assert_string_equal(got->attributes[0]->value, pair.value);
+	mgmt__system_set_attr_req__free_unpacked(got, NULL);
+}
+
 int
 main(void)
 {
@@ -371,6 +394,7 @@ main(void)
 	    cmocka_unit_test(test_a_stopping_server_finishes_what_it_has),
 	    cmocka_unit_test(test_a_call_that_outlives_its_server_can_still_be_answered),
 	    cmocka_unit_test(test_a_port_in_use_is_named),
+	    cmocka_unit_test(test_attributes_keep_what_looks_like_marks),
 	    cmocka_unit_test(test_only_a_client_that_asks_gets_marks),
 	};
 
