@@ -65,7 +65,7 @@
 #define HARM_MS_REBUILD_ADDRESS CMD_HARM(REBUILD, "daos_server ms rebuild -l {address}")
 #define HARM_MS_REBUILD         CMD_HARM(REBUILD, "daos_server ms rebuild")
 #define HARM_MS_RECOVER         CMD_HARM(RECOVER, "daos_server ms recover")
-#define HARM_MS_RESTORE         CMD_HARM(RESTORE, "daos_server ms restore")
+#define HARM_MS_RESTORE         CMD_HARM(RESTORE, "daos_server ms restore -p FILE")
 #define HARM_POOL_DESTROY       CMD_HARM(DESTROY_POOL, "dmg pool destroy --force --recursive {pool}")
 #define HARM_POOL_EXCLUDE_FORCE_RANKS                                                              \
 	CMD_HARM(EXCLUDE_RANKS, "dmg pool exclude {pool} --force --ranks {ranks}")

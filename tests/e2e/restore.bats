@@ -114,19 +114,20 @@ deletions_are_not_resumed() {
 
 @test "health names a pool that only the database knows, and one that only the engines know" {
 	new_system 2
-	dmg pool create --scm-size 32M old
+	dmg pool create --scm-size 32M old.
 	dmg system backup "$H/backup"
-	dmg pool destroy old
+	dmg pool destroy old.
 	new=$(dmg_json pool create --scm-size 32M new | jq -r .response.uuid)
 	dmg system health
 	stop_server
 	ms restore -p "$H/backup"
 	start_server
 	await_ranks 2
-	wait_until 20 health_says '^\[ERROR\] POOL_MISSING (pool old)'
+	wait_until 20 health_says '^\[ERROR\] POOL_MISSING (pool old\.)'
+	fails "dmg pool destroy --force --recursive 'old.'" dmg system health
 	grep "^\[WARN\] POOL_UNLISTED (.*$new" "$H/report" | grep 'ranks 0-1'
-	fails '--force --recursive' dmg pool destroy old
-	dmg pool destroy --force --recursive old
+	fails '--force --recursive' dmg pool destroy old.
+	dmg pool destroy --force --recursive old.
 	fails 'does not list' dmg system rolling-restart --dry-run
 	fails "$new" dmg system health
 	[[ $output != *POOL_MISSING* && -d $H/scm0/$new ]]
