@@ -22,8 +22,9 @@ daosctl_generated_fini(struct daosctl_generated *g)
 static void
 add_fabric(struct strbuf *out, const struct daosctl_host_fabric *h)
 {
-	strbuf_addf(out, "%s%s: %u NUMA nodes with %u cores, interfaces", out->len > 0 ? "; " : "",
-		    h->hosts, h->numa_count, h->cores_per_numa);
+	strbuf_addf(out, "%s%s: %u NUMA nodes with %u cores, interfaces",
+		    out->len > 0 ? "; " MARK_REASON : "", h->hosts, h->numa_count,
+		    h->cores_per_numa);
 	for (size_t i = 0; i < h->n_ifs; i++)
 		if (i == 0 || !str_eq(h->ifs[i].device, h->ifs[i - 1].device))
 			strbuf_addf(out, " %s", h->ifs[i].device);
@@ -34,8 +35,9 @@ add_fabric(struct strbuf *out, const struct daosctl_host_fabric *h)
 static void
 add_storage(struct strbuf *out, const struct daosctl_host_storage *h)
 {
-	strbuf_addf(out, "%s%s: %zu NVMe drives, %zu PMem namespaces", out->len > 0 ? "; " : "",
-		    h->hosts, h->storage.n_nvme_devices, h->storage.n_scm_namespaces);
+	strbuf_addf(out, "%s%s: %zu NVMe drives, %zu PMem namespaces",
+		    out->len > 0 ? "; " MARK_REASON : "", h->hosts, h->storage.n_nvme_devices,
+		    h->storage.n_scm_namespaces);
 }
 
 /* ---- the pieces of a host ---- */

@@ -40,11 +40,11 @@ check_entry(const struct stor_host *h, char *line, const char *path, struct faul
 	resolved = realpath(target, NULL); /* the mount table has no links */
 	if (stor_find_mount(h, resolved != NULL ? resolved : target, &m) != -ENOENT)
 		return 0;
-	return fault_plain(
-	    f, -ENOMEDIUM,
-	    "%s is on the file system %s of " FSTAB
-	    ", which is not mounted; mount it or, if it is gone for good, take it out of " FSTAB,
-	    path, target);
+	return fault_plain(f, -ENOMEDIUM,
+			   "%s is on the file system %s of " FSTAB
+			   ", which is not mounted; " MARK_FIX
+			   "mount it or, if it is gone for good, take it out of " FSTAB,
+			   path, target);
 }
 
 static int
@@ -130,8 +130,8 @@ check_record(const struct stor_host *h, unsigned slot, const char *path, struct 
 	if (!stor_path_is_same(text, path) || stor_find_mount(h, target, &m) != -ENOENT)
 		return 0;
 	return fault_plain(f, -ENOMEDIUM,
-			   "%s was on a file system at %s, which is not "
-			   "mounted; mount it or, if it is gone for good, delete %s",
+			   "%s was on a file system at %s, which is not mounted; " MARK_FIX
+			   "mount it or, if it is gone for good, delete %s",
 			   path, target, record);
 }
 

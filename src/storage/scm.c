@@ -90,7 +90,7 @@ stor_scm_check_no_mount_below(const struct stor_host *h, const struct stor_engin
 		if (str_starts(target, real) && target[strlen(real)] == '/')
 			return fault_plain(f, -EBUSY,
 					   "nothing was changed: a file system is mounted at %s, "
-					   "below scm_mount of engine %u; unmount it",
+					   "below scm_mount of engine %u; " MARK_FIX "unmount it",
 					   target, e->idx);
 	}
 	return 0;

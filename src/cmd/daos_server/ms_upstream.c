@@ -138,7 +138,8 @@ ds_ms_recover_upstream(const struct ds_ms *ms, struct sys_ms_backup *ret, struct
 
 	if (r == 0 && db->position.index == 0)
 		return fault_plain(
-		    f, -ENOENT, "the database in %s is empty; recover on another replica", ms->dir);
+		    f, -ENOENT,
+		    "the database in %s is empty; " MARK_FIX "recover on another replica", ms->dir);
 	return r < 0 ? r : mig_take_over(db, ms->dir, ms->local, ret, f);
 }
 

@@ -259,10 +259,10 @@ change_late(struct change *c)
 
 	fault_plain(
 	    &f, -ETIMEDOUT,
-	    c->add
-		? "replica %s has not caught up with the others yet; the leader goes on adding it"
-		: "replica %s is still in the group: too few of the others answer to confirm "
-		  "its removal, which is repeated until they do",
+	    c->add ? "replica %s has not caught up with the others yet; " MARK_REASON
+		     "the leader goes on adding it"
+		   : "replica %s is still in the group: too few of the others answer to confirm "
+		     "its removal, which is repeated until they do",
 	    c->address);
 	fault_resolve(&f, "see which replicas answer with " CMD("dmg system replica list"));
 	change_fail(c, -ETIMEDOUT, &f);
@@ -514,7 +514,7 @@ voters_asked(void *arg)
 	if (c->n_remaining - c->n_down < quorum) {
 		fault_plain(&c->fault, -EINVAL,
 			    "removing %s would lose the quorum: %zu of the %zu remaining replicas "
-			    "must be available; unavailable: %s",
+			    "must be available; " MARK_REASON "unavailable: %s",
 			    c->address, quorum, c->n_remaining, strbuf_str(&c->down));
 		if (c->has_reserved)
 			fault_resolve(&c->fault,

@@ -568,8 +568,9 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 		(void)rpc_status_format(failed, text, sizeof(text));
 	if (failed != NULL && has_nobody_to_ask(j)) {
 		fault_plain(&f, -EPERM,
-			    "rank %u cannot be replaced: the only replica has no other engine to ask "
-			    "the pools; only if its storage is lost for good, repeat the format without "
+			    "rank %u cannot be replaced: the only replica has no other engine to "
+			    "ask the pools; " MARK_FIX
+			    "only if its storage is lost for good, repeat the format without "
 			    "--replace, which gives the engine a new rank",
 			    j->rank);
 		join_fail(j, -EPERM, &f);
