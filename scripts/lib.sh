@@ -56,23 +56,27 @@ test_packages=(
 	bats clustershell git jq logrotate python3-grpcio python3-protobuf python3-yaml protobuf-compiler iproute2
 	e2fsprogs util-linux procps libfaketime
 )
-# The only libraft that the code is written for. Debian 13 has it; Debian 12 in backports only.
+# The only libraft that the code is written for: cowsql's, not DAOS's. Debian 13 has it; Debian 12 in backports only.
 raft_version=0.22.1
+# Its source, for a Debian that does not have it. The checksum is that of Debian's copy.
+raft_sha256=7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a
+raft_sources=(
+	http://{deb,archive}.debian.org/debian/pool/main/r/raft/raft_$raft_version.orig.tar.gz
+	"https://github.com/cowsql/raft/archive/refs/tags/v$raft_version.tar.gz"
+)
+raft_prefix=$top/build-tools/raft
+backports_list=/etc/apt/sources.list.d/daos-backports.sources
 
 installed() { dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null | grep -qx installed; }
 
-installed_raft_is_current() {
-	local v
-	v=$(dpkg-query -W -f '${Version}' libraft-dev 2>/dev/null) || return 1
-	[[ $v = "$raft_version"-* ]]
-}
-
-candidate_version() { apt-cache policy "$1" | sed -n 's/^ *Candidate: //p'; }
+installed_raft() { dpkg-query -W -f '${Version}' libraft-dev 2>/dev/null || true; }
+offered_raft() { apt-cache madison libraft-dev | awk -v wanted="$raft_version-" 'index($3, wanted) == 1 && !n++ { print $3 }'; }
 
 # Adds the backports suite of the mirror this machine already uses, with the same signing key.
 enable_backports() {
-	local codename site keyring list=/etc/apt/sources.list.d/daos-backports.sources
+	local codename site keyring list=$backports_list
 	codename=$(. /etc/os-release && echo "$VERSION_CODENAME")
+	[ "$codename" = bookworm ] || return 1
 	[ -e "$list" ] && return 0
 	apt-get indextargets --format '$(CODENAME)' 'Created-By: Packages' 2>/dev/null |
 		grep -qx "$codename-backports" && return 0
@@ -84,7 +88,7 @@ enable_backports() {
 	/*) ;;
 	*) keyring=/usr/share/keyrings/debian-archive-keyring.gpg ;; # apt does not tell on this release
 	esac
-	[ -n "${site:-}" ] || die "no apt source for $codename found, so the backports suite cannot be added"
+	[ -n "${site:-}" ] || return 1
 	say "libraft-dev $raft_version is in $codename-backports: adding that suite of the machine's own mirror ($list)"
 	{
 		echo "Types: deb"
@@ -93,7 +97,7 @@ enable_backports() {
 		echo "Components: main"
 		echo "Signed-By: $keyring"
 	} | as_root tee "$list" >/dev/null
-	as_root apt-get update -q >/dev/null || die "apt-get update failed after adding $codename-backports"
+	apt_update
 }
 
 # install_packages NAME…: installs what is missing; does nothing, and needs no root, when all is there. The names are Debian's.
@@ -114,6 +118,7 @@ is_present() {
 		sh:gcc) [ -n "${CC:-}" ] || command -v "$compiler" ;;
 		sh:*) PATH=$PATH:/usr/sbin:/sbin command -v "$name" ;;
 		pc:raft) pkg-config --exact-version "$raft_version" raft ;;
+		pc:libfabric) pkg-config --exists libfabric || [ -e /usr/include/rdma/fabric.h ] ;;
 		pc:openssl) pkg-config --atleast-version 3 openssl ;;
 		pc:*) pkg-config --exists "$name" ;;
 		py:*) PATH=/usr/bin:$PATH "$python" -c "import $name" ;;
@@ -127,7 +132,7 @@ describe_probe() {
 	case $1 in
 	sh:gcc) echo "the command $compiler" ;;
 	sh:*) echo "the command ${1#*:}" ;;
-	pc:raft) echo "the pkg-config module raft, version $raft_version" ;;
+	pc:raft) echo "the pkg-config module raft, version $raft_version of github.com/cowsql/raft" ;;
 	pc:openssl) echo "the pkg-config module openssl, version 3" ;;
 	pc:*) echo "the pkg-config module ${1##*[:,]}" ;;
 	py:*) echo "the Python module ${1#*:}" ;;
@@ -179,7 +184,7 @@ install_with_apt() {
 	local p missing=() raft=no
 	for p in "$@"; do
 		if [ "$p" = libraft-dev ]; then
-			installed_raft_is_current || raft=yes
+			[[ $(installed_raft) = "$raft_version"-* ]] || use_own_raft || raft=yes
 		elif [ "$p" = npm ] || [ "$p" = nodejs ]; then
 			# another distribution of node brings its own npm
 			command -v "${p/nodejs/node}" >/dev/null || missing+=("$p")
@@ -189,25 +194,74 @@ install_with_apt() {
 	done
 	[ ${#missing[@]} = 0 ] && [ $raft = no ] && return 0
 	say "installing: ${missing[*]} $([ $raft = yes ] && echo libraft-dev)"
-	as_root apt-get update -q >/dev/null || die "apt-get update failed: is a Debian mirror configured and reachable?"
-	if [ $raft = yes ]; then
-		p=$(candidate_version libraft-dev)
-		if [[ $p = "$raft_version"-* ]]; then
-			missing+=(libraft-dev)
-		elif dpkg --compare-versions "${p/(none)/0}" gt "$raft_version"; then
-			die "apt offers libraft-dev $p; install version $raft_version, the only one that works"
-		else
-			enable_backports
-			missing+=("libraft-dev/$(. /etc/os-release && echo "$VERSION_CODENAME")-backports")
-		fi
+	apt_update
+	[ ${#missing[@]} = 0 ] || apt_install "${missing[@]}"
+	[ $raft = no ] || install_raft
+}
+
+# A suite that Debian has archived fails every update, so the one that enable_backports added is then taken out.
+apt_update() {
+	as_root apt-get update -q >/dev/null && return 0
+	if [ -e "$backports_list" ]; then
+		as_root mv "$backports_list" "$backports_list.disabled"
+		as_root apt-get update -q >/dev/null && say "the backports suite is not available; disabled $backports_list" && return 0
+		as_root mv "$backports_list.disabled" "$backports_list"
 	fi
-	as_root env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -q -y \
-		--no-install-recommends "${missing[@]}" \
-		>"${TMPDIR:-/tmp}/daos-apt.$$.log" 2>&1 || {
-		tail -n 15 "${TMPDIR:-/tmp}/daos-apt.$$.log" >&2
-		die "apt-get could not install: ${missing[*]}"
-	}
-	rm -f "${TMPDIR:-/tmp}/daos-apt.$$.log"
+	die "apt-get update failed: is a Debian mirror configured and reachable?"
+}
+
+apt_install() {
+	local log
+	log=$(as_root env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -q -y \
+		--no-install-recommends "$@" 2>&1) && return 0
+	tail -n 15 <<<"$log" >&2
+	die "apt-get could not install: $*"
+}
+
+# A newer libraft that is installed stays: other programs may need it.
+install_raft() {
+	local version=
+	if dpkg --compare-versions "$(installed_raft)" lt "$raft_version"; then
+		[ -n "$(offered_raft)" ] || enable_backports || true
+		version=$(offered_raft)
+	fi
+	if [ -n "$version" ]; then
+		apt_install "libraft-dev=$version" "libraft0=$version"
+	else
+		build_raft
+	fi
+}
+
+# fetch_raft FILE: with apt's proxy settings. FILE is an absolute path.
+fetch_raft() {
+	local url
+	for url in "${raft_sources[@]}"; do
+		/usr/lib/apt/apt-helper download-file "$url" "$1" "SHA256:$raft_sha256" >/dev/null 2>&1 && return 0
+		rm -f "$1" "$1.FAILED"
+	done
+	die "cannot download libraft $raft_version. Save its source, with the SHA-256 $raft_sha256, as $1. Tried:$(printf '\n  %s' "${raft_sources[@]}")"
+}
+
+# A static library, so that the programs run without it.
+build_raft() {
+	local tarball=$raft_prefix-$raft_version.tar.gz source=$raft_prefix-source log
+	say "apt cannot install libraft $raft_version: building it in $raft_prefix"
+	install_with_apt autoconf automake libtool make liblz4-dev
+	rm -rf "$source"
+	mkdir -p "$source"
+	sha256sum --status -c 2>/dev/null <<<"$raft_sha256  $tarball" || fetch_raft "$tarball"
+	tar -xzf "$tarball" -C "$source" --strip-components 1
+	log=$(exec 2>&1 && cd "$source" && autoreconf -i &&
+		./configure --prefix="$raft_prefix" --disable-shared --with-pic &&
+		sed -i 's|-lraft|${libdir}/libraft.a -llz4 -luv|' raft.pc && make -j "$(nproc)" install) ||
+		die "cannot build libraft: $(tail -n 15 <<<"$log")"
+	rm -rf "$source"
+	use_own_raft
+}
+
+use_own_raft() {
+	[ -e "$raft_prefix/lib/pkgconfig/raft.pc" ] &&
+		export PKG_CONFIG_PATH=$raft_prefix/lib/pkgconfig${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
 }
 
 # unpack_prometheus: puts the programs of Debian's package into build-tools/bin, unless they are on the PATH. Installing the
@@ -222,7 +276,7 @@ unpack_prometheus() (
 	cd "$scratch" || exit
 	# Missing or outdated package lists make the download fail.
 	if ! apt-get download -q prometheus >/dev/null 2>&1; then
-		as_root apt-get update -q >/dev/null || die "apt-get update failed: is a Debian mirror configured and reachable?"
+		apt_update
 		apt-get download -q prometheus >/dev/null || die "apt-get could not download: prometheus"
 	fi
 	dpkg-deb -x prometheus_*.deb root

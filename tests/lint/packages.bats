@@ -34,17 +34,70 @@ hide_commands() {
 	[ -z "$output" ]
 }
 
-@test "the source RPM has the sources, and requires each library of meson.build with its minimum" {
+@test "libfabric is found without its pkg-config file, as upstream's package installs it" {
+	[ -e /usr/include/rdma/fabric.h ] || skip "needs the system's libfabric"
+	mkdir modules
+	for dir in $(pkg-config --variable pc_path pkg-config | tr : ' '); do
+		[ ! -d "$dir" ] || find "$dir" -name '*.pc' ! -name libfabric.pc -exec ln -sf -t modules {} +
+	done
+	export PKG_CONFIG_LIBDIR=$PWD/modules
+	run -1 pkg-config --exists libfabric
+	# shellcheck disable=SC2016
+	bash -ec '. "$SOURCE_DIR/scripts/lib.sh" && is_present pc:libfabric'
+	sed '/^ext = {/,$d' "$SOURCE_DIR/meson.build" >meson.build
+	cp "$SOURCE_DIR/meson_options.txt" .
+	echo "assert(fabric.partial_dependency(compile_args: true).found())" >>meson.build
+	meson setup build
+}
+
+# choose_raft INSTALLED VERSION...: runs install_raft where apt offers those versions, and the backports add $BACKPORT.
+choose_raft() (
+	# shellcheck source=/dev/null
+	. "$SOURCE_DIR/scripts/lib.sh"
+	# shellcheck disable=SC2034,SC2317 # install_raft uses them
+	{
+		have=$1 offered=("${@:2}")
+		dpkg-query() { printf %s "$have"; }
+		apt-cache() { printf ' libraft-dev | %s | mirror\n' "${offered[@]}"; }
+		enable_backports() { [ -n "${BACKPORT:-}" ] && offered+=("$BACKPORT"); }
+		apt_install() { echo "$*"; }
+		build_raft() { echo source; }
+	}
+	install_raft
+)
+
+@test "libraft comes from apt where it has the right version, and otherwise from a source with the right checksum" {
+	command -v dpkg-query >/dev/null || skip "needs Debian"
+	[ "$(choose_raft '' 0.23.0-1 0.22.1-2)" = 'libraft-dev=0.22.1-2 libraft0=0.22.1-2' ]
+	[ "$(BACKPORT=0.22.1-1~bpo choose_raft 0.15.0-1 0.15.0-1)" = 'libraft-dev=0.22.1-1~bpo libraft0=0.22.1-1~bpo' ]
+	[ "$(choose_raft '' 0.15.0-1)" = source ]
+	[ "$(choose_raft '' 0.23.0-1)" = source ]
+	[ "$(choose_raft 0.23.0-1 0.23.0-1 0.22.1-2)" = source ] # other programs may need the newer one
+
+	echo right >right
+	echo wrong >wrong
+	# shellcheck disable=SC2016
+	fetch='. "$SOURCE_DIR/scripts/lib.sh"; raft_sha256=$(sha256sum <right | cut -c 1-64) raft_sources=("${@/#/copy:$PWD/}"); fetch_raft "$PWD/got"'
+	run -1 bash -ec "$fetch" - missing wrong
+	[ ! -e got ]
+	bash -ec "$fetch" - missing wrong right
+	cmp right got
+}
+
+@test "the source RPM has the sources and their commit, and requires each library of meson.build with its minimum" {
 	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
 	git --git-dir "$SOURCE_DIR/.git" rev-parse HEAD || skip "needs a git clone"
 	"$SOURCE_DIR/scripts/package" --output . srpm
 	rpm --dbpath "$PWD/db" -qp --requires ./*.src.rpm >requires
 	sed -nE "s/.*dependency\('([^']+)'.* version: '(>=|=)=?([0-9.]+)'.*/pkgconfig(\1) \2 \3/p" "$SOURCE_DIR/meson.build" >minimums
 	grep -x 'pkgconfig(raft) = 0.22.1' minimums
+	sed -i 's/pkgconfig(libfabric)/libfabric-devel/' minimums # upstream's provides no module
 	while read -r minimum; do
 		grep -F "$minimum" requires
 	done <minimums
 	tar -tf daos-control-plane-*.tar.gz --wildcards '*/src/cmd/meson.build'
+	tar -xf daos-control-plane-*.tar.gz --strip-components 1 --wildcards '*/scripts/source-commit'
+	[ "$(scripts/source-commit '%H %ct')" = "$(git --git-dir "$SOURCE_DIR/.git" log -1 --format='%H %ct')" ]
 	rpmspec --parse daos-control-plane.spec >parsed
 	run -1 grep -E 'bundled\(|@[A-Z]+@' parsed
 }
