@@ -1,5 +1,5 @@
 # Prometheus alert rules for the DAOS control plane. monitoring.md describes them.
-# Use one scrape job for each DAOS system.
+# Use one scrape job for each DAOS system. Replace "docs/" in runbook_url by the address of your copy of the manual.
 groups:
 - name: daos
   rules:
@@ -8,14 +8,24 @@ groups:
   - record: daos:server:up
     expr: up{job="daos"} or (up and on (job, instance) (daos_server_info or daos:server:up))
 
+  # The address of each server, also while it is down.
+  - record: daos:server:address
+    expr: >-
+      max by (job, instance, address) (daos_server_info)
+      or on (job, instance) (daos:server:address and on (job, instance) up)
+
+  # For a host in maintenance, DaosHealthWarning is the only alert.
   - alert: DaosServerDown
-    expr: daos:server:up == 0
+    expr: >-
+      daos:server:up == 0
+      unless on (job, instance) (daos:server:address and on (job, address) daos_system_host_in_maintenance)
     for: 2m
     labels:
       severity: warning
     annotations:
       summary: DAOS server {{ $labels.instance }} does not answer scrapes.
       description: Check the host, and run systemctl status daos_server on it.
+      runbook_url: docs/troubleshooting.md#dmg-cannot-reach-a-server
 
   # By the time of the crash: a server that crashes before its first scrape has no counter that rises.
   - alert: DaosServerCrashed
@@ -25,6 +35,7 @@ groups:
     annotations:
       summary: DAOS server {{ $labels.instance }} crashed or hung, and has recovered.
       description: Run dmg system health for the cause and the core file.
+      runbook_url: docs/troubleshooting.md#a-server-crashes-or-hangs
 
   # Needs no sample from any replica, so it also fires when all of them are down.
   - alert: DaosNoLeader
@@ -37,6 +48,7 @@ groups:
       description: >-
         Quorum is lost, the replicas are down, or the system is not formatted. Alerts on ranks, pools
         and health checks cannot fire meanwhile. Run dmg system health.
+      runbook_url: docs/troubleshooting.md#the-management-service-does-not-answer
 
   - alert: DaosReplicaWithoutLeader
     expr: daos_mgmt_has_leader == 0 and on (job) (daos_mgmt_is_leader == 1)
@@ -46,16 +58,20 @@ groups:
     annotations:
       summary: Replica {{ $labels.instance }} is not in contact with the leader.
       description: Run dmg system health, and check the network between the replicas.
+      runbook_url: docs/replicas.md#check-the-replicas
 
   - alert: DaosQuorumAtRisk
     expr: >-
       max by (job) (daos_mgmt_voters_active <= daos_mgmt_quorum_size and daos_mgmt_voters_active < daos_mgmt_voters)
+      unless count by (job) (daos_mgmt_replica_active == 0) == count by (job) (daos_mgmt_replica_active == 0
+      and on (job, replica) label_replace(daos_system_host_in_maintenance, "replica", "$1", "address", "(.*)"))
     for: 2m
     labels:
       severity: warning
     annotations:
       summary: The management service of {{ $labels.job }} loses its quorum if one more replica fails.
       description: Run dmg system health to find the replicas that are down.
+      runbook_url: docs/replicas.md#check-the-replicas
 
   - alert: DaosFrequentElections
     expr: max by (job) (changes(daos_mgmt_term[15m])) > 4
@@ -64,6 +80,7 @@ groups:
     annotations:
       summary: The management service of {{ $labels.job }} had {{ $value }} elections in 15 minutes.
       description: Check the load, the storage and the network of the replicas.
+      runbook_url: docs/replicas.md#when-the-leader-fails
 
   - alert: DaosSlowCommits
     expr: >-
@@ -74,6 +91,7 @@ groups:
     annotations:
       summary: Commits of {{ $labels.job }} take up to {{ $value | humanizeDuration }}.
       description: Check the storage of the system database and the network between the replicas.
+      runbook_url: docs/replicas.md#check-the-replicas
 
   - alert: DaosCommitFailures
     expr: sum by (job) (increase(daos_mgmt_commit_failures_total[15m])) > 5
@@ -82,6 +100,7 @@ groups:
     annotations:
       summary: Changes to the system database of {{ $labels.job }} fail.
       description: Read the leader's log. The file system of the system database may be full.
+      runbook_url: docs/replicas.md#check-the-replicas
 
   # The timestamp is 0 for a minute after each start. A replica without a leader saves nothing.
   - alert: DaosBackupOld
@@ -94,36 +113,56 @@ groups:
     annotations:
       summary: Replica {{ $labels.instance }} has no recent backup of the system database.
       description: Run dmg system health, and check the directory of the backups on that host.
+      runbook_url: docs/backup.md#periodic-backups
 
   # The range bridges a change of leader. The alert ends two minutes after the rank is back.
   - alert: DaosRankFailed
     expr: >-
       max by (job, rank, address)
       (max_over_time(daos_system_rank_not_joined{state=~"errored|excluded|unresponsive"}[2m]))
+      unless on (job, address) max_over_time(daos_system_host_in_maintenance[3m])
     labels:
       severity: warning
     annotations:
       summary: Rank {{ $labels.rank }} on {{ $labels.address }} has failed.
       description: Run dmg system query -v --ranks {{ $labels.rank }} for the reason.
+      runbook_url: docs/repair.md#bring-back-a-failed-rank
 
+  # One alert for each check, whose summary names the first subjects. As labels, they would restart "for" at each change.
   - alert: DaosHealthError
     expr: max by (job, check) (daos_health_problems{severity="ERROR"}) > 0
     for: 1m
     labels:
       severity: critical
-    annotations:
-      summary: Health check {{ $labels.check }} of {{ $labels.job }} reports an error.
-      description: Run dmg system health for the hosts, ranks or pools concerned, and the fix.
+    annotations: &health
+      summary: >-
+        Health check {{ $labels.check }} of {{ $labels.job }} fails
+        {{- range $i, $p := printf "group by (hosts, ranks, label) (daos_health_problem_subjects{job=%q, check=%q})"
+        $labels.job $labels.check | query | sortByLabel "label" }}
+        {{- if lt $i 5 }}
+        {{- with $p.Labels.label }}, pool {{ . }}{{ end }}
+        {{- with $p.Labels.hosts }}, hosts {{ . }}{{ end }}
+        {{- with $p.Labels.ranks }}, ranks {{ . }}{{ end }}
+        {{- else if eq $i 5 }}, and more{{ end }}
+        {{- end }}.
+      description: Run dmg system health for the cause and the fix.
+      runbook_url: >-
+        docs/{{ if eq $labels.check "DEVICE_FAULTY" }}repair.md#replace-a-drive
+        {{- else if eq $labels.check "HOST_MAINTENANCE" }}maintenance.md#reboot-a-host
+        {{- else }}health.md#checks{{ end }}
 
-  # Certificates have their own alerts, which name the host and need no leader.
+  # Left out: certificates, whose own alerts need no leader; warnings that only follow from another problem; and the
+  # rebuilds of a maintenance.
   - alert: DaosHealthWarning
-    expr: max by (job, check) (daos_health_problems{severity="WARN", check!="CERT_EXPIRING"}) > 0
+    expr: >-
+      max by (job, check) (daos_health_problems{severity="WARN", check!="CERT_EXPIRING"}) > 0
+      unless on (job, check)
+      (daos_health_problem_subjects{cause!=""} unless on (job, check) daos_health_problem_subjects{cause=""})
+      unless on (job, check) (daos_health_problems{check="POOL_REBUILDING"} and on (job) daos_system_host_in_maintenance)
     for: 5m
     labels:
       severity: warning
-    annotations:
-      summary: Health check {{ $labels.check }} of {{ $labels.job }} reports a warning.
-      description: Run dmg system health for the hosts, ranks or pools concerned, and the fix.
+    annotations: *health
 
   - alert: DaosHealthUnknown
     expr: daos_mgmt_is_leader == 1 unless on (job) daos_health_status
@@ -133,6 +172,7 @@ groups:
     annotations:
       summary: The leader of {{ $labels.job }} exports no health checks and no pools.
       description: Run dmg system health.
+      runbook_url: docs/health.md#check-the-system
 
   - alert: DaosPoolFillingUp
     expr: >-
@@ -144,6 +184,7 @@ groups:
     annotations:
       summary: Tier {{ $labels.tier }} of pool {{ $labels.label }} will be full within a day.
       description: Delete data, or add ranks with dmg pool extend.
+      runbook_url: docs/pools.md#change-the-ranks-of-a-pool
 
   # One series for each tier of a pool, whichever server is the leader.
   - record: daos:pool_free_bytes:max
@@ -156,6 +197,7 @@ groups:
     annotations:
       summary: The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
       description: Renew it with daos_server cert renew or at your CA, then send SIGHUP to the server.
+      runbook_url: docs/certificates.md#renew
 
   - alert: DaosCertificateExpiryImminent
     expr: daos_certificate_expiry_timestamp_seconds - time() < 7 * 86400
@@ -164,6 +206,7 @@ groups:
     annotations:
       summary: The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within a week, or has expired.
       description: Renew it with daos_server cert renew or at your CA, then send SIGHUP to the server.
+      runbook_url: docs/certificates.md#renew
 
   # Only results that point at the server. Redirects and refused requests are normal.
   - alert: DaosRpcFailures
@@ -176,3 +219,53 @@ groups:
     annotations:
       summary: '{{ $value | humanizePercentage }} of the calls to {{ $labels.instance }} time out or fail.'
       description: Run dmg system health, and read the server's log.
+      runbook_url: docs/operations.md#logs
+
+  # Upstream's engine reads these from the health log of each NVMe drive. They are 0 until it has done so.
+  - alert: DaosDriveFailing
+    expr: >-
+      engine_nvme_reliability_reliability_warn == 1 or engine_nvme_read_only_warn == 1
+      or engine_nvme_volatile_mem_warn == 1
+    labels:
+      severity: critical
+    annotations:
+      summary: Drive {{ $labels.device }} of rank {{ $labels.rank }} on {{ $labels.instance }} reports that it is failing.
+      description: Replace it. dmg storage query list-devices --health shows its warnings.
+      runbook_url: docs/repair.md#replace-a-drive
+
+  # Media errors are counted for the life of the drive, so a restart of the engine would look like an increase.
+  - alert: DaosDriveErrors
+    expr: >-
+      engine_nvme_commands_media_errs > max_over_time(engine_nvme_commands_media_errs[1d] offset 1h)
+      or increase(engine_nvme_commands_read_errs[1h]) > 0 or increase(engine_nvme_commands_write_errs[1h]) > 0
+      or increase(engine_nvme_commands_checksum_mismatch[1h]) > 0
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: Drive {{ $labels.device }} of rank {{ $labels.rank }} on {{ $labels.instance }} has new errors.
+      description: Run dmg storage query list-devices --health, and replace the drive if the errors go on.
+      runbook_url: docs/repair.md#replace-a-drive
+
+  - alert: DaosDriveWorn
+    expr: >-
+      engine_nvme_reliability_avail_spare_warn == 1
+      or (engine_nvme_reliability_avail_spare > 0 < 100) <= engine_nvme_reliability_avail_spare_threshold + 10
+      or engine_nvme_vendor_wear_leveling_cnt_norm > 0 <= 10
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: Drive {{ $labels.device }} of rank {{ $labels.rank }} on {{ $labels.instance }} is nearly worn out.
+      description: Plan its replacement. dmg storage query list-devices --health shows its spare blocks.
+      runbook_url: docs/repair.md#replace-a-drive
+
+  - alert: DaosDriveHot
+    expr: engine_nvme_temp_warn == 1
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: Drive {{ $labels.device }} of rank {{ $labels.rank }} on {{ $labels.instance }} is outside its temperature range.
+      description: Check the cooling of the host.
+      runbook_url: docs/monitoring.md#drives

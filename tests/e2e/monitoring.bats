@@ -16,12 +16,16 @@ teardown() {
 		wait "$PROMETHEUS_PID" 2>/dev/null || true
 		tail -n 5 "$H/prometheus.log"
 	fi
+	[ -z "${ENGINE_PAGE_PID:-}" ] || kill -KILL "$ENGINE_PAGE_PID"
 	kill -CONT "${HOSTS[@]}" 2>/dev/null || true
 	end_hosts
 }
 
 start_prometheus() {
-	local address
+	local address engine_port
+	engine_port=$(free_port)
+	"$TOP/tests/monitoring/check.py" serve "$engine_port" "$TOP/tests/monitoring/engine.prom" 2>/dev/null 3>&- &
+	ENGINE_PAGE_PID=$!
 	address=127.0.0.1:$(free_port)
 	PROMETHEUS=http://$address
 	cat >"$H/prometheus.yml" <<-YML
@@ -30,7 +34,7 @@ start_prometheus() {
 		scrape_configs:
 		- job_name: daos
 		  static_configs:
-		  - targets: ['$NET.1:$TELEMETRY_PORT', '$NET.2:$TELEMETRY_PORT', '$NET.3:$TELEMETRY_PORT']
+		  - targets: ['$NET.1:$TELEMETRY_PORT', '$NET.2:$TELEMETRY_PORT', '$NET.3:$TELEMETRY_PORT', '127.0.0.1:$engine_port']
 	YML
 	prometheus --config.file "$H/prometheus.yml" --storage.tsdb.path "$H/tsdb" --web.listen-address "$address" \
 		>"$H/prometheus.log" 2>&1 3>&- &
@@ -47,6 +51,13 @@ check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 		grep -qw "$alert" "$TOP/tests/monitoring/alerts_test.yml"
 		grep -qw "$alert" "$TOP/docs/monitoring.md"
 	done < <(sed -n 's/^ *- alert: //p' "$SHIPPED/daos-alerts.yml")
+
+	echo "each alert links a section of the manual"
+	[ "$(grep -cE '^ +(runbook_url:|annotations: \*)' "$SHIPPED/daos-alerts.yml")" = "$(grep -c -- '- alert:' "$SHIPPED/daos-alerts.yml")" ]
+	cp "$TOP"/docs/*.md "$BATS_TEST_TMPDIR"
+	grep -oE '[a-z-]+\.md#[a-z-]+' "$SHIPPED/daos-alerts.yml" | sed 's/.*/[link](&)/' >>"$BATS_TEST_TMPDIR/monitoring.md"
+	run "$TOP/tests/lint/links" "$BATS_TEST_TMPDIR"
+	[[ $output == 1..2* && $output != *'has no heading'* && ! $output =~ :\ [a-z-]+\.md\ is\ not ]]
 }
 
 @test "Prometheus follows a system from its format to a killed rank, lost quorum and no server" {
@@ -71,13 +82,23 @@ check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 		http_get /metrics "$NET.$i" | grep -E '^(# [A-Z]+ )?daos_' | promtool check metrics
 	done
 
+	echo "a maintenance"
+	dmg system maintenance enter "$NET.3" --allow-unavailable
+	on 3 stop_server
+	# DaosBackupOld is pending until the first backup.
+	check query 'daos_health_problem_subjects{check="REPLICA_DOWN", cause="HOST_MAINTENANCE"}' \
+		'count(ALERTS{alertname!="DaosBackupOld"}) == 1 and on () ALERTS{check="HOST_MAINTENANCE"}
+			and on () daos_health_problems{check="REPLICA_DOWN"} > 0 and on () daos:server:up == 0'
+	check names "$TOP/docs/monitoring.md" "$SHIPPED"/*
+	on 3 start_server
+	dmg system maintenance exit "$NET.3"
+
 	echo "a killed rank"
 	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.3:$PORT\") | .rank")
 	kill -KILL "$(on 3 engine_pids)"
 	check query "ALERTS{alertname=\"DaosRankFailed\", alertstate=\"firing\", rank=\"$rank\", address=\"$NET.3:$PORT\"}" \
 		'ALERTS{alertname="DaosHealthWarning", check="RANK_NOT_JOINED"}' 'daos_health_status > 0'
 	check dashboard "$SHIPPED/daos-dashboard.json"
-	check names "$TOP/docs/monitoring.md" "$SHIPPED"/*
 
 	echo "one hung follower, then two"
 	wait_until 30 has_leader

@@ -98,8 +98,102 @@ tests:
       exp_annotations:
         summary: Rank 7 on h:1 has failed.
         description: Run dmg system query -v --ranks 7 for the reason.
+        runbook_url: docs/repair.md#bring-back-a-failed-rank
   - {alertname: DaosRankFailed, eval_time: 3m, exp_alerts: *rank}
   - {alertname: DaosRankFailed, eval_time: 6m, exp_alerts: []}
+
+- name: a maintenance is one alert that names its host; a second host that fails is not hidden
+  interval: 1m
+  input_series:
+  - {series: 'up{job="daos",instance="c"}', values: 1 1 0x28}
+  - {series: 'daos_server_info{job="daos",instance="c",address="c:1"}', values: 1 1 stale}
+  - {series: 'up{job="daos",instance="d"}', values: 1x19 0x10}
+  - {series: 'daos_server_info{job="daos",instance="d",address="d:1"}', values: 1x19 stale}
+  - {series: 'daos_mgmt_is_leader{job="daos",instance="a"}', values: 1x30}
+  - {series: 'daos_health_status{job="daos",instance="a"}', values: 1x30}
+  - {series: 'daos_mgmt_voters{job="daos",instance="a"}', values: 3x19 5x10}
+  - {series: 'daos_mgmt_voters_active{job="daos",instance="a"}', values: 2x19 3x10}
+  - {series: 'daos_mgmt_quorum_size{job="daos",instance="a"}', values: 2x19 3x10}
+  - {series: 'daos_mgmt_replica_active{job="daos",instance="a",replica="c:1"}', values: 0x30}
+  - {series: 'daos_mgmt_replica_active{job="daos",instance="a",replica="d:1"}', values: 1x19 0x10}
+  - {series: 'daos_system_host_in_maintenance{job="daos",instance="a",address="c:1"}', values: 1x30}
+  - {series: 'daos_system_rank_not_joined{job="daos",instance="a",rank="2",address="c:1",state="excluded"}', values: 1x30}
+  - {series: 'daos_health_problems{job="daos",instance="a",check="HOST_MAINTENANCE",severity="WARN"}', values: 1x30}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="HOST_MAINTENANCE",hosts="c:1",ranks="2"}', values: 1x30}
+  - {series: 'daos_health_problems{job="daos",instance="a",check="SERVER_UNREACHABLE",severity="WARN"}', values: 1x30}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="SERVER_UNREACHABLE",hosts="c:1",cause="HOST_MAINTENANCE"}', values: 1x30}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="SERVER_UNREACHABLE",hosts="d:1"}', values: _x20 1x10}
+  - {series: 'daos_health_problems{job="daos",instance="a",check="POOL_HELD",severity="WARN"}', values: 1x30}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_HELD",label="tank",cause="HOST_MAINTENANCE"}', values: 1x30}
+  - {series: 'daos_health_problems{job="daos",instance="a",check="POOL_REBUILDING",severity="WARN"}', values: 1x30}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_REBUILDING",label="tank"}', values: 1x30}
+  alert_rule_test:
+  - alertname: DaosHealthWarning
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {job: daos, check: HOST_MAINTENANCE, severity: warning}
+      exp_annotations:
+        summary: Health check HOST_MAINTENANCE of daos fails, hosts c:1, ranks 2.
+        description: Run dmg system health for the cause and the fix.
+        runbook_url: docs/maintenance.md#reboot-a-host
+  promql_expr_test:
+  - {expr: 'count(ALERTS)', eval_time: 15m, exp_samples: [{labels: '{}', value: 1}]}
+  - expr: count by (alertname, check, instance) (ALERTS{alertstate="firing"})
+    eval_time: 30m
+    exp_samples:
+    - {labels: '{alertname="DaosHealthWarning",check="HOST_MAINTENANCE"}', value: 1}
+    - {labels: '{alertname="DaosHealthWarning",check="SERVER_UNREACHABLE"}', value: 1}
+    - {labels: '{alertname="DaosServerDown",instance="d"}', value: 1}
+    - {labels: '{alertname="DaosQuorumAtRisk"}', value: 1}
+
+- name: an error is reported although it has a cause, and names its first pools
+  interval: 1m
+  input_series:
+  - {series: 'daos_health_problems{job="daos",instance="a",check="POOL_UNAVAILABLE",severity="ERROR"}', values: 7x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p1",cause="RANK_NOT_JOINED"}', values: 1x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p2",cause="RANK_NOT_JOINED"}', values: 1x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p3",cause="RANK_NOT_JOINED"}', values: 1x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p4",cause="RANK_NOT_JOINED"}', values: 1x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p5",cause="RANK_NOT_JOINED"}', values: 1x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p6",cause="RANK_NOT_JOINED"}', values: 1x5}
+  - {series: 'daos_health_problem_subjects{job="daos",instance="a",check="POOL_UNAVAILABLE",label="p7",cause="RANK_NOT_JOINED"}', values: 1x5}
+  alert_rule_test:
+  - alertname: DaosHealthError
+    eval_time: 2m
+    exp_alerts:
+    - exp_labels: {job: daos, check: POOL_UNAVAILABLE, severity: critical}
+      exp_annotations:
+        summary: Health check POOL_UNAVAILABLE of daos fails, pool p1, pool p2, pool p3, pool p4, pool p5, and more.
+        description: Run dmg system health for the cause and the fix.
+        runbook_url: docs/health.md#checks
+
+- name: drives; "old" has old errors and an engine that restarts, and "mute" reports only zeros
+  interval: 1m
+  input_series:
+  - {series: 'engine_nvme_commands_media_errs{job="daos",instance="a",rank="0",device="old"}', values: 0 4x99 0 4x19}
+  - {series: 'engine_nvme_reliability_avail_spare{job="daos",instance="a",rank="0",device="old"}', values: 100x120}
+  - {series: 'engine_nvme_reliability_avail_spare_threshold{job="daos",instance="a",rank="0",device="old"}', values: 99x120}
+  - {series: 'engine_nvme_reliability_avail_spare{job="daos",instance="a",rank="0",device="mute"}', values: 0x120}
+  - {series: 'engine_nvme_reliability_avail_spare_threshold{job="daos",instance="a",rank="0",device="mute"}', values: 0x120}
+  - {series: 'engine_nvme_vendor_wear_leveling_cnt_norm{job="daos",instance="a",rank="0",device="mute"}', values: 0x120}
+  - {series: 'engine_nvme_commands_media_errs{job="daos",instance="a",rank="0",device="media"}', values: 4x99 5x20}
+  - {series: 'engine_nvme_commands_write_errs{job="daos",instance="a",rank="0",device="write"}', values: 0x99 1x20}
+  - {series: 'engine_nvme_reliability_avail_spare{job="daos",instance="a",rank="0",device="spare"}', values: 20x120}
+  - {series: 'engine_nvme_reliability_avail_spare_threshold{job="daos",instance="a",rank="0",device="spare"}', values: 10x120}
+  - {series: 'engine_nvme_vendor_wear_leveling_cnt_norm{job="daos",instance="a",rank="0",device="cycles"}', values: 9x120}
+  - {series: 'engine_nvme_read_only_warn{job="daos",instance="a",rank="0",device="failing"}', values: 1x120}
+  - {series: 'engine_nvme_reliability_reliability_warn{job="daos",instance="a",rank="0",device="failing"}', values: 1x120}
+  - {series: 'engine_nvme_temp_warn{job="daos",instance="a",rank="0",device="hot"}', values: 1x120}
+  promql_expr_test:
+  - expr: count by (alertname, device) (max_over_time(ALERTS{alertstate="firing"}[2h]))
+    eval_time: 2h
+    exp_samples:
+    - {labels: '{alertname="DaosDriveErrors",device="media"}', value: 1}
+    - {labels: '{alertname="DaosDriveErrors",device="write"}', value: 1}
+    - {labels: '{alertname="DaosDriveWorn",device="spare"}', value: 1}
+    - {labels: '{alertname="DaosDriveWorn",device="cycles"}', value: 1}
+    - {labels: '{alertname="DaosDriveFailing",device="failing"}', value: 1}
+    - {labels: '{alertname="DaosDriveHot",device="hot"}', value: 1}
 
 - name: the other alerts
   interval: 1m

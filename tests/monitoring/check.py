@@ -4,7 +4,10 @@
 usage: check.py query URL EXPR...      each expression returns data
        check.py dashboard URL FILE     each query of a Grafana dashboard returns data
        check.py names URL FILE...      each metric that the files name exists, and the first file names all
+       check.py serve PORT FILE       serves that page of metrics on loopback; its counters rise at each scrape
 """
+import http.server
+import itertools
 import json
 import re
 import sys
@@ -60,20 +63,41 @@ def dashboard_queries(path):
 
 def metric_names(path):
     with open(path) as file:
-        names = re.findall(r"\bdaos_(?:certificate|health|mgmt|pool|rpc|server|system)_\w+", file.read())
+        names = re.findall(r"\bdaos_(?:certificate|health|mgmt|pool|rpc|server|system)_\w+|\bengine_\w+", file.read())
     return {re.sub(r"_(bucket|count)$", "", name) for name in names}
 
 
 def check_names(url, manual, *others):
-    exported = {name for name in api(url, "metadata") if name.startswith("daos_")}
+    exported = set(api(url, "metadata"))
     for path in (manual, *others):
         assert not metric_names(path) - exported, f"{path}: not exported: {metric_names(path) - exported}"
-    assert not exported - metric_names(manual), f"{manual}: missing: {exported - metric_names(manual)}"
+    missing = {name for name in exported if name.startswith("daos_")} - metric_names(manual)
+    assert not missing, f"{manual}: missing: {missing}"
+
+
+def serve(port: str, path: str) -> None:
+    with open(path) as file:
+        page = file.read()
+    counters = set(re.findall(r"# TYPE (\w+) counter", page))
+    scrapes = itertools.count(1)
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            factor = next(scrapes)
+            self.send_response(200)
+            self.send_header("Content-Type", "text/plain; version=0.0.4")
+            self.end_headers()
+            self.wfile.write(re.sub(r"(?m)^(\w+)({.*}) (\S+)$", lambda m: f"{m[1]}{m[2]} {float(m[3]) * factor}"
+                                    if m[1] in counters else m[0], page).encode())
+
+    http.server.HTTPServer(("127.0.0.1", int(port)), Handler).serve_forever()
 
 
 def main(command, url, *args):
     if command == "names":
         check_names(url, *args)
+    elif command == "serve":
+        serve(url, *args)
     else:
         wait_for_data(url, {"query": lambda: args, "dashboard": lambda: list(dashboard_queries(*args))}[command]())
 
