@@ -14,6 +14,7 @@ install_subdir('logrotate.d', install_dir: get_option('datadir') / meson.project
 install_man('man/daos_engine.8', 'man/daos_firmware_helper.8', 'man/daos_hwprobe.8', 'man/daos_server_helper.8')
 install_data('bash-completion/daos_kv', install_dir: get_option('datadir') / 'bash-completion' / 'completions')
 install_subdir('monitoring', install_dir: get_option('datadir') / meson.project_name())
+install_data('reboot-hosts', install_dir: get_option('datadir') / meson.project_name(), install_mode: 'rwxr-xr-x')
 
 doc_dir = get_option('datadir') / 'doc' / 'daos'
 install_subdir(meson.project_source_root() / 'docs', strip_directory: true, install_dir: doc_dir)

@@ -39,6 +39,7 @@ deb_control() {
 		;;
 	admin)
 		depends+=", libmicrohttpd12" # dmg console loads it at run time
+		echo "Recommends: jq" # for reboot-hosts
 		echo "Conflicts: daos-admin"
 		;;
 	esac

@@ -1,4 +1,5 @@
-# Scriptlets of the admin subpackage.
+# Dependencies and scriptlets of the admin subpackage. reboot-hosts needs jq.
+Recommends: jq
 Requires(preun): %{name}-libs = %{epoch}:%{version}-%{release}
 
 %preun admin

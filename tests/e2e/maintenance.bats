@@ -88,6 +88,41 @@ fail_two_hosts() {
 	wait_until 90 pool_lacks one "$ranks"
 }
 
+@test "reboot-hosts reboots each fault domain once, stops at a problem, and continues" {
+	new_hosts_system 3
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	wait_until 30 dmg system health
+	reboot_hosts() { "$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" "$@"; }
+	request=(sh -c "echo {} >>'$H/requests'")
+	requested() { [ "$(wc -l <"$H/requests")" = "$1" ]; }
+	reboot_requested() {
+		wait_until 60 requested "$1"
+		host=$(sed -n '$s/.*\.//p' "$H/requests")
+		[ "$(reservations host)" = "$NET.$host:$PORT" ]
+		on "$host" stop_server
+		on "$host" start_server
+	}
+
+	run reboot_hosts --dry-run "${request[@]}"
+	[[ $status = 0 && $output == *'[3/3] Would reboot '* && ! -e $H/state ]]
+	run reboot_hosts "${request[@]}"
+	[[ $status = 1 && $output == *STOP_POOL_REDUNDANCY* && ! -e $H/requests ]]
+	run reboot_hosts --allow-unavailable false {}
+	[[ $status = 1 && $output == *'the command has failed'* ]]
+	run reboot_hosts --allow-unavailable --timeout 1 "${request[@]}"
+	[[ $status = 1 && $output == *'have not joined'* ]]
+	reboot_requested 1
+
+	reboot_hosts --allow-unavailable --timeout 60 "${request[@]}" 3>&- &
+	script=$!
+	reboot_requested 2
+	reboot_requested 3
+	wait $script
+	[ "$(sort "$H/requests" | xargs)" = "$NET.1 $NET.2 $NET.3" ]
+	[ ! -e "$H/state" ]
+	unreserved
+}
+
 @test "of two administrators only one gets the last spare replica" {
 	new_hosts_system 3
 	SUDO_USER=first dmg system maintenance enter "$NET.1" >"$H/1.out" 2>&1 &

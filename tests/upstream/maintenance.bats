@@ -54,6 +54,29 @@ new_site_with_data() {
 	wait_until 60 dmg system health
 }
 
+@test "reboot-hosts reboots all hosts in turn: no failed I/O, no rebuild" {
+	new_site_with_data 3 synchronous
+	daos container create tank load
+	start_load tank load
+	wait_until 60 dmg system health
+	"$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" --timeout 300 \
+		sh -c "echo {} >>'$H/requests'" 3>&- &
+	script=$!
+	# Only this shell can reboot a host.
+	requested() { [ "$(wc -l <"$H/requests")" = "$1" ] || ! kill -0 "$script"; }
+	for step in 1 2 3; do
+		wait_until 400 requested $step
+		kill -0 $script
+		reboot_host "$(sed -n '$s/.*\.//p' "$H/requests")"
+	done
+	wait $script
+	[ "$(sort "$H/requests" | xargs)" = "$NET.1 $NET.2 $NET.3" ]
+	stop_load
+	never_rebuilt tank
+	is_intact tank single
+	is_intact tank mirrored
+}
+
 @test "with default commits, a hold and a rolling restart wait for a pause in the writes" {
 	new_site_with_data 3
 	daos container create tank load
