@@ -56,8 +56,9 @@ check(struct cfg_control *cfg, struct cfg_problems *problems)
 
 	if (system_name_is_valid(cfg->name))
 		return 0;
-	(void)fault_plain(&f, -EINVAL, "invalid system name: \"%.60s\"; 1 to %d bytes are allowed",
-			  cfg->name, SYSTEM_NAME_MAX);
+	(void)fault_plain(
+	    &f, -EINVAL, "invalid system name: \"%.60s\"; " MARK_REASON "1 to %d bytes are allowed",
+	    cfg->name, SYSTEM_NAME_MAX);
 	return add_problem(cfg, problems, "name", &f);
 }
 

@@ -195,8 +195,9 @@ check_name(struct cfg_server *cfg, struct cfg_problems *problems)
 
 	if (system_name_is_valid(cfg->name))
 		return 0;
-	(void)fault_plain(&f, -EINVAL, "invalid system name: \"%.60s\"; 1 to %d bytes are allowed",
-			  cfg->name, SYSTEM_NAME_MAX);
+	(void)fault_plain(
+	    &f, -EINVAL, "invalid system name: \"%.60s\"; " MARK_REASON "1 to %d bytes are allowed",
+	    cfg->name, SYSTEM_NAME_MAX);
 	return add_load_problem(cfg, problems, CFG_ERROR, "name", &f);
 }
 

@@ -47,6 +47,16 @@ wait_for(pid_t pid, int *ret_status)
 	return late ? -ETIMEDOUT : r < 0 ? r : 0;
 }
 
+/* Our programs repeat an error for scripts in its last line. */
+static void
+drop_repetition(char *text)
+{
+	char *last = strrchr(text, '\n');
+
+	if (last != NULL && str_starts(last, "\nERROR: ") && strstr(text, "ERROR: ") < last)
+		*last = '\0';
+}
+
 /* The end of what the program said, on one line. */
 static void
 last_words(int fd, char buf[LAST_WORDS + 1])
@@ -58,6 +68,7 @@ last_words(int fd, char buf[LAST_WORDS + 1])
 	if (pread(fd, text, LAST_WORDS, len > LAST_WORDS ? len - LAST_WORDS : 0) < 0)
 		return;
 	(void)snprintf(buf, LAST_WORDS + 1, "%s", str_trim(text));
+	drop_repetition(buf);
 	for (char *c = buf; *c != '\0'; c++)
 		*c = *c == '\n' ? ' ' : *c;
 }

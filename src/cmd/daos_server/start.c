@@ -112,7 +112,8 @@ override(struct cfg_server *cfg, const struct ds_start_args *a, struct cli_error
 		cfg->transport_config.allow_insecure = true;
 	if (a->group != NULL && !system_name_is_valid(a->group))
 		return cli_error_set(e, -EINVAL,
-				     "invalid system name: \"%.60s\"; 1 to %d bytes are allowed",
+				     "invalid system name: \"%.60s\"; " MARK_REASON
+				     "1 to %d bytes are allowed",
 				     a->group, SYSTEM_NAME_MAX);
 	r = replace(&cfg->name, a->group);
 	if (r == 0)

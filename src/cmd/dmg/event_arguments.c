@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/marks.h"
 #include "common/pool_prop.h"
 #include "common/size.h"
 
@@ -78,6 +79,12 @@ add_duration(struct strbuf *out, char *value)
 }
 
 /* QUICK_BLINK, or CIA_TRUST_MS with the prefix of the checker's enums. */
+static void
+add_verbatim(struct strbuf *out, char *value)
+{
+	strbuf_addf(out, VERBATIM("%s"), value);
+}
+
 static void
 add_constant(struct strbuf *out, char *value)
 {
@@ -166,8 +173,8 @@ static const struct row {
     {NULL, "restart", "to restart them"},
     {NULL, "op_code=1", "start"},
     {NULL, "op_code=2", "stop"},
-    {NULL, "old_address", "from address "},
-    {NULL, "new_address", "to address "},
+    {NULL, "old_address", "from address ", add_verbatim},
+    {NULL, "new_address", "to address ", add_verbatim},
 
     {NULL, "user", "owner "},
     {NULL, "user_group", "group "},
