@@ -39,7 +39,7 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	local docs
 	docs=$(realpath "$INSTALLED/share/doc/daos")
 	"$INSTALLED/bin/dmg" help | grep -F "$docs/glossary.md"
-	run "$INSTALLED/bin/daos_server" ms recover --help
+	run "$INSTALLED/bin/daos_server" ms --help
 	[[ $output == *"$docs/recovery.md"* && $output != *' docs/'* ]]
 }
 

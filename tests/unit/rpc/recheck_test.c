@@ -221,7 +221,7 @@ expect_closed(struct pair *p, const struct sec_identity *revoked)
 	fixture_start_call(&p->f, p->f.ch, "SystemErase", &req.base, 0, &held, NULL);
 	fixture_wait(&p->f, &p->calls, p->calls + 1);
 	deny(revoked->serial, revoked->key_id);
-	expect_refused(p, RPC_TLS_OWN_REVOKED);
+	expect_refused(p, RPC_TLS_NONE); /* an open connection gets the server's answer */
 	rpc_io_close_revoked(p->f.io);
 	fixture_wait(&p->f, &held.n, 1);
 	fixture_wait(&p->f, &p->f.n_cancelled, 1);
