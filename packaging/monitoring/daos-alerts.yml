@@ -115,12 +115,14 @@ groups:
       description: Run dmg system health, and check the directory of the backups on that host.
       runbook_url: docs/backup.md#periodic-backups
 
+  - record: daos:rank:failed
+    expr: >-
+      daos_system_rank_not_joined{state=~"errored|excluded|unresponsive"}
+      unless on (job, address) daos_system_host_in_maintenance
+
   # The range bridges a change of leader. The alert ends two minutes after the rank is back.
   - alert: DaosRankFailed
-    expr: >-
-      max by (job, rank, address)
-      (max_over_time(daos_system_rank_not_joined{state=~"errored|excluded|unresponsive"}[2m]))
-      unless on (job, address) max_over_time(daos_system_host_in_maintenance[3m])
+    expr: max by (job, rank, address) (max_over_time(daos:rank:failed[2m]))
     labels:
       severity: warning
     annotations:
