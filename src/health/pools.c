@@ -260,6 +260,17 @@ report_lost_values(const struct pool_check *c)
 				    "old ones; to list them: " RUN_POOL_QUERY));
 }
 
+static struct health_fix
+fix_for_unreadable(const struct pool_check *c)
+{
+	struct health_fix fix = FIX(
+	    START_RANKS, "start the ranks; if they run, their server's log names a missing device");
+
+	if (health_ranks_overlap(c->run, c->pool->status->unavailable_ranks, &c->loss.disabled))
+		fix.steps[1] = health_fix_for_excluded(c->pool, false).steps[0];
+	return fix;
+}
+
 static void
 check_availability(const struct pool_check *c)
 {
@@ -267,12 +278,8 @@ check_availability(const struct pool_check *c)
 	char                      summary[HEALTH_TEXT_SIZE];
 
 	if (status->single_copy) {
-		report_values(
-		    c, status->unavailable_ranks, "values on these ranks cannot be read",
-		    FIXES(STEP(START_RANKS,
-			       "start the ranks; if they run, their server's log names "
-			       "a missing device"),
-			  STEP(REINTEGRATE, "If they were excluded: " RUN_POOL_REINTEGRATE_RANKS)));
+		report_values(c, status->unavailable_ranks, "values on these ranks cannot be read",
+			      fix_for_unreadable(c));
 		report_lost_values(c);
 	} else if (exceeds_redundancy(c)) {
 		(void)snprintf(summary, sizeof(summary),

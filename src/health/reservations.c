@@ -226,8 +226,9 @@ static struct health_step
 step_to_bring_back(const struct health_run *run, const Health__Rank *rank)
 {
 	if (health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
-		return (struct health_step)STEP(START_SERVER,
-						"boot the hosts, and start daos_server on them");
+		return (struct health_step)STEP(
+		    START_SERVER,
+		    "boot the hosts, and start daos_server on them: " RUN_SYSTEMCTL_START);
 	if (health_rank_lacks_engine(run, rank))
 		return (struct health_step)STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT);
 	if (health_rank_is_cut_off(run, rank))

@@ -45,7 +45,10 @@ add_new_steps(struct dmg_fixes *fixes, const struct daosctl_health_problem *p, s
 		if (id == NULL)
 			strbuf_add_len(out, step, (size_t)(end - step));
 		else if (id != named)
-			strbuf_addf(out, "%s as for %s", step == p->fix ? "the same" : "otherwise",
+			strbuf_addf(out, "%s as for %s",
+				    step != p->fix ? "otherwise"
+				    : next != NULL ? "first"
+						   : "the same",
 				    id);
 		named = id;
 	}

@@ -2021,6 +2021,18 @@ a_label_is_one_operand_of_its_commands(void **state)
 	assert_string_equal(fix_of("POOL_REBUILDING"), "dmg pool rebuild start -- -a");
 }
 
+static void
+only_excluded_ranks_are_to_be_reintegrated(void **state)
+{
+	s.status.single_copy       = true;
+	s.status.unavailable_ranks = TEXT("14-15");
+	stop_host(7);
+	assert_false(advises("reintegrate"));
+	exclude_last_host();
+	assert_non_null(
+	    strstr(fix_of("POOL_UNAVAILABLE"), "dmg pool reintegrate tank --ranks 14-15"));
+}
+
 int
 main(void)
 {
@@ -2126,6 +2138,7 @@ main(void)
 	    CASE(an_erased_system_names_the_undo_before_the_format),
 	    CASE(self_heal_is_turned_on_only_when_no_host_is_late),
 	    CASE(a_label_is_one_operand_of_its_commands),
+	    CASE(only_excluded_ranks_are_to_be_reintegrated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
