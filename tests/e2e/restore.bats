@@ -290,7 +290,7 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	mv "$H/1/scm0" "$H/disk"
 	on 1 start_server
 	wait_until 20 health_says 'SYSTEM_UNFORMATTED.*is mounted.*ms restore'
-	run ! grep 'storage format' "$H/report"
+	[ "$(grep -c 'storage format' "$H/report")" = 0 ]
 	grep -q 'To give up all pools instead, see dmg system health --verbose' "$H/report"
 }
 

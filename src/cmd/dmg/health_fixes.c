@@ -19,6 +19,8 @@ step_length(const char *step, const char *end)
 static const char *
 note_step(struct dmg_fixes *fixes, struct dmg_given_step step, struct strbuf *out)
 {
+	if (fixes->in_full)
+		return NULL;
 	if (step.len <= SHORT_STEP && memmem(step.text, step.len, MARK_END, MARK_LEN) == NULL)
 		return NULL;
 	vec_foreach (&fixes->given, given)

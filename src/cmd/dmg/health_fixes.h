@@ -14,6 +14,7 @@ struct dmg_given_step {
 
 struct dmg_fixes {
 	const struct daosctl_health_report *report;
+	bool                                in_full; /* repeat the steps that were given */
 	VEC(struct dmg_given_step) given;
 };
 

@@ -250,7 +250,7 @@ dmg_add_problems(const struct diag_layout *layout, const struct daosctl_health_r
 		 bool is_verdict, bool verbose)
 {
 	_cleanup_(freep) bool *printed = calloc(report->n_problems + 1, sizeof(*printed));
-	_cleanup_(dmg_fixes_fini) struct dmg_fixes fixes = {.report = report};
+	_cleanup_(dmg_fixes_fini) struct dmg_fixes fixes = {report, verbose};
 	const struct printer x = {report, layout, is_verdict, verbose, printed, &fixes};
 
 	if (printed == NULL) {
