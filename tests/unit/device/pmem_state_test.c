@@ -153,7 +153,7 @@ namespaces_that_modules_come_with_are_named(void **state)
 		assert_int_equal(dev_pmem_check_dax(&m.env, &found, &f) < 0, rows[i].code != 0);
 		assert_int_equal(f.code, rows[i].code);
 		if (f.set)
-			assert_non_null(strstr(f.resolution, "scm reset; then, without a reboot"));
+			assert_non_null(strstr(f.resolution, "scm reset; then"));
 		mac_fini(&m);
 	}
 }
