@@ -99,10 +99,11 @@ refuse_signatures(const struct stor_host *h, struct fault *f)
 			  h->meta_device, found != NULL ? ": " : "", found ?: "");
 	fault_advise(f, ADVICE(INSPECT, .hosts = ADVICE_THIS_HOST),
 		     "on that host, list them: " CMD("wipefs " ARG), h->meta_device);
-	fault_advise(f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
-		     "Remove each that is out of date, which gives up its data: " CMD_HARM(
-			 ERASE_DEVICE, "wipefs --all --types TYPE " ARG),
-		     h->meta_device);
+	fault_advise(
+	    f, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
+	    "Remove each that is out of date, which gives up its data: " CMD_HARM(
+		ERASE_DEVICE, "wipefs --all --types TYPE " ARG) "; then restart the server",
+	    h->meta_device);
 	return -EMEDIUMTYPE;
 }
 

@@ -91,13 +91,23 @@ ds_ms_open(const struct ds_config_args *args, struct ds_ms *ret, struct cli_erro
 void
 ds_ms_add_paragraph(struct strbuf *out, const char *fmt, ...)
 {
+	_cleanup_(strbuf_fini) struct strbuf lines = STRBUF_INIT;
+	unsigned                             width = diag_width(STDOUT_FILENO);
 	char    text[2048];
 	va_list ap;
 
 	va_start(ap, fmt);
 	(void)marks_vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	diag_advice(&(struct diag_layout){.out = out, .width = diag_width(STDOUT_FILENO)}, text);
+	diag_advice(&(struct diag_layout){.out = &lines, .width = width}, text);
+	/* There is no verdict above it, so it moves out by one level. */
+	for (const char *line = strbuf_str(&lines); *line != '\0';) {
+		size_t indent = MIN(strspn(line, " "), (size_t)DIAG_INDENT);
+		size_t len    = strcspn(line, "\n");
+
+		strbuf_addf(out, "%.*s\n", (int)(len - indent), line + indent);
+		line += len + (line[len] == '\n');
+	}
 }
 
 int

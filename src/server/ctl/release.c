@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "admin/address.pb-c.h"
 #include "common/advice.h"
@@ -32,6 +33,7 @@ struct srv_inquiry {
 	struct stor_question       question;
 	uint32_t                   kept[STOR_MAX_ENGINES]; /* the ranks that this host still has */
 	size_t                     n_kept;
+	bool                       lacks_superblock; /* of the first engine */
 	Replicas__ReplicaStatusReq status_req;
 	size_t                     n_asked, n_blank;
 	bool                       has_database; /* a replica has one, or cannot tell yet */
@@ -152,6 +154,14 @@ leader_answered(const struct rpc_status *status, const ProtobufCMessage *resp, v
 	finish(q, is_too_old(q, status, text) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_DENIED);
 }
 
+/* The engine may still doubt its storage for a cause that has been removed since its start. */
+static bool
+is_unformatted(const struct srv_inquiry *q)
+{
+	return q->lacks_superblock &&
+	       har_instance_state(har_harness_get(q->s->harness, 0)) == HAR_STATE_AWAIT_FORMAT;
+}
+
 static void
 replica_answered(size_t index, const char *host, const struct rpc_status *status,
 		 const ProtobufCMessage *resp, void *arg)
@@ -163,7 +173,7 @@ replica_answered(size_t index, const char *host, const struct rpc_status *status
 		return;
 	/* This host's own copy, such as a restored one, is opened only after the format. */
 	if (m->state == REPLICAS__STATE__EMPTY ||
-	    (m->awaits_format && str_eq(host, q->s->host->net.replica_addr)))
+	    (str_eq(host, q->s->host->net.replica_addr) && (m->awaits_format || is_unformatted(q))))
 		q->n_blank++;
 	else
 		q->has_database = true;
@@ -233,6 +243,9 @@ examine(void *arg)
 	struct har_superblock sb;
 
 	stor_format_question(q->s->storage, &q->req, &q->question);
+	q->lacks_superblock = q->question.is_needed &&
+			      access(stor_superblock_path(q->s->storage, 0), F_OK) != 0 &&
+			      errno == ENOENT;
 	for (unsigned i = 0; q->question.is_needed && i < stor_host_n_engines(q->s->storage); i++)
 		if (har_superblock_read(stor_superblock_path(q->s->storage, i), &sb, NULL) == 0 &&
 		    sb.valid_rank)

@@ -158,6 +158,15 @@ srv_leader_engine_failed(struct srv_group *s, const struct fault *f)
 	(void)pass_on(s, f);
 }
 
+void
+srv_leader_needs_other_engine(struct srv_group *s)
+{
+	if (srv_db_if_leading(s->database) != NULL && resign_to_engine(s) == 0)
+		log_notice(
+		    "an engine of this host waits for an answer of the pools: leadership goes "
+		    "to another replica");
+}
+
 static void
 pass_on_for_update(struct srv_group *s, const struct fault *f)
 {

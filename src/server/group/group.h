@@ -47,3 +47,5 @@ void srv_leader_engines_joined(struct srv_group *s);
  * replica whose host has a running engine.
  */
 void srv_leader_engine_failed(struct srv_group *s, const struct fault *f);
+/* The same at once, for an engine of this host that cannot start until another has asked the pools. */
+void srv_leader_needs_other_engine(struct srv_group *s);

@@ -542,6 +542,8 @@ wait_for_engine(struct srv_join *j)
 	if (now < joins->wait_end_ms) {
 		(void)fault_set(&f, FAULT_SERVER_DATA_PLANE_NOT_STARTED, SRV_TEXT_NO_ENGINE_TO_ASK);
 		srv_call_fail(j->call, -EIO, &f);
+		if (str_eq(j->addr, j->s->host->net.control_addr))
+			srv_leader_needs_other_engine(j->s->group);
 		join_free(j);
 		return;
 	}
