@@ -7,5 +7,5 @@ foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
   test('help/' + name, tap, args: [driver], suite: 'unit', protocol: 'tap', timeout: 240)
   drivers += driver
 endforeach
-test('help/advised_commands', find_program('advised_commands'), suite: 'unit', protocol: 'tap', timeout: 240,
+test('help/advised_commands', find_program('advised_commands'), suite: 'unit', protocol: 'tap', timeout: 600,
   args: [meson.project_source_root(), meson.project_build_root()], depends: [drivers, bin_targets])

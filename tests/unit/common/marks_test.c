@@ -168,8 +168,8 @@ run_shell(const char *script, struct strbuf *out)
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);
 	assert_int_equal(fseek(printed, 0, SEEK_SET), 0);
-	for (size_t n; (n = fread(buf, 1, sizeof(buf), printed)) > 0;)
-		strbuf_add_len(out, buf, n);
+	while (!feof(printed) && !ferror(printed))
+		strbuf_add_len(out, buf, fread(buf, 1, sizeof(buf), printed));
 	assert_int_equal(fclose(in) | fclose(printed), 0);
 }
 
