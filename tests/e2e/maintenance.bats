@@ -107,6 +107,14 @@ fail_two_hosts() {
 	[[ $status = 0 && $output == *'[3/3] Would reboot '* && ! -e $H/state ]]
 	run reboot_hosts "${request[@]}"
 	[[ $status = 1 && $output == *STOP_POOL_REDUNDANCY* && ! -e $H/requests ]]
+	# Only upstream's engine has pools that get this far on a ramdisk, so the condition is added here.
+	install -D /dev/stdin "$H/ramdisk/dmg" <<-END
+		#!/bin/bash
+		[[ \$* = *' enter '*' -j' ]] || exec '$BIN/dmg' "\$@"
+		'$BIN/dmg' "\$@" | jq '.response.conditions = [{id: "STOP_CONTAINER_REDUNDANCY"}]'
+	END
+	PATH=$H/ramdisk:$PATH run reboot_hosts --allow-unavailable "${request[@]}"
+	[[ $status = 1 && $output == *'could erase pools'* && ! -e $H/requests ]]
 	run reboot_hosts --allow-unavailable false {}
 	[[ $status = 1 && $output == *'the command has failed'* ]]
 	run reboot_hosts --allow-unavailable --timeout 1 "${request[@]}"
