@@ -36,7 +36,7 @@ prepare(const struct diag_layout *l, const char *text)
 		host_names_add_text(&named, diag_make_plain(whole.s));
 	if (strbuf_error(&whole) != 0 || strbuf_error(&named) != 0)
 		l->out->error = -ENOMEM;
-	if (str_ends(strbuf_str(&named), "\n"))
+	if (named.len > 0 && named.s[named.len - 1] == '\n')
 		named.s[--named.len] = '\0';
 	return named.len > 0 ? strbuf_take(&named) : NULL;
 }
