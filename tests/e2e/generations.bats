@@ -11,8 +11,8 @@ teardown() { end_hosts; }
 	new_hosts_system 3
 	dmg system set-attr v:old
 	wait_until 20 converged 3
-	run -1 on 2 ms status
-	[[ $output == *"dmg system replica list"*"stop daos_server"* ]]
+	run on 2 ms status
+	[[ $status = 1 && $output == *"dmg system replica list"*"stop daos_server"* ]]
 	each_host stop_server KILL
 	run on 2 ms status
 	[[ $output == *"Generation: 2"*"DB Version: "*"No snapshot"* ]]
