@@ -49,8 +49,8 @@ add_pool_ranks(struct avail_step *s, const struct avail_pool *p, struct rank_set
 static void
 reserve(struct avail_step *s, const struct rank_set *ranks)
 {
-	_cleanup_(freep) char          *text   = rank_set_wire_text(ranks);
-	Admin__Reservation              msg    = ADMIN__RESERVATION__INIT;
+	_cleanup_(freep) char *text = rank_set_wire_text(ranks);
+	Admin__Reservation     msg  = ADMIN__RESERVATION__INIT;
 
 	avail_check(s, text != NULL ? 0 : -ENOMEM);
 	msg.name        = TEXT(SYS_RESERVATION_POWER_ON);

@@ -90,8 +90,8 @@ static void
 add_step(struct avail_step *s, const struct avail_item *plan, const char *address,
 	 const struct rank_set *ranks)
 {
-	_cleanup_(freep) char              *text   = rank_set_wire_text(ranks);
-	Admin__Reservation                  msg    = ADMIN__RESERVATION__INIT;
+	_cleanup_(freep) char              *text = rank_set_wire_text(ranks);
+	Admin__Reservation                  msg  = ADMIN__RESERVATION__INIT;
 	_cleanup_(freep) Admin__PoolRanks **list =
 	    calloc(s->a->pools.n + 1, sizeof(Admin__PoolRanks *));
 
