@@ -80,7 +80,7 @@ ctl_host_set_failure(struct ctl_host_state *h, const struct rpc_status *status)
 			text              = "there is no route to the host";
 			h->health.failure = HEALTH__HOST__FAILURE__NO_ROUTE;
 		}
-		h->health.error = ctl_readonly(ctl_arena_text(h->memory, text));
+		h->health.error       = ctl_readonly(ctl_arena_text(h->memory, text));
 		h->health.tls_failure = tls_failure_of(status);
 		if (code == FAULT_SECURITY_INVALID_CERT || status->tls != RPC_TLS_NONE)
 			h->health.failure = HEALTH__HOST__FAILURE__TLS;

@@ -143,8 +143,8 @@ add_next_step(const struct diag_layout *layout, const char *heading, const char 
 static void
 add_report(struct strbuf *out, const struct daosctl_health_report *report, bool verbose)
 {
-	struct diag_layout       layout = {.out = out, .width = diag_width(STDOUT_FILENO)};
-	const char              *advice;
+	struct diag_layout layout = {.out = out, .width = diag_width(STDOUT_FILENO)};
+	const char        *advice;
 	const char *running = daosctl_health_next_step(report, DAOSCTL_GOAL_RUNNING, &advice);
 	const char *blank   = daosctl_health_next_step(report, DAOSCTL_GOAL_BLANK, &advice);
 
