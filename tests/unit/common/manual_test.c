@@ -18,7 +18,7 @@ only_references_to_installed_pages_change(void **state)
 	    "see docs/backup.md",
 	    "cannot open /srv/docs/repair.md",
 	    "cannot open \"docs/repair.md\"",
-	    "run " CMD("dmg system backup docs/repair.md"),
+	    ("run " CMD("dmg system backup docs/repair.md")),
 	    "see docs/",
 	};
 	char                   dir[] = "/tmp/manual_XXXXXX";
