@@ -153,10 +153,9 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 
 	if (p->n == 0)
 		return fault_plain(f, -ENODEV,
-				   "there is no prepared PMem: " MARK_FIX
-				   "use --use-tmpfs-scm; " MARK_OR
-				   "or prepare it, which destroys its content: " CMD_HARM(
-				       ERASE_DEVICE, "daos_server scm prepare"));
+				   "there is no prepared PMem: " MARK_FIX "use --use-tmpfs-scm; "
+				   MARK_OR "or prepare it, which destroys its content: "
+				   CMD_HARM(ERASE_DEVICE, "daos_server scm prepare"));
 	if (p->n < p->engines)
 		return fault_plain(f, -ENODEV,
 				   "%u engines need %s on as many NUMA nodes, but %zu ha%s some",
@@ -585,8 +584,7 @@ list_replicas(const char *text, struct cfg_list *hosts, struct fault *f)
 		if (r == 0 && hosts->n > CFG_REPLICAS_MAX)
 			r = fault_plain(f, -EINVAL,
 					"--ms-replicas names more than %d hosts; " MARK_FIX
-					"use 3, 5 or 7",
-					CFG_REPLICAS_MAX);
+					"use 3, 5 or 7", CFG_REPLICAS_MAX);
 		if (r < 0 || text[len] == '\0')
 			return r;
 	}
@@ -661,12 +659,11 @@ fit_memory(const struct plan *p, const struct strbuf *text, struct cfg_server *c
 	(void)cfg_server_free(trial);
 	if (r != -EINVAL)
 		return r;
-	return fault_plain(
-	    f, -ENODEV,
-	    "%" PRIu64
-	    " MiB of memory are too little for the ramdisks and hugepages of %u engine%s; " MARK_FIX
-	    "try PMem or --scm-only%s",
-	    host.mem_total_kib / 1024, p->engines, p->engines == 1 ? "" : "s", or_fewer(p));
+	return fault_plain(f, -ENODEV,
+			   "%" PRIu64 " MiB of memory are too little for the ramdisks and hugepages "
+			   "of %u engine%s; " MARK_FIX "try PMem or --scm-only%s",
+			   host.mem_total_kib / 1024, p->engines, p->engines == 1 ? "" : "s",
+			   or_fewer(p));
 }
 
 static int
