@@ -3,28 +3,10 @@
 
 #include "common/der.h"
 #include "health/health_private.h"
+#include "health/pool_fixes.h"
 
 #define KIND(name) HEALTH_KIND_##name
-
-#define START_TEXT RUN_START_RANKS
-#define FIX_RANKS  FIX(INSPECT, "bring the ranks back; to see why they are down: " RUN_QUERY)
-#define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS)
 #define FIX_KEEP   health_fix_for_excluded(c->pool, true)
-#define FIX_WAIT                                                                                   \
-	FIX(INSPECT, "first bring back the pool's ranks that are down. Until then a "              \
-		     "reintegration would erase what may be the only copy of some data")
-
-/* By itself, the engine excludes at most DAOS_POOL_RF hosts. */
-#define FIX_ADMIN_EXCLUDED                                                                         \
-	FIXES(STEP(INSPECT,                                                                        \
-		   "bring the ranks back, as RANK_ADMIN_EXCLUDED says in: " RUN_HEALTH_VERBOSE),   \
-	      STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, which loses that "      \
-				  "data: " HARM_POOL_EXCLUDE_FORCE_RANKS))
-#define FIX_NEEDED FIX(INSPECT, "bring the ranks back; do not exclude them")
-#define FIX_EXCLUDE_BRIEFLY                                                                        \
-	"allow exclusions for a moment: " RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_QUERY          \
-	". When the query has answered, set the former value again, "                              \
-	"usually: " RUN_POOL_SET_PROP_NO_EXCLUDE
 
 struct pool_check {
 	struct health_run      *run;
