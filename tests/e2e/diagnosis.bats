@@ -59,7 +59,7 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	wait_until 20 grep -q 'ERROR.*control_raft' "$H/log/server.out"
 	all_fail_with 'database cannot be opened.*control_raft' 'system query' 'system set-attr a:b' 'pool list' 'system stop' \
 		'system leader-query' 'system erase'
-	all_fail_with 'loses all pools, run: dmg storage format --force' 'system erase'
+	all_fail_with 'loses all pools, run dmg storage format --force' 'system erase'
 }
 
 @test "--wait waits for the named hosts and reports a refused join" {
@@ -83,7 +83,8 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	dmg system leader-query 2>&1 >/dev/null | grep 'stale.*1 of 3 replicas answers'
 	on 3 damage_superblock
 	start_dmg -j system set-attr a:b
-	wait_until 20 grep -qx '    daos_server ms recover' "$H/stderr"
+	wait_until 20 grep -q '^  Only if .*lost for good.*: daos_server ms recover$' "$H/stderr"
+	[ "$(grep -m1 '^    ' "$H/stderr")" = '    systemctl start daos_server' ]
 	grep -q '^NOTICE: still trying: .*1 of 3 replicas answers' "$H/stderr"
 	on 3 start_server
 	on 2 start_server
