@@ -199,7 +199,7 @@ use() {
 		on "$host" use "$H/certs/second"
 	done
 	fails "the server $NET.4:$PORT uses" revoke server
-	[[ $output == *'stop and exclude its ranks, and then run:'*' dmg system revoke --force'* ]]
+	[[ $output == *'stop and exclude its ranks, and then run dmg system revoke --force'* ]]
 	dmg_json system revoke "$H/certs/server.crt" --force | jq -e --arg cut "$NET.4:$PORT" '.response.unreached == [$cut]'
 	fails revoked dmg system stop --rank-hosts "$NET.4:$PORT"
 	on 4 use "$H/certs/second"
