@@ -36,7 +36,7 @@ A:G:GROUP@:rw'* ]]
 	[[ $(dmg pool extend --ranks=1-2 tank 2>&1) == *'in the pool already, so not added: ranks 1'$'\n'* ]]
 	q_is tank .total_targets 3
 	dmg pool exclude --ranks=2 tank
-	[[ $(dmg pool extend --ranks=2 tank 2>&1) == *'still excluded from the pool: ranks 2'*'use'*' dmg pool reintegrate'* ]]
+	[[ $(dmg pool extend --ranks=2 tank 2>&1) == *'still excluded from the pool: ranks 2'*' dmg pool reintegrate --ranks 2 '* ]]
 	q_is tank .disabled_targets 1
 	[ "$(q tank -c .disabled_ranks)" = "" ] || q_is tank '.disabled_ranks | tostring' '[2]'
 	dmg pool reintegrate --ranks=2 tank
