@@ -180,8 +180,8 @@ format_host() {
 	on 1 start_server
 	run -1 on 1 dmg storage format --wait
 	[[ $output == *"cannot join on $NET.2:$PORT"*"dmg system health"* ]]
-	run -1 on 1 dmg system health
-	[[ $output == *"ms rebuild -l $NET.2:$PORT"*"format --force -l '$NET.2:$PORT'"* ]]
+	run -1 on 1 dmg system health --verbose
+	[[ $output == *"ms rebuild -l $NET.2:$PORT"*"format --force -l $NET.2:$PORT"* ]]
 	on 1 dmg storage format --force -l "$NET.2:$PORT" --wait
 	on 1 all_joined 2
 }
