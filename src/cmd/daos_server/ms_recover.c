@@ -140,16 +140,21 @@ warn_of_dropped_replicas(const struct ds_ms *ms)
 	for (const char *c = ms->peers; !str_empty(c); c++)
 		n_configured += *c == ',';
 	for (size_t i = 0; i < st.n_servers; i++)
-		if (is_configured(ms, st.servers[i].address))
-			n_kept++;
+		n_kept += is_configured(ms, st.servers[i].address);
+	for (size_t i = 0; i < st.n_servers; i++) {
+		const char *address = st.servers[i].address;
+
+		if (is_configured(ms, address))
+			continue;
+		if (n_kept == n_configured)
+			log_notice(
+			    "replica %s is not in this host's mgmt_svc_replicas and will be left "
+			    "out; to keep it, add it there before you start this server",
+			    address);
 		else
-			strbuf_addf(&dropped, "%s%s", dropped.len > 0 ? "," : "",
-				    st.servers[i].address);
-	if (dropped.len > 0 && n_kept == n_configured)
-		log_notice("replica %s is not in this host's mgmt_svc_replicas and will be left "
-			   "out; to keep it, add it there before you start this server",
-			   strbuf_str(&dropped));
-	else if (dropped.len > 0)
+			strbuf_addf(&dropped, "%s%s", dropped.len > 0 ? "," : "", address);
+	}
+	if (dropped.len > 0)
 		log_notice(
 		    "the replicas will be those in this host's mgmt_svc_replicas, in place of %s; "
 		    "when the servers run, give each host that has moved its new address: " CMD(
