@@ -1,6 +1,7 @@
 /* The request's field points into the struct while it names a UUID. */
 #include "control/change.h"
 
+#include "admin/pools.pb-c.h"
 #include "common/str.h"
 #include "control/message.h"
 #include "control/retry.h"
@@ -20,7 +21,8 @@ ctl_change_init(struct ctl_change *c, ProtobufCMessage *req)
 	char **id = ctl_message_pool_id(req);
 
 	*c = (struct ctl_change){0};
-	if (id != NULL && is_label(*id))
+	/* An import takes only a UUID, because the database may have the label wrong. */
+	if (id != NULL && is_label(*id) && req->descriptor != &admin__pool_import_req__descriptor)
 		*c = (struct ctl_change){.id = id, .label = *id};
 	c->has_container_label = req->descriptor == &mgmt__cont_set_owner_req__descriptor &&
 				 is_label(((const Mgmt__ContSetOwnerReq *)req)->cont_id);
