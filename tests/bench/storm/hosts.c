@@ -226,6 +226,7 @@ reply_with_facts(struct rpc_call *call, const struct stand_in *h)
 	facts.hostname       = model.hostname;
 	facts.version        = model.version;
 	facts.build          = model.build;
+	facts.release        = model.release;
 	facts.certificates   = model.certificates;
 	facts.n_certificates = model.n_certificates;
 	facts.time_ms        = loop_wall_ms(s->loop);
