@@ -180,7 +180,7 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	for i in 2 3; do on $i wait_until 20 await_format; done
 	"$DMG" -o "$H/conf/control.yml" storage format --wait &>"$H/format.out" 3>&- &
 	format=$!
-	run wait_until 40 grep "$NET.1:$PORT.*mgmt_svc_replicas" "$H/format.out"
+	run wait_until 40 grep -z "first host of mgmt_svc_replicas.*take it out of that list.*$NET.1:$PORT" "$H/format.out"
 	kill "$format"
 	[ "$status" = 0 ]
 	run -1 dmg system health
