@@ -123,6 +123,16 @@ cli_json_string(struct cli_json *j, const char *s)
 }
 
 void
+cli_json_set_data(struct cli_json *j, const char *key, const char *value)
+{
+	assert(!j->keyed);
+	next_item(j);
+	escape_add_json_data(j->out, key, "<>&");
+	strbuf_add(j->out, ": ");
+	escape_add_json_data(j->out, value, "<>&");
+}
+
+void
 cli_json_u64(struct cli_json *j, uint64_t v)
 {
 	before_value(j);

@@ -26,6 +26,8 @@ void cli_json_array(struct cli_json *j);
 void cli_json_array_end(struct cli_json *j);
 void cli_json_key(struct cli_json *j, const char *key);
 void cli_json_string(struct cli_json *j, const char *s); /* NULL prints null */
+/* A pair whose key and value are a user's data, and not messages. */
+void cli_json_set_data(struct cli_json *j, const char *key, const char *value);
 void cli_json_u64(struct cli_json *j, uint64_t v);
 void cli_json_i64(struct cli_json *j, int64_t v);
 void cli_json_bool(struct cli_json *j, bool v);

@@ -167,8 +167,8 @@ escape_addf(struct strbuf *b, const char *fmt, ...)
 	va_end(ap);
 }
 
-static void
-add_json(struct strbuf *b, const char *text, const char *also)
+void
+escape_add_json_data(struct strbuf *b, const char *text, const char *also)
 {
 	size_t   len = strlen(text);
 	uint32_t c;
@@ -198,7 +198,7 @@ escape_add_json(struct strbuf *b, const char *text, const char *also)
 		b->error = b->error ?: plain.error;
 		text     = strbuf_str(&plain);
 	}
-	add_json(b, text, also);
+	escape_add_json_data(b, text, also);
 }
 
 bool

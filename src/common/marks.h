@@ -5,8 +5,8 @@
  *
  * A mark is a Unicode noncharacter, so it survives "%s", copies and wrapping. It has no width: the
  * text must read well as one line without it. Only common/diagnostic.h acts on marks; logs, JSON,
- * stored records and other releases get the text without them. marks_defuse() replaces these
- * characters wherever text enters the program, so users' text cannot contain a mark.
+ * stored records and other releases get the text without them. These characters are refused or
+ * defused wherever text enters the program, so users' text cannot contain a mark.
  *
  * Format a marked text with strbuf_add(), strbuf_addf(), marks_snprintf() or a function that is
  * built on them, such as fault_set(). They quote the operands, and never leave half a command.
@@ -62,7 +62,7 @@
 #define MARK_LAST_CODE    0xfddc
 #define MARK_LEN          3
 
-/* For the start of main(): enables marks, and defuses the arguments and the environment. */
+/* For main(): enables marks, defuses the environment, and exits if an argument has a mark. */
 void marks_start(char *const *argv);
 /*
  * For programs that lay messages out, or serve one that does; call it before any thread starts.

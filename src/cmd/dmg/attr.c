@@ -163,7 +163,7 @@ write_attrs(struct cli_json *j, const void *data)
 	} else {
 		cli_json_object(j);
 		for (size_t i = 0; i < p->n; i++)
-			cli_json_set_string(j, p->v[i].key, p->v[i].value);
+			cli_json_set_data(j, p->v[i].key, p->v[i].value);
 		cli_json_object_end(j);
 	}
 	cli_json_object_end(j);

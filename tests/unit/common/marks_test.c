@@ -260,6 +260,16 @@ logs_and_json_get_one_clean_line(void **state)
 					      "\"busy; see: dmg pool query tank\"");
 }
 
+static void
+data_keeps_what_looks_like_a_mark(void **state)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	escape_add_len(&out, "a" MARK_FIX, 1 + MARK_LEN);
+	escape_add_json_data(&out, MARK_COMMAND "b", "");
+	assert_string_equal(strbuf_str(&out), "a\\ufdd1\"\\ufdd3b\"");
+}
+
 int
 main(void)
 {
@@ -268,6 +278,7 @@ main(void)
 	    cmocka_unit_test_setup(operands_have_quotes_only_where_needed, enable),
 	    cmocka_unit_test_setup(a_cut_text_has_no_half_command, enable),
 	    cmocka_unit_test_setup(logs_and_json_get_one_clean_line, enable),
+	    cmocka_unit_test_setup(data_keeps_what_looks_like_a_mark, enable),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
