@@ -186,7 +186,7 @@ new_storage_supersedes_no_rank_that_is_to_return(void **state)
 {
 	reserve(KIND(MAINTENANCE), PHASE(DOWN), false);
 	assert_int_equal(run(AVAIL_CMD_SUPERSEDE, "1", false), -EPERM);
-	assert_says("exit --force host1:1; then dmg storage format --replace -l host1:1");
+	assert_says("exit --force host1:1; then: dmg storage format --replace -l host1:1");
 	reserve(KIND(MAINTENANCE), PHASE(DOWN), true);
 	assert_int_equal(run(AVAIL_CMD_SUPERSEDE, "1", false), -EPERM);
 	assert_says("lost for good: dmg storage format --replace -l host1:1");
