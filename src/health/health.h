@@ -135,7 +135,7 @@ struct health_item {
 	const char               *pool, *pool_uuid; /* may be empty */
 	struct rank_set           ranks;
 	uint32_t                  level;
-	uint32_t                  variant; /* as in struct Health__Mute */
+	uint32_t                  variant; /* as a mute stores it */
 	enum health_kind          kind;
 	char                     *object; /* may be NULL; see struct health_finding */
 	enum health_effect        effect;
