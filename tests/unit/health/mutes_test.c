@@ -407,6 +407,32 @@ a_mute_of_an_earlier_release_keeps_its_meaning(void **state)
 	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
 }
 
+/* A mute of stopped rank 3 as release 0.5.0 stores it, and the field that release 0.6.0 adds. */
+#define STORED_MUTE                                                                                \
+	"\012\017RANK_NOT_JOINED\022\004n3:1\032\0013\062\020in state "                            \
+	"stopped\100\350\247\361\302\261\064"
+#define STORED_VARIANT "\125\271\027\253\005"
+
+static void
+stored_mutes_apply(void **state)
+{
+	static const uint8_t bytes[] = STORED_MUTE STORED_VARIANT;
+	const size_t sizes[]         = {sizeof(STORED_MUTE) - 1, sizeof(bytes) - 1};
+
+	s.facts.n_pools = 0;
+	s.facts.n_mutes = 1;
+	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
+		s.mute_list[0] = health__mute__unpack(NULL, sizes[i], bytes);
+		assert_non_null(s.mute_list[0]);
+		assert_int_equal(s.mute_list[0]->variant != 0, i == 1);
+		stop_rank(3);
+		assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
+		s.ranks[3].state = TEXT("errored");
+		assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
+		health__mute__free_unpacked(s.mute_list[0], NULL);
+	}
+}
+
 int
 main(void)
 {
@@ -422,6 +448,7 @@ main(void)
 	    CASE(a_change_replaces_its_mutes_and_drops_expired_ones),
 	    CASE(a_mute_outlasts_a_change_of_the_cause),
 	    CASE(a_mute_outlasts_a_new_wording),
+	    CASE(stored_mutes_apply),
 	    CASE(a_mute_of_an_earlier_release_keeps_its_meaning),
 	    CASE(a_mute_of_a_rank_holds_for_one_state),
 	    CASE(the_duration_and_the_size_are_limited),
