@@ -87,7 +87,7 @@ pool/list_verbose:
   # The file must fill a tenth of a target, and a target's data tier has at least 1 GiB.
   pool_both: {scm_size: 1073741824, nvme_size: 8600000000}
   pool_scm_only: {scm_size: 7600000000}
-  ior: {block_size: 108M}
+  ior: {block_size: 104M}
 pool/target_query:
   lab: &one_drive {drives: [{roles: [wal, meta, data], count: 1}]}
   pool: {scm_size: 256M}
