@@ -21,28 +21,28 @@
 #define FOREIGN_NO_SERVICE_RANKS "unable to find any available service ranks"
 
 /* DAOS 2.8, src/control/server/mgmt_system.go: refusals without a fault code. */
-#define FOREIGN_ALL_EXCLUDED     "all requested ranks are administratively excluded"
-#define FOREIGN_NO_POOL_RANKS    "no pool-ranks found to operate on with request params"
+#define FOREIGN_ALL_EXCLUDED  "all requested ranks are administratively excluded"
+#define FOREIGN_NO_POOL_RANKS "no pool-ranks found to operate on with request params"
 
 /* DAOS 2.8, src/control/server/interceptors.go: a certificate of the wrong role. */
-#define FOREIGN_NO_PERMISSION    "does not have permission to call"
-#define FOREIGN_ROLE_MISMATCH    "component mismatch ("
+#define FOREIGN_NO_PERMISSION "does not have permission to call"
+#define FOREIGN_ROLE_MISMATCH "component mismatch ("
 
 /* DAOS 2.8, src/control/server/faults.go: fault 603, where only its text is passed on. */
-#define FOREIGN_WRONG_SYSTEM     "request system does not match"
+#define FOREIGN_WRONG_SYSTEM "request system does not match"
 
 /* DAOS 2.8, src/control/pbin/app.go: its helper refuses the calling program. */
-#define FOREIGN_HELPER_CALLER    "may only be invoked by"
+#define FOREIGN_HELPER_CALLER "may only be invoked by"
 
 /* DAOS 2.8, src/include/daos_errno.h: a pool's result of a system command has only a text. */
-#define FOREIGN_DER_NONEXIST     "DER_NONEXIST"
-#define FOREIGN_DER_BUSY         "DER_BUSY"
+#define FOREIGN_DER_NONEXIST "DER_NONEXIST"
+#define FOREIGN_DER_BUSY     "DER_BUSY"
 
 /* DAOS 2.8, src/bio: the engine's events about a drive begin with this and the drive's UUID. */
-#define FOREIGN_DRIVE_EVENT      "Device: "
+#define FOREIGN_DRIVE_EVENT "Device: "
 
 /* Release 0.4.0: its leader refuses an inquiry that names no rank to replace. */
-#define FOREIGN_NO_LOST_RANKS    "has 0 lost ranks"
+#define FOREIGN_NO_LOST_RANKS "has 0 lost ranks"
 
 /* Releases up to 0.5.0: a join is refused, because its rank is another host's. */
 #define FOREIGN_RANK_TAKEN "belongs to another host"
@@ -52,12 +52,12 @@
 #define FOREIGN_PLAN_IDLE    ": nothing to do"
 
 /* Earlier releases: the message of a stored system_set_attr event that only deletes. */
-#define FOREIGN_ATTR_DELETE      "delete="
-#define FOREIGN_ATTR_SET         " set="
+#define FOREIGN_ATTR_DELETE "delete="
+#define FOREIGN_ATTR_SET    " set="
 
 /* OpenSSL 3, for failed handshakes that another host reports as text. */
-#define FOREIGN_TLS_NO_ISSUER    "issuer certificate"
-#define FOREIGN_TLS_SELF_SIGNED  "self-signed certificate"
-#define FOREIGN_TLS_UNKNOWN_CA   "alert unknown ca"
-#define FOREIGN_TLS_OWN_REVOKED  "alert certificate revoked"
-#define FOREIGN_TLS_REVOKED      "revoked"
+#define FOREIGN_TLS_NO_ISSUER   "issuer certificate"
+#define FOREIGN_TLS_SELF_SIGNED "self-signed certificate"
+#define FOREIGN_TLS_UNKNOWN_CA  "alert unknown ca"
+#define FOREIGN_TLS_OWN_REVOKED "alert certificate revoked"
+#define FOREIGN_TLS_REVOKED     "revoked"

@@ -223,8 +223,7 @@ check_ignored(struct check *c)
 	if (cfg->provideridx > 0)
 		report(c, CFG_NOTICE, "provideridx",
 		       "provideridx %" PRIu32 " names a secondary provider; servers of DAOS 2.8 "
-					      "have none, so every client would fail; " MARK_FIX
-		       "remove the key",
+		       "have none, so every client would fail; " MARK_FIX "remove the key",
 		       cfg->provideridx);
 }
 

@@ -481,7 +481,7 @@ open_channel(struct target *t)
 static void
 send_request(struct target *t)
 {
-	struct ctl_attempt *a   = t->attempt;
+	struct ctl_attempt *a = t->attempt;
 	const char         *others[TARGETS_MAX];
 	int                 r;
 

@@ -29,7 +29,7 @@ struct ctl_attempt_opts {
 	const char                       *method; /* borrowed until the end, like req */
 	const ProtobufCMessage           *req;
 	struct ctl_change                *change; /* of req; unused for a read */
-	const char                       *first; /* the host to begin with; may be NULL */
+	const char                       *first;  /* the host to begin with; may be NULL */
 	const char *const                *hosts;
 	size_t                            n_hosts;
 	const char *const                *spares; /* asked only when a host is silent */

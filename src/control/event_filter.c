@@ -54,10 +54,10 @@ list_matches(const char *patterns, const char *value)
 static bool
 id_matches(const char *patterns, const Admin__Event *e)
 {
-	bool deletes = str_eq(e->id, "system_del_attr") ||
-		       (str_eq(e->id, "system_set_attr") &&
-			str_starts(e->message, FOREIGN_ATTR_DELETE) &&
-			strstr(e->message, FOREIGN_ATTR_SET) == NULL);
+	bool deletes =
+	    str_eq(e->id, "system_del_attr") ||
+	    (str_eq(e->id, "system_set_attr") && str_starts(e->message, FOREIGN_ATTR_DELETE) &&
+	     strstr(e->message, FOREIGN_ATTR_SET) == NULL);
 
 	if (!deletes)
 		return list_matches(patterns, e->id);

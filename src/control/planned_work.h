@@ -21,7 +21,7 @@ struct ctl_work {
 	Health__SystemFacts *facts;
 	bool                *chosen; /* by index in facts->hosts */
 
-	Admin__Decision *decision; /* in memory; NULL: there is none yet */
+	Admin__Decision *decision;     /* in memory; NULL: there is none yet */
 	bool             was_repeated; /* the latest reservation or submission; see change.h */
 
 	/* The latest list of reservations that was watched. */

@@ -60,6 +60,7 @@ engine_has() { grep -q "group version is [0-9]*, $1 ranks" "$H/log/engine0.log";
 		--ca "$H/certs/daosCA.crt" --cert "$H/certs/server.crt" --key "$H/certs/server.key" --engines 8)
 	"${hosts[@]}" --hosts 256 --try-ms 100000 join
 	"${hosts[@]}" --pools 20 hosts >"$H/hosts" 3>&- &
+	# shellcheck disable=SC2034 # lib.bash ends it
 	EXTRA_PIDS=$!
 	wait_until 20 grep -q hosts_listening "$H/hosts"
 	stop_server

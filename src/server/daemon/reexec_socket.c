@@ -56,7 +56,7 @@ static void
 reply(int fd, Handover__Reply__Kind kind, const char *text, const char *resolution)
 {
 	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, plain_fix = STRBUF_INIT;
-	Handover__Reply message = HANDOVER__REPLY__INIT;
+	Handover__Reply                      message = HANDOVER__REPLY__INIT;
 
 	marks_add_stripped(&plain, text);
 	marks_add_stripped(&plain_fix, resolution);

@@ -352,11 +352,13 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 		fault_advise(
 		    &f, ADVICE(RESTORE, .hosts = ADVICE_THIS_HOST),
 		    "if the database is lost, stop all servers and run " CMD_HARM(
-			RESTORE, "daos_server ms restore -p FILE") " or, without a "
-								   "backup, " CMD_HARM(REBUILD,
-										       "daos_"
-										       "server ms "
-										       "rebuild") " (docs/recovery.md)");
+			RESTORE,
+			"daos_server ms restore -p FILE") " or, without a "
+							  "backup, " CMD_HARM(
+							      REBUILD,
+							      "daos_"
+							      "server ms "
+							      "rebuild") " (docs/recovery.md)");
 		if (!e->host.has_rank && !s->life.view.had_database)
 			fault_advise(
 			    &f, ADVICE(WIPE_STORAGE, .hosts = s->host->net.replica_addr),
@@ -440,8 +442,7 @@ report_poll(struct srv_db *s, const struct srv_life_event *e, const struct srv_l
 			log_error(
 			    "the replicas have different system databases at the same log "
 			    "index; " MARK_FIX "compare them with " CMD(
-				"dmg system replica list") ", " MARK_OR
-							   "then stop all servers and "
+				"dmg system replica list") ", " MARK_OR "then stop all servers and "
 							   "run " CMD_HARM(
 							       RECOVER,
 							       "daos_server ms recover") " on the "

@@ -2,6 +2,7 @@
 #include "server/engines/blocked.h"
 
 #include <dirent.h>
+#include <limits.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -79,6 +80,15 @@ parse_paused(char *line)
 	return (events & EPOLLIN) == 0 ? (int)number : -1;
 }
 
+static bool
+is_epoll(const char *dir, const char *name)
+{
+	char link[PATH_MAX], target[sizeof(EPOLL_LINK)] = "";
+
+	(void)snprintf(link, sizeof(link), "%s/%s", dir, name);
+	return readlink(link, target, sizeof(target) - 1) > 0 && str_eq(target, EPOLL_LINK);
+}
+
 static int
 check_epoll(struct check *x, const char *name)
 {
@@ -111,13 +121,9 @@ srv_blocked_reset(struct srv_blocked *b, pid_t pid, uint64_t now_ms)
 	dir = pidfd >= 0 ? opendir(path) : NULL;
 	if (dir == NULL)
 		return -errno;
-	for (const struct dirent *e; r == 0 && (e = readdir(dir)) != NULL;) {
-		char target[sizeof(EPOLL_LINK)] = "";
-
-		if (readlinkat(dirfd(dir), e->d_name, target, sizeof(target) - 1) > 0 &&
-		    str_eq(target, EPOLL_LINK))
+	for (const struct dirent *e; r == 0 && (e = readdir(dir)) != NULL;)
+		if (is_epoll(path, e->d_name))
 			r = check_epoll(&x, e->d_name);
-	}
 	(void)closedir(dir);
 	srv_blocked_fini(b);
 	*b = x.after;

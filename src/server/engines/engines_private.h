@@ -68,11 +68,11 @@ struct srv_engines {
 	struct srv_join_sent *joins_sent[HAR_INSTANCES_MAX];
 	struct srv_restart    restarts[HAR_INSTANCES_MAX];
 	struct srv_cause      causes[HAR_INSTANCES_MAX];
-	struct srv_cause     start_errors[HAR_INSTANCES_MAX]; /* the first event of that severity */
-	bool                 failed_by_event[HAR_INSTANCES_MAX];
+	struct srv_cause start_errors[HAR_INSTANCES_MAX]; /* the first event of that severity */
+	bool             failed_by_event[HAR_INSTANCES_MAX];
 	bool has_foreign_rank[HAR_INSTANCES_MAX]; /* by the last answer to a join of this start */
-	struct srv_drives    drives[HAR_INSTANCES_MAX];
-	struct srv_keepalive keepalive[HAR_INSTANCES_MAX];
+	struct srv_drives       drives[HAR_INSTANCES_MAX];
+	struct srv_keepalive    keepalive[HAR_INSTANCES_MAX];
 	struct loop_timer      *watch_timer;
 	struct srv_crash_series crashes[HAR_INSTANCES_MAX];
 	struct srv_subscribers  on_ready;

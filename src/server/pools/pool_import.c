@@ -21,15 +21,15 @@
 #define STEP_MS               10000 /* of an import that no client waits for */
 
 struct import {
-	struct srv_pools *s;
-	struct rpc_call  *call; /* NULL: done gets the outcome */
-	srv_import_cb     done;
-	void             *arg;
-	struct sys_pool   record;
-	bool              renames;
+	struct srv_pools     *s;
+	struct rpc_call      *call; /* NULL: done gets the outcome */
+	srv_import_cb         done;
+	void                 *arg;
+	struct sys_pool       record;
+	bool                  renames;
 	struct srv_pool_watch watch; /* until the service is found */
 	bool                  has_lock;
-	struct uuid       holder; /* the pool whose record has the label */
+	struct uuid           holder; /* the pool whose record has the label */
 };
 
 static uint64_t

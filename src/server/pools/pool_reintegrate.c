@@ -289,10 +289,10 @@ srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
 
 	if (x == NULL)
 		return -ENOMEM;
-	x->s        = s;
-	x->o        = *o;
-	x->start_ms = loop_now_ms(s->loop);
-	x->req      = (Mgmt__PoolReintReq *)srv_dup_message(o->req);
+	x->s           = s;
+	x->o           = *o;
+	x->start_ms    = loop_now_ms(s->loop);
+	x->req         = (Mgmt__PoolReintReq *)srv_dup_message(o->req);
 	x->is_embedded = engine != NULL && har_embedded_owns_storage(engine);
 	health__host_facts_req__init(&x->facts_req);
 	if (x->req == NULL || srv_pool_name_by_uuid(s, &x->req->base) < 0 ||

@@ -37,21 +37,21 @@ struct replica {
 };
 
 static struct world {
-	struct replica     replicas[N_REPLICAS];
-	const char        *addresses[N_REPLICAS];
-	struct replica    *leader;
-	bool               hold; /* the leader does not answer the next change */
+	struct replica        replicas[N_REPLICAS];
+	const char           *addresses[N_REPLICAS];
+	struct replica       *leader;
+	bool                  hold;  /* the leader does not answer the next change */
 	const struct replica *named; /* the leader by its own account; NULL: `leader` */
 	const char           *container;
 	bool                  was_repeated;
 	struct ctl_ms_call   *call;
-	struct loop       *loop;
-	struct rpc_io     *io;
-	struct ctl_client *client;
-	bool               done;
-	unsigned           retries;
-	struct rpc_status  status;
-	uint64_t           data_version;
+	struct loop          *loop;
+	struct rpc_io        *io;
+	struct ctl_client    *client;
+	bool                  done;
+	unsigned              retries;
+	struct rpc_status     status;
+	uint64_t              data_version;
 } w;
 
 static void
@@ -111,7 +111,7 @@ on_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 	struct replica             *r    = arg;
 
 	r->probes++;
-	resp.is_leader = r == w.leader;
+	resp.is_leader  = r == w.leader;
 	resp.leader     = TEXT((w.named ?: w.leader)->address);
 	resp.replicas   = (char **)(uintptr_t)w.addresses;
 	resp.n_replicas = N_REPLICAS;
@@ -217,7 +217,7 @@ turn(uint64_t end_ms)
 static void
 on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
-	w.done = true;
+	w.done         = true;
 	w.was_repeated = ctl_ms_change(w.call)->was_repeated;
 	assert_int_equal(rpc_status_copy(&w.status, status), 0);
 	if (resp != NULL && resp->descriptor == &mgmt__system_query_resp__descriptor)

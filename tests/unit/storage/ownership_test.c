@@ -53,9 +53,9 @@ swap(char **a, char **b)
 static char *
 dry_run(struct fix *x, const struct stor_format_req *req)
 {
-	struct stor_plan_text t    = {0};
-	struct fault          f    = FAULT_INIT;
-	struct strbuf         text = STRBUF_INIT;
+	struct stor_plan_text t         = {0};
+	struct fault          f         = FAULT_INIT;
+	struct strbuf         text      = STRBUF_INIT;
 	bool                  has_steps = false;
 
 	if (stor_format_dry_run(&x->host, req, &t, &f) < 0)

@@ -32,11 +32,13 @@ set_up(void **state)
 
 	peer  = socket(AF_INET, SOCK_STREAM, 0);
 	epoll = epoll_create1(0);
+	assert_true(listener >= 0 && peer >= 0 && epoll >= 0);
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, len), 0);
 	assert_int_equal(listen(listener, 1), 0);
 	assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &len), 0);
 	assert_int_equal(connect(peer, (struct sockaddr *)&address, len), 0);
 	accepted = accept(listener, NULL, NULL);
+	assert_true(accepted >= 0);
 	assert_int_equal(epoll_ctl(epoll, EPOLL_CTL_ADD, accepted, &(struct epoll_event){0}), 0);
 	assert_int_equal(write(peer, "reply", 5), 5);
 	assert_int_equal(poll(&(struct pollfd){accepted, POLLIN, 0}, 1, -1), 1);
