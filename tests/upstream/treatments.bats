@@ -73,8 +73,6 @@ start_six() {
 leader_has_changed() { [ "$(leader_host)" != "$1" ]; }
 
 @test "writes go on when two hosts return from a power cut, one of them late and under a new leader" {
-	export CRASHES_EXPECTED=1
-	ulimit -c 0
 	ENGINE_VARIABLE=DAOS_DTX_BATCHED_ULT_MAX=0 start_six # as in a bundle; otherwise reads can be stale
 	pool_of tank rd_fac:1 1 2 3 4 5 6
 	store tank coded --file-oclass EC_2P1GX --dir-oclass RP_2G1
@@ -85,7 +83,7 @@ leader_has_changed() { [ "$(leader_host)" != "$1" ]; }
 	start_host ours 5
 	wait_until 180 reports POWER_ON_WAIT
 	leader=$(leader_host)
-	kill -ABRT "${HOSTS[leader]}"
+	dmg system replica transfer "$(address $((leader % 3 + 1)))"
 	wait_until 60 leader_has_changed "$leader"
 	wait_until 60 reports POWER_ON_WAIT
 	start_host ours 6
