@@ -200,6 +200,26 @@ has_forgotten() { ! remembers "$1"; }
 	on 3 wait_until 20 remembers 2
 }
 
+@test "a host that hears of new replicas before it has its storage is told again" {
+	new_hosts 3 1
+	on 2 list_replicas 1 2 4
+	each_host start_server --auto-format
+	await_ranks 3
+	on 3 wait_until 20 remembers 1
+	on 3 stop_server
+	mv "$H/3/scm0" "$H/3/unmounted"
+	on 3 start_server
+	dmg system replica add "$NET.2"
+	dmg system replica remove "$NET.1"
+	on 1 stop_server
+	on 3 wait_until 30 logged "replica $NET.2:$PORT is announced"
+	on 3 stop_server
+	mv -T "$H/3/unmounted" "$H/3/scm0"
+	on 3 start_server
+	on 3 wait_until 90 engines_ready 1
+	on 3 wait_until 20 remembers 2
+}
+
 @test "a reexec loads a corrected list while a join is retried" {
 	local engine
 	new_hosts 2 1

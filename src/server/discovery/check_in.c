@@ -234,6 +234,16 @@ srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 	if (!srv_learned_equal(known, &learned) || any_engine(s, lacks_identity) ||
 	    has_refused_engine(s) || own.id != offer.id || own.number < offer.number)
 		srv_discovery_check_in(s);
+	if (!s->known.loaded) {
+		/* The leader repeats only what failed, and the host may know no other way to it. */
+		struct rpc_status status;
+
+		log_debug("replica %s is announced before the known replicas are read",
+			  learned.replicas[0]);
+		rpc_status_set(&status, RPC_UNAVAILABLE, "the host has not read its storage yet");
+		rpc_call_fail(call, &status);
+		return;
+	}
 	if (learned.system_id == known->system_id && learned.generation == known->generation)
 		srv_known_set(s, &learned);
 	rpc_call_reply(call, &resp.base);
