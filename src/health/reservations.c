@@ -229,6 +229,9 @@ step_to_bring_back(const struct health_run *run, const Health__Rank *rank)
 		return (struct health_step)STEP(
 		    START_SERVER,
 		    "boot the hosts, and start daos_server on them: " RUN_SYSTEMCTL_START);
+	if (health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNCHECKED)
+		return (struct health_step)STEP(
+		    START_RANKS, "boot the hosts if they are off; if they run: " RUN_START_RANKS);
 	if (health_rank_lacks_engine(run, rank))
 		return (struct health_step)STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT);
 	if (health_rank_is_cut_off(run, rank))

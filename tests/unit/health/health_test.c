@@ -1948,6 +1948,9 @@ awaited_ranks_get_the_step_that_fits_their_hosts(void **state)
 	kill_host(6);
 	kill_host(7);
 	assert_true(str_starts(fix_of("RANK_AWAITED"), "boot the hosts"));
+
+	s.hosts[6].contact = s.hosts[7].contact = HEALTH__HOST__CONTACT__UNCHECKED;
+	assert_true(str_starts(fix_of("RANK_AWAITED"), "boot the hosts if they are off"));
 }
 
 static void
