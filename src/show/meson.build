@@ -14,4 +14,5 @@ room_sources = files(
 )
 room_sources += vcs_tag(command: [meson.project_source_root() / 'scripts/source-commit', '%H %ct'],
   input: 'source.h.in', output: 'source.h', fallback: '')
-room_args += ['-I' + meson.current_build_dir(), '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]
+# The path is relative to the build directory: by an absolute one, ninja would not see a new source.h.
+room_args += ['-Isrc/show', '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]

@@ -14,4 +14,4 @@ room_sources = files(
 )
 room_sources += vcs_tag(command: [meson.project_source_root() / 'scripts/source-commit', 'build:%H'],
   input: 'build_id.h.in', output: 'build_id.h', fallback: '')
-room_args += ['-I' + meson.current_build_dir(), '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]
+room_args += ['-Isrc/server/health', '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]
