@@ -10,6 +10,9 @@
 
 #include "admin/maintenance.pb-c.h"
 
+/* As `incarnation`: no rank has a higher one, so a restart does not show that a rank is back. */
+#define RESERVATION_NO_INCARNATION UINT64_MAX
+
 /* ---- what it is for ---- */
 
 static inline bool
@@ -51,6 +54,16 @@ static inline bool
 reservation_is_power_on(const Admin__Reservation *r)
 {
 	return r->kind == ADMIN__RESERVATION__KIND__POWER_ON;
+}
+
+/*
+ * Such ranks that were known to be down, so each that is joined has returned. After a power failure
+ * the records still show all ranks as joined.
+ */
+static inline bool
+reservation_awaits_joins(const Admin__Reservation *r)
+{
+	return reservation_is_power_on(r) && r->incarnation != RESERVATION_NO_INCARNATION;
 }
 
 /* ---- what the pools do ---- */

@@ -142,8 +142,7 @@ static bool
 is_back(const struct sys_member *m, const Admin__Reservation *msg)
 {
 	return m->incarnation > msg->incarnation ||
-	       (reservation_is_power_on(msg) && msg->incarnation != UINT64_MAX &&
-		(m->state & SYS_MEMBERS_AVAILABLE) != 0);
+	       (reservation_awaits_joins(msg) && (m->state & SYS_MEMBERS_AVAILABLE) != 0);
 }
 
 /* A rank stays reserved while a new URI takes it out of the group. */

@@ -5,13 +5,14 @@
 
 #define CHECKPOINT_MS 60000 /* a change of leader prolongs a wait by at most this */
 
-/* Counts monotonic time while ranks run, so that no wall clock ends a wait. */
+/*
+ * Counts monotonic time while ranks run, so that no wall clock ends a wait. Returns whether the
+ * time counts now.
+ */
 static bool
-time_is_up(struct avail_step *s, struct avail_item *x)
+count_time(const struct avail_step *s, struct avail_progress *p, const Admin__Reservation *msg)
 {
-	struct avail_progress *p      = x->progress;
-	Admin__Reservation    *msg    = x->msg;
-	uint64_t               passed = s->in->now_ms - p->counted_ms;
+	uint64_t passed = s->in->now_ms - p->counted_ms;
 
 	p->counted_ms = s->in->now_ms;
 	if (p->end_ms != msg->end_ms || p->left_ms != msg->left_ms) {
@@ -23,20 +24,33 @@ time_is_up(struct avail_step *s, struct avail_item *x)
 		return false;
 	/* Steps pause only while no rank runs, so a long gap between two of them does not count. */
 	p->spent_ms += passed < CHECKPOINT_MS / 10 ? passed : 0;
+	return true;
+}
+
+static bool
+time_is_up(const struct avail_item *x)
+{
+	return x->msg->left_ms != 0 && x->progress->spent_ms >= x->msg->left_ms;
+}
+
+/* Stores the time that is left: when it begins to count, and then at each checkpoint. */
+static void
+store_time_left(const struct avail_step *s, struct avail_item *x)
+{
+	Admin__Reservation *msg = x->msg;
+
+	assert(!time_is_up(x));
 	if (msg->left_ms == 0)
 		msg->left_ms = msg->end_ms > msg->begin_ms && msg->kind != AVAIL_KIND(POWER_ON)
 				   ? msg->end_ms - msg->begin_ms
 				   : s->in->power_on_wait_ms;
-	else if (p->spent_ms >= msg->left_ms)
-		return true;
-	else if (p->spent_ms >= CHECKPOINT_MS)
-		msg->left_ms -= p->spent_ms;
+	else if (x->progress->spent_ms >= CHECKPOINT_MS)
+		msg->left_ms -= x->progress->spent_ms;
 	else
-		return false;
+		return;
 	if (msg->end_ms + CHECKPOINT_MS < s->in->wall_ms + msg->left_ms)
 		msg->end_ms = s->in->wall_ms + msg->left_ms;
 	x->changed = true;
-	return false;
 }
 
 /*
@@ -84,8 +98,7 @@ await_power_on(struct avail_step *s, struct avail_item *x)
 	if (!avail_hosts_are_current(s->a) || rank_set_empty(&s->joined))
 		return;
 	avail_check(s, rank_set_merge(&back, &s->reserved));
-	/* After a planned stop every joined rank is one that has returned. */
-	if (x->msg->incarnation != UINT64_MAX)
+	if (reservation_awaits_joins(x->msg))
 		avail_check(s, rank_set_merge(&back, &s->joined));
 	else
 		no_outage = find_returned(s, &back);
@@ -140,9 +153,11 @@ avail_in_reserved(struct avail_step *s, struct avail_item *x)
 	}
 	if (x->msg->kind == AVAIL_KIND(POWER_ON))
 		await_power_on(s, x);
-	if (x->changed || reservation_is_drain(x->msg) || !time_is_up(s, x))
+	if (x->changed || reservation_is_drain(x->msg) || !count_time(s, x->progress, x->msg))
 		return;
-	if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART))
+	if (!time_is_up(x))
+		store_time_left(s, x);
+	else if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART))
 		x->dropped = true;
 	else
 		avail_move_because(x, AVAIL_STATE(EXPIRED), "its time is up");
