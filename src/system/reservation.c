@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/crc.h"
+#include "common/str.h"
 #include "system/attr_message.h"
 #include "system/db_private.h"
 #include "system/reservation_private.h"
@@ -307,6 +308,40 @@ sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_se
 		    (finished_only ? reservation_is_drained(r->msg) : reservation_is_drain(r->msg)))
 			err = rank_set_merge(ret, &r->ranks);
 	return err;
+}
+
+int
+sys_reservation_for_outage(const struct sys_members *ms, const Admin__Reservation *old,
+			   uint64_t wall_ms, Admin__Reservation *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks   = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text    = NULL;
+	Admin__Reservation                       msg     = ADMIN__RESERVATION__INIT;
+	bool                                     planned = !sys_members_any_available(ms);
+	int                                      r       = 0;
+
+	/* A late rank may have left the group meanwhile, and its pools still wait for it. */
+	if (old != NULL && !reservation_is_ending(old))
+		r = rank_set_parse(&ranks, old->ranks, NULL);
+	for (size_t i = 0; r == 0 && i < ms->n; i++)
+		if ((ms->v[i]->state & SYS_MEMBERS_EXCLUDED) == 0)
+			r = rank_set_add(&ranks, ms->v[i]->rank);
+	if (r < 0 || rank_set_empty(&ranks))
+		return r;
+	text = rank_set_wire_text(&ranks);
+	if (text == NULL)
+		return -ENOMEM;
+	msg.name        = TEXT(SYS_RESERVATION_POWER_ON);
+	msg.kind        = ADMIN__RESERVATION__KIND__POWER_ON;
+	msg.reason      = TEXT(planned ? "the system was stopped" : "no rank was running");
+	msg.begin_ms    = wall_ms;
+	msg.incarnation = planned ? sys_members_last_incarnation(ms) : RESERVATION_NO_INCARNATION;
+	if (old != NULL && old->phase == msg.phase && old->end_ms == 0 &&
+	    old->incarnation == msg.incarnation && str_eq(old->ranks, text))
+		return 0;
+	msg.ranks = TAKE_PTR(text);
+	*ret      = msg;
+	return 1;
 }
 
 uint64_t

@@ -110,6 +110,12 @@ int sys_db_await_power_on(struct sys_db *db, sys_done_cb cb, void *arg);
 /* The same whatever the records say: after a power failure they still show the ranks as joined. */
 int sys_db_presume_outage(struct sys_db *db, sys_done_cb cb, void *arg);
 /*
+ * The rule of those two. `old` is the stored reservation of an outage, or NULL. Returns 1 with the
+ * one to store, whose `ranks` the caller frees; 0 if nothing changes; or a negative errno.
+ */
+int sys_reservation_for_outage(const struct sys_members *ms, const Admin__Reservation *old,
+			       uint64_t wall_ms, Admin__Reservation *ret);
+/*
  * Removes the members of a reservation, and the reservation. Their storage cannot join again.
  * -EBUSY: one of them runs.
  */

@@ -136,51 +136,25 @@ sys_db_change_reservations(struct sys_db *db, const struct sys_reservation_chang
 /* ---- a stopped system ---- */
 
 static int
-reserve_all(struct reservation_op *x, struct sys_txn *t, const Admin__Reservation *old,
-	    struct fault *f)
-{
-	struct sys_members     ms      = sys_state_members(&t->scratch);
-	Admin__Reservation     msg     = ADMIN__RESERVATION__INIT;
-	_cleanup_(freep) char *text    = NULL;
-	bool                   planned = !sys_members_any_available(&ms);
-	/* A late rank may have left the group meanwhile, and its pools still wait for it. */
-	int r = old != NULL && !reservation_is_ending(old)
-		    ? rank_set_parse(&x->ranks, old->ranks, NULL)
-		    : 0;
-
-	for (size_t i = 0; r == 0 && i < ms.n; i++)
-		if ((ms.v[i]->state & SYS_MEMBERS_EXCLUDED) == 0)
-			r = rank_set_add(&x->ranks, ms.v[i]->rank);
-	if (r < 0 || rank_set_empty(&x->ranks))
-		return r;
-	text = rank_set_wire_text(&x->ranks);
-	if (text == NULL)
-		return -ENOMEM;
-	msg.name        = (char *)SYS_RESERVATION_POWER_ON;
-	msg.kind        = ADMIN__RESERVATION__KIND__POWER_ON;
-	msg.reason      = (char *)(planned ? "the system was stopped" : "no rank was running");
-	msg.ranks       = text;
-	msg.begin_ms    = t->cmd->time_ns / 1000000;
-	msg.incarnation = planned ? sys_members_last_incarnation(&ms) : UINT64_MAX;
-	if (old != NULL && old->phase == msg.phase && old->end_ms == 0 &&
-	    old->incarnation == msg.incarnation && str_eq(old->ranks, text))
-		return 0;
-	r = add_entry(x, msg.name, &msg);
-	return r < 0 ? r : store_entries(x, t, f);
-}
-
-static int
 outage_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 {
-	const char *stored =
+	struct reservation_op *x  = (struct reservation_op *)op;
+	struct sys_members     ms = sys_state_members(&t->scratch);
+	const char            *stored =
 	    sys_state_attr(&t->scratch, SYS_ATTR_RESERVATION SYS_RESERVATION_POWER_ON);
 	ProtobufCMessage *old =
 	    stored != NULL ? sys_attr_to_message(&admin__reservation__descriptor, stored) : NULL;
-	int r = reserve_all((struct reservation_op *)op, t, (Admin__Reservation *)old, f);
+	Admin__Reservation msg;
+	int                r = sys_reservation_for_outage(&ms, (Admin__Reservation *)old,
+							  t->cmd->time_ns / 1000000, &msg);
 
 	if (old != NULL)
 		protobuf_c_message_free_unpacked(old, NULL);
-	return r;
+	if (r <= 0)
+		return r;
+	r = add_entry(x, msg.name, &msg);
+	free(msg.ranks);
+	return r < 0 ? r : store_entries(x, t, f);
 }
 
 static int

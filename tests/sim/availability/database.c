@@ -132,32 +132,19 @@ db_save_policy(struct world *w, unsigned pool, const Admin__SavedPoolPolicy *sav
 			      : "saved");
 }
 
-/* As sys_db_presume_outage() does it. */
 void
 db_await_power_on(struct world *w)
 {
-	const Admin__Reservation *old     = w->db.reservations[SLOT_POWER_ON];
-	Admin__Reservation        msg     = ADMIN__RESERVATION__INIT;
-	struct sys_members        ms      = db_members(w);
-	unsigned                  awaited = db_ranks_in(w, SYS_MEMBERS_ALL & ~SYS_MEMBERS_EXCLUDED);
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	_cleanup_(freep) char                   *text  = NULL;
+	struct sys_members ms = db_members(w);
+	Admin__Reservation msg;
+	int                r = sys_reservation_for_outage(&ms, w->db.reservations[SLOT_POWER_ON],
+							  host_wall_ms(w, next_rank(w->leader.host, 0)), &msg);
 
-	if (old != NULL && old->phase != PHASE(ENDING))
-		awaited |= w->db.ranks[SLOT_POWER_ON];
-	if (awaited == 0)
+	must(r >= 0);
+	if (r == 0)
 		return;
-	ranks        = set_of(awaited);
-	text         = rank_set_wire_text(&ranks);
-	msg.name     = TEXT(names[SLOT_POWER_ON]);
-	msg.kind     = KIND(POWER_ON);
-	msg.ranks    = text;
-	msg.begin_ms = host_wall_ms(w, next_rank(w->leader.host, 0));
-	msg.incarnation =
-	    sys_members_any_available(&ms) ? UINT64_MAX : sys_members_last_incarnation(&ms);
-	if (old == NULL || old->phase != msg.phase || old->end_ms != 0 ||
-	    old->incarnation != msg.incarnation || w->db.ranks[SLOT_POWER_ON] != awaited)
-		db_put(w, SLOT_POWER_ON, &msg);
+	db_put(w, SLOT_POWER_ON, &msg);
+	free(msg.ranks);
 }
 
 unsigned
