@@ -196,19 +196,8 @@ int avail_suspect_outage(struct avail *a, const struct sys_members *ms, bool awa
  */
 char *avail_stop_warning(const struct sys_host_view *hosts, size_t n, const struct rank_set *ranks);
 
-/* ---- commands: each edits a shallow copy of a reservation ---- */
+/* ---- states ---- */
 
-/*
- * The caller stores the copy. If the original suspends healing, it stores
- * SYS_POOL_EXCLUSION_PAUSED with it.
- */
-
-/* 1: changed; 0: a stop is under way already; -ENOENT: it is ending, or cannot be stopped. */
-int avail_command_stop(Admin__Reservation *msg);
-/* `running` says that all its ranks run. Returns false if the caller must delete it instead. */
-bool avail_command_release(Admin__Reservation *msg, bool running, bool force);
-void avail_command_renew(Admin__Reservation *msg);
-void avail_command_degrade(Admin__Reservation *msg);
 /* Whether a drain, stop, restart or removal is under way. */
 bool        avail_is_stopping(const Admin__Reservation *msg);
 const char *avail_state_name(Admin__Reservation__State state);

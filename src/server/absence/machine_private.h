@@ -203,6 +203,10 @@ struct avail_pool *avail_find_pool(const struct avail *a, const struct uuid *uui
 
 /* ---- states.c ---- */
 
+/* The only place that changes a state. It asserts that the table has the move. */
+void avail_set_state(Admin__Reservation *msg, Admin__Reservation__State to);
+/* Whether the state is one of the return to service. */
+bool avail_is_ending(Admin__Reservation__State state);
 /* Adds the reservation's ranks to the sets of the step. */
 void avail_classify(struct avail_step *s, const struct avail_item *x);
 /* Whether the pools must keep the reservation's ranks in its present state. */

@@ -10,6 +10,7 @@ room_sources = files(
   'machine.c',
   'pool_steps.c',
   'recent_writes.c',
+  'reservations.c',
   'returning.c',
   'rolling.c',
   'states.c',

@@ -57,19 +57,19 @@ avail_state_name(Admin__Reservation__State state)
 	return is_known(state) ? states[state].name : "unknown";
 }
 
-static bool
-is_ending(Admin__Reservation__State state)
+bool
+avail_is_ending(Admin__Reservation__State state)
 {
 	return is_known(state) && ((1U << state) & RELEASE) != 0;
 }
 
-/* The only place that changes a state. Clients of release 0.3.0 know only the phase. */
-static void
-set_state(Admin__Reservation *msg, Admin__Reservation__State to)
+/* Clients of release 0.3.0 know only the phase. */
+void
+avail_set_state(Admin__Reservation *msg, Admin__Reservation__State to)
 {
 	assert(is_known(to));
 	assert(!is_known(msg->state) || (states[msg->state].next & (1U << to)) != 0);
-	if (is_ending(to))
+	if (avail_is_ending(to))
 		msg->phase = ADMIN__RESERVATION__PHASE__ENDING;
 	else if (to == AVAIL_STATE(OVERDUE))
 		msg->phase = ADMIN__RESERVATION__PHASE__DOWN;
@@ -77,7 +77,7 @@ set_state(Admin__Reservation *msg, Admin__Reservation__State to)
 	 * `drive` asks the leader to do the remaining steps by itself. That request is over when
 	 * the reservation is back in RESERVED, after a success or a failure, or when it ends.
 	 */
-	if (is_ending(to) || (to == AVAIL_STATE(RESERVED) && msg->state != AVAIL_STATE(NEW)))
+	if (avail_is_ending(to) || (to == AVAIL_STATE(RESERVED) && msg->state != AVAIL_STATE(NEW)))
 		msg->drive = false;
 	/* From here on the pools may lack the ranks, so a refusal cannot restore the hold. */
 	if (to == AVAIL_STATE(EXCLUDING) || to == AVAIL_STATE(OVERDUE) || reservation_is_drain(msg))
@@ -89,61 +89,6 @@ bool
 avail_is_stopping(const Admin__Reservation *msg)
 {
 	return is_known(msg->state) && ((1U << msg->state) & STOP) != 0;
-}
-
-/* ---- commands ---- */
-
-void
-avail_command_renew(Admin__Reservation *msg)
-{
-	if (msg->state == AVAIL_STATE(EXPIRED) || msg->state == AVAIL_STATE(OVERDUE))
-		set_state(msg, AVAIL_STATE(NEW));
-}
-
-void
-avail_command_degrade(Admin__Reservation *msg)
-{
-	if (msg->degrade)
-		return;
-	msg->was_held =
-	    msg->stopped && msg->kind == AVAIL_KIND(MAINTENANCE) && !reservation_is_drain(msg);
-	msg->stopped = false;
-	msg->degrade = true;
-}
-
-int
-avail_command_stop(Admin__Reservation *msg)
-{
-	if (avail_is_stopping(msg))
-		return 0;
-	if ((msg->state != AVAIL_STATE(NEW) && msg->state != AVAIL_STATE(RESERVED) &&
-	     msg->state != AVAIL_STATE(EXPIRED)) ||
-	    (msg->kind != AVAIL_KIND(MAINTENANCE) && msg->kind != AVAIL_KIND(REMOVAL) &&
-	     msg->kind != AVAIL_KIND(RESTART)) ||
-	    (msg->phase != ADMIN__RESERVATION__PHASE__DOWN &&
-	     msg->phase != ADMIN__RESERVATION__PHASE__DRAINED))
-		return -ENOENT;
-	set_state(msg, AVAIL_STATE(CHECKING));
-	msg->error = msg->note = (char *)protobuf_c_empty_string;
-	return 1;
-}
-
-bool
-avail_command_release(Admin__Reservation *msg, bool running, bool force)
-{
-	if (msg->kind == AVAIL_KIND(ROLLING_RESTART))
-		return false;
-	if (msg->state != AVAIL_STATE(REINTEGRATING))
-		msg->note = (char *)protobuf_c_empty_string;
-	if (is_ending(msg->state)) {
-		if (force && msg->state == AVAIL_STATE(REINTEGRATING))
-			set_state(msg, AVAIL_STATE(RESTORING));
-	} else if (!msg->degrade && !reservation_is_drain(msg)) {
-		set_state(msg, AVAIL_STATE(CONVERGING));
-	} else {
-		set_state(msg, running ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(RESTORING));
-	}
-	return true;
 }
 
 /* ---- what a state means for the pools ---- */
@@ -228,7 +173,7 @@ avail_move(struct avail_item *x, Admin__Reservation__State to)
 {
 	if ((moves_data(x->msg->state) || moves_data(to)) && !str_empty(x->msg->note))
 		x->msg->note[0] = '\0';
-	set_state(x->msg, to);
+	avail_set_state(x->msg, to);
 	x->changed = true;
 }
 
@@ -389,7 +334,7 @@ void
 avail_advance(struct avail_step *s, struct avail_item *x)
 {
 	/* A leader of release 0.3.0 sets only the phase. */
-	if (x->msg->phase == ADMIN__RESERVATION__PHASE__ENDING && !is_ending(x->state))
+	if (x->msg->phase == ADMIN__RESERVATION__PHASE__ENDING && !avail_is_ending(x->state))
 		avail_begin_return(x);
 	else if (x->state == AVAIL_STATE(NEW) || !is_known(x->state))
 		avail_move(x, AVAIL_STATE(RESERVED));

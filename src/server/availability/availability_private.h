@@ -6,14 +6,13 @@
 #include "server/absence/commands.h"
 #include "server/absence/failures.h"
 #include "server/absence/machine.h"
+#include "server/absence/reservations.h"
 #include "server/db/db.h"
 #include "server/events/event.h"
 #include "server/host/host.h"
 #include "server/pools/pools.h"
 #include "server/request/call.h"
 #include "server/request/resolve.h"
-
-#define SRV_NOT_RESERVED "nothing was stopped: %.64s is not reserved"
 
 struct srv_stop_watcher {
 	struct rpc_call        *call;
@@ -172,14 +171,11 @@ void srv_exit_maintenance(struct rpc_call *call, const ProtobufCMessage *req, vo
 
 /* ---- reserve.c ---- */
 
-int srv_check_reservation(const Admin__ReserveReq *req, struct fault *f);
 /* The changes of Reserve and Release. cb runs once, possibly inside the call. -ESTALE: another came between. */
 void srv_store_reservation(struct srv_availability *s, struct rpc_call *call,
 			   const Admin__ReserveReq *req, sys_done_cb cb, void *arg);
 void srv_store_release(struct srv_availability *s, const Admin__ReleaseReq *req, sys_done_cb cb,
 		       void *arg);
-/* Whether each of the ranks has joined, or is excluded by an administrator. */
-bool srv_ranks_run(const struct sys_db *db, const struct rank_set *ranks);
 
 void srv_list_reservations(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_reserve(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -136,7 +136,7 @@ srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 	if (op == NULL)
 		return;
-	r = srv_check_reservation((const Admin__ReserveReq *)req, &f)
+	r = avail_check_reserve((const Admin__ReserveReq *)req, &f)
 		?: srv_health_collect(op->s->deps.health, on_facts, op);
 	if (r < 0)
 		op_finish(r, &f, op);
@@ -151,12 +151,13 @@ on_started(const char *error, void *arg)
 	struct op               *op  = arg;
 	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)op->req;
 	const struct sys_db     *db  = srv_availability_db(op->s);
+	struct sys_members       ms  = db != NULL ? sys_db_members(db) : (struct sys_members){0};
 
 	if (db == NULL)
 		op_finish(-ECANCELED, NULL, op);
 	else if (error != NULL && !req->force)
 		op_reply(op, error);
-	else if (error == NULL && !req->force && !srv_ranks_run(db, &op->ranks))
+	else if (error == NULL && !req->force && !avail_ranks_run(&ms, &op->ranks))
 		op_finish(-ESTALE, NULL, op);
 	else
 		srv_store_release(op->s, req, op_finish, op);

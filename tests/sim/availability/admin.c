@@ -1,4 +1,4 @@
-/* The inputs: faults, and commands as reserve.c stores them. */
+/* The inputs: faults, and the requests that dmg sends for each command. */
 #include "sim.h"
 
 #define FINISH_MS SECONDS(1800)
@@ -9,125 +9,57 @@ struct order {
 	bool                      degrade, drive, force;
 };
 
-static void
-store(struct world *w, unsigned slot, const Admin__Reservation *msg)
+static Admin__ReserveReq
+request_of(struct world *w, struct order o)
 {
-	if (db_has_new_reservation(w))
-		w->db.exclusion = SYS_POOL_EXCLUSION_PAUSED;
-	db_put(w, slot, msg);
+	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
+
+	req.kind       = o.kind;
+	req.phase      = o.phase;
+	req.degrade    = o.degrade;
+	req.drive      = o.drive;
+	req.force      = o.force;
+	req.duration_s = 60 + draw(w, 300);
+	return req;
 }
 
-static bool
-is_refused(const Admin__Reservation *old, struct order o)
+/* As a client that judges by itself. What it has seen may be outdated, so it asks for anything. */
+static int
+send_reserve(struct world *w, unsigned host, Admin__ReserveReq req)
 {
-	if (old->kind != o.kind && (o.kind == KIND(RESTART) || avail_is_stopping(old)))
-		return true;
-	return avail_is_stopping(old) && (reservation_is_drain(old) != (o.phase != PHASE(DOWN)) ||
-					  (o.degrade && !old->degrade));
-}
+	char               rank[] = {(char)('0' + host), '\0'};
+	Admin__PoolRanks   rows[POOLS], *list[POOLS];
+	Admin__RankTargets first = ADMIN__RANK_TARGETS__INIT, *in_use = &first;
 
-static void
-set_treatment(Admin__Reservation *msg, struct order o)
-{
-	if (o.degrade)
-		avail_command_degrade(msg);
-	else if (o.phase != PHASE(DOWN) || o.kind == KIND(ROLLING_RESTART))
-		msg->degrade = false;
-	msg->force = o.force;
-	msg->drive = o.drive || (msg->drive && avail_is_stopping(msg));
-	if (avail_is_stopping(msg))
-		return;
-	msg->phase = o.phase;
-	if (o.drive)
-		msg->error = msg->note = TEXT("");
-}
-
-static bool
-reserve(struct world *w, unsigned slot, struct order o)
-{
-	static const char *const  texts[] = {"0", "1", "2", "3", "4", "5"};
-	const Admin__Reservation *old     = w->db.reservations[slot];
-	Admin__Reservation        msg     = ADMIN__RESERVATION__INIT;
-	Admin__PoolRanks          rows[POOLS], *list[POOLS];
-	Admin__RankTargets        first = ADMIN__RANK_TARGETS__INIT, *in_use = &first;
-	struct sys_members        ms    = db_members(w);
-	uint64_t                  now   = host_wall_ms(w, next_rank(w->leader.host, 0));
-	bool                      lasts = old != NULL && old->phase != PHASE(ENDING);
-
-	if (lasts && is_refused(old, o))
-		return false;
-	if (lasts && old->kind == o.kind) {
-		msg = *old;
-		avail_command_renew(&msg);
-	} else {
-		msg.kind        = o.kind;
-		msg.begin_ms    = now;
-		msg.incarnation = o.kind == KIND(RESTART) || slot == SLOT_PLAN
-				      ? sys_members_last_incarnation(&ms)
-				      : UINT64_MAX;
-	}
-	msg.name    = TEXT(slot_name(slot));
-	msg.ranks   = TEXT(slot < HOSTS ? texts[slot] : "0-5");
-	msg.left_ms = SECONDS(60 + draw(w, 300));
-	msg.end_ms  = now + msg.left_ms;
-	set_treatment(&msg, o);
-	msg.disabled_before   = list;
-	msg.n_disabled_before = 0;
-	first.rank            = slot;
-	first.targets         = TEXT("0");
-	for (unsigned i = 0; slot < HOSTS && i < POOLS; i++) {
+	first.rank    = host;
+	first.targets = TEXT("0");
+	req.disabled  = list;
+	for (unsigned i = 0; i < POOLS; i++) {
 		rows[i]          = (Admin__PoolRanks)ADMIN__POOL_RANKS__INIT;
 		rows[i].uuid     = w->pools[i].uuid.s;
-		rows[i].ranks    = msg.ranks;
+		rows[i].ranks    = rank;
 		rows[i].in_use   = &in_use;
-		rows[i].n_in_use = (pool_partial_ranks(&w->pools[i]) & BIT(slot)) != 0;
+		rows[i].n_in_use = (pool_partial_ranks(&w->pools[i]) & BIT(host)) != 0;
 		if (rows[i].n_in_use > 0 ||
-		    (w->pools[i].ranks & ~w->pools[i].enabled & BIT(slot)) != 0)
-			list[msg.n_disabled_before++] = &rows[i];
+		    (w->pools[i].ranks & ~w->pools[i].enabled & BIT(host)) != 0)
+			list[req.n_disabled++] = &rows[i];
 	}
-	if (old != NULL && (old->degrade || reservation_is_drain(old) ||
-			    old->state == AVAIL_STATE(REINTEGRATING))) {
-		msg.disabled_before   = old->disabled_before;
-		msg.n_disabled_before = old->n_disabled_before;
-	}
-	if (slot < HOSTS) {
-		w->hosts[slot].follow_up = FOLLOW_NOTHING;
-		if (msg.degrade || reservation_is_drain(&msg) ||
-		    (old != NULL && reservation_is_drain(old) && (w->up & BIT(slot)) == 0))
-			promise_reservation(w, slot, 0, false);
-		else
-			promise_reservation(w, slot, msg.left_ms, o.kind == KIND(RESTART));
-	}
-	store(w, slot, &msg);
+	return leader_reserve(w, req);
+}
+
+static bool
+reserve(struct world *w, unsigned host, struct order o)
+{
+	char             *address = TEXT(slot_name(host));
+	Admin__ReserveReq req     = request_of(w, o);
+
+	req.hosts       = address;
+	req.addresses   = &address;
+	req.n_addresses = 1;
+	if (o.drive && w->leader_admits ? !facts_enter(w, &req) : send_reserve(w, host, req) < 0)
+		return false;
+	w->hosts[host].follow_up = FOLLOW_NOTHING;
 	return true;
-}
-
-static void
-release(struct world *w, unsigned slot, bool force)
-{
-	unsigned running = db_ranks_in(w, SYS_MEMBERS_AVAILABLE | SYS_MEMBER_ADMIN_EXCLUDED);
-	Admin__Reservation msg;
-
-	if (w->db.reservations[slot] == NULL)
-		return;
-	msg = *w->db.reservations[slot];
-	note(w, "dmg: release %s%s", msg.name, force ? " --force" : "");
-	if (slot < HOSTS)
-		w->promises[slot].until_ms = 0;
-	if (slot < HOSTS && force)
-		w->hosts[slot].forced_ms = w->now_ms;
-	store(w, slot,
-	      avail_command_release(&msg, (w->db.ranks[slot] & ~running) == 0, force) ? &msg
-										      : NULL);
-}
-
-static void
-stop_reserved(struct world *w, unsigned host)
-{
-	Admin__Reservation msg = *w->db.reservations[host];
-
-	if (avail_command_stop(&msg) > 0)
-		store(w, host, &msg);
 }
 
 /* ---- commands ---- */
@@ -157,29 +89,16 @@ leave(struct world *w, unsigned host, bool force)
 		engines_start(w, leader_command(w, AVAIL_CMD_START, BIT(host), true));
 	w->hosts[host].follow_up = answers && !force ? FOLLOW_RELEASE : FOLLOW_NOTHING;
 	if (force)
-		release(w, host, true);
+		(void)leader_release(w, host, true);
 }
 
-/* A plan that is continued repeats the step at which it had stopped. */
 static void
 rolling_restart(struct world *w)
 {
-	note(w, "dmg: rolling restart");
-	(void)reserve(w, SLOT_PLAN,
-		      (struct order){KIND(ROLLING_RESTART), .degrade = draw(w, 2), .drive = true});
-	for (EACH(host, ALL)) {
-		const Admin__Reservation *step = w->db.reservations[host];
-		Admin__Reservation        msg;
+	struct order o = {KIND(ROLLING_RESTART), .degrade = draw(w, 2), .drive = true};
 
-		if (step == NULL || step->kind != KIND(RESTART) || avail_is_stopping(step))
-			continue;
-		msg = *step;
-		avail_command_renew(&msg);
-		msg.error   = TEXT("");
-		msg.drive   = msg.phase != PHASE(ENDING);
-		msg.left_ms = SECONDS(4 * 3600);
-		store(w, host, &msg);
-	}
+	note(w, "dmg: rolling restart");
+	(void)leader_reserve(w, request_of(w, o));
 }
 
 static void
@@ -439,11 +358,11 @@ admin_tick(struct world *w)
 		if (*next == FOLLOW_NOTHING || msg == NULL || draw(w, 2) == 0)
 			continue;
 		if (*next == FOLLOW_STOP) {
-			stop_reserved(w, host);
+			leader_stop_reserved(w, host);
 			*next = FOLLOW_NOTHING;
 		} else if (*next == FOLLOW_RELEASE && (w->up & BIT(host)) != 0) {
-			release(w, host, false);
-			*next = FOLLOW_NOTHING;
+			if (leader_release(w, host, false) != -ESTALE)
+				*next = FOLLOW_NOTHING;
 		} else if (*next == FOLLOW_DRAINED && is_drained(w, host)) {
 			*next = reserve(w, host, (struct order){msg->kind, PHASE(DRAINED)})
 				    ? FOLLOW_STOP
@@ -464,7 +383,7 @@ end_reservations(struct world *w, unsigned gone, bool force)
 		awaited |= p->self_heal != p->own_self_heal ? p->enabled : 0;
 	if (w->db.reservations[SLOT_PLAN] != NULL &&
 	    (force || !w->db.reservations[SLOT_PLAN]->drive))
-		release(w, SLOT_PLAN, false);
+		(void)leader_release(w, SLOT_PLAN, false);
 	engines_start(w, ~db_reserved(w) | w->db.ranks[SLOT_POWER_ON]);
 	for (EACH(host, ALL)) {
 		const Admin__Reservation *msg = w->db.reservations[host];

@@ -34,7 +34,8 @@ promise_withdraw(struct world *w, unsigned rank)
 	w->promises[rank] = w->displaced[rank] = (struct promise){0};
 }
 
-void
+/* With 0 ms the rank is not protected. */
+static void
 promise_reservation(struct world *w, unsigned rank, uint64_t ms, bool until_back)
 {
 	struct promise outage =
@@ -47,6 +48,20 @@ promise_reservation(struct world *w, unsigned rank, uint64_t ms, bool until_back
 						     .until_back   = until_back};
 	if (outage.until_ms != NEVER && (w->up & BIT(rank)) == 0)
 		w->displaced[rank] = outage;
+}
+
+/* Only a hold protects, and not a rank that went down as a drained one. */
+void
+promise_command(struct world *w, const Admin__Reservation *msg, uint64_t ms)
+{
+	unsigned                  rank = slot_of(msg->name);
+	const Admin__Reservation *old  = w->db.reservations[rank];
+
+	if (msg->degrade || reservation_is_drain(msg) ||
+	    (old != NULL && reservation_is_drain(old) && (w->up & BIT(rank)) == 0))
+		promise_reservation(w, rank, 0, false);
+	else
+		promise_reservation(w, rank, ms, msg->kind == KIND(RESTART));
 }
 
 /* A host's own reservation goes first, unless its data is still to be drained. */

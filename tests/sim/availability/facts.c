@@ -1,6 +1,6 @@
 /* Describes the world as server/health would, and asks the product's rules whether hosts may stop. */
 #include "common/str.h"
-#include "health/verdict.h"
+#include "health/admission.h"
 #include "sim.h"
 
 #define TIER_BYTES 1000
@@ -19,8 +19,19 @@ struct pool_facts {
 	Health__PoolStatus  status;
 	Health__PoolHistory history;
 	Health__PoolTier    tier, *tiers[1];
+	Admin__RankTargets  in_use[HOSTS], *in_use_list[HOSTS];
 	uint32_t            service_ranks[HOSTS];
 	char                ranks[5][2 * HOSTS];
+};
+
+struct facts {
+	Health__SystemFacts system;
+	struct host_facts   hosts[HOSTS];
+	struct pool_facts   pools[POOLS];
+	Health__Host       *host_list[HOSTS];
+	Health__Rank       *rank_list[HOSTS];
+	Health__Pool       *pool_list[POOLS];
+	Admin__Reservation *reservations[SLOTS];
 };
 
 static char *
@@ -61,6 +72,7 @@ describe_host(struct world *w, unsigned i, uint32_t index, struct host_facts *h)
 	h->facts.copy         = i < REPLICAS ? &h->copy : NULL;
 	h->facts.engines      = h->engines;
 	h->facts.n_engines    = 1;
+	h->facts.treats_pools = true;
 	h->database.is_leader = w->leader.host == BIT(i);
 	h->database.state =
 	    i < REPLICAS ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
@@ -104,11 +116,18 @@ describe_pool(const struct world *w, const struct pool *p, struct pool_facts *f)
 	status->has_unrebuilt_ranks = status->has_rd_fac = true;
 	status->rd_fac                                   = p->rd_fac;
 	status->degraded                                 = p->unrebuilt != 0;
-	status->rebuild        = p->work_ms > 0 || p->delayed ? HEALTH__POOL_STATUS__REBUILD__BUSY
-							      : HEALTH__POOL_STATUS__REBUILD__IDLE;
-	status->excludes       = excludes;
-	status->delays_rebuild = (p->self_heal & AVAIL_HEAL_DELAY) != 0;
-	status->self_heal_off  = !excludes || p->self_heal == AVAIL_HEAL_EXCLUDE;
+	status->rebuild         = p->work_ms > 0 || p->delayed ? HEALTH__POOL_STATUS__REBUILD__BUSY
+							       : HEALTH__POOL_STATUS__REBUILD__IDLE;
+	status->excludes        = excludes;
+	status->delays_rebuild  = (p->self_heal & AVAIL_HEAL_DELAY) != 0;
+	status->self_heal_off   = !excludes || p->self_heal == AVAIL_HEAL_EXCLUDE;
+	status->partial_targets = f->in_use_list;
+	for (EACH(rank, partial & w->up)) {
+		admin__rank_targets__init(&f->in_use[rank]);
+		f->in_use[rank].rank                        = rank;
+		f->in_use[rank].targets                     = TEXT("0");
+		f->in_use_list[status->n_partial_targets++] = &f->in_use[rank];
+	}
 	/* The query for space needs every rank. */
 	status->tiers       = f->tiers;
 	status->n_tiers     = (p->enabled & ~w->up) == 0;
@@ -116,40 +135,56 @@ describe_pool(const struct world *w, const struct pool *p, struct pool_facts *f)
 	f->tier.min_target_free_bytes = f->tier.mean_target_free_bytes = TIER_BYTES / HOSTS;
 }
 
-enum avail_verdict
-facts_judge(struct world *w, unsigned slot, unsigned ranks)
+static void
+describe_system(struct world *w, struct facts *f)
 {
-	_cleanup_(rank_set_fini) struct rank_set next  = set_of(ranks);
-	_cleanup_(strbuf_fini) struct strbuf     why   = STRBUF_INIT;
-	Health__SystemFacts                      facts = HEALTH__SYSTEM_FACTS__INIT;
-	struct host_facts                        hosts[HOSTS];
-	struct pool_facts                        pools[POOLS];
-	Health__Host                            *host_list[HOSTS];
-	Health__Rank                            *rank_list[HOSTS];
-	Health__Pool                            *pool_list[POOLS];
-	Admin__Reservation                      *reservations[SLOTS];
-	int                                      r;
+	Health__SystemFacts *system = &f->system;
 
+	health__system_facts__init(system);
 	for (EACH(i, ALL & ~w->db.removed)) {
-		describe_host(w, i, (uint32_t)facts.n_hosts, &hosts[i]);
-		host_list[facts.n_hosts++] = &hosts[i].host;
-		rank_list[facts.n_ranks++] = &hosts[i].rank;
+		describe_host(w, i, (uint32_t)system->n_hosts, &f->hosts[i]);
+		f->host_list[system->n_hosts++] = &f->hosts[i].host;
+		f->rank_list[system->n_ranks++] = &f->hosts[i].rank;
 	}
-	for (; facts.n_pools < POOLS; facts.n_pools++) {
-		describe_pool(w, &w->pools[facts.n_pools], &pools[facts.n_pools]);
-		pool_list[facts.n_pools] = &pools[facts.n_pools].pool;
+	for (unsigned i = 0; i < POOLS; i++) {
+		describe_pool(w, &w->pools[i], &f->pools[i]);
+		f->pool_list[system->n_pools++] = &f->pools[i].pool;
 	}
 	for (unsigned i = 0; i < SLOTS; i++)
 		if (w->db.reservations[i] != NULL)
-			reservations[facts.n_reservations++] = w->db.reservations[i];
-	facts.has_database = true;
-	facts.time_ms      = host_wall_ms(w, next_rank(w->leader.host, 0));
-	facts.hosts        = host_list;
-	facts.ranks        = rank_list;
-	facts.pools        = pool_list;
-	facts.reservations = reservations;
+			f->reservations[system->n_reservations++] = w->db.reservations[i];
+	system->has_database = true;
+	system->time_ms      = host_wall_ms(w, next_rank(w->leader.host, 0));
+	system->hosts        = f->host_list;
+	system->ranks        = f->rank_list;
+	system->pools        = f->pool_list;
+	system->reservations = f->reservations;
+}
 
-	r = health_judge_stop(&facts, slot_name(slot), &next, &why);
+bool
+facts_enter(struct world *w, const Admin__ReserveReq *req)
+{
+	_cleanup_(health_admission_fini) struct health_admission a = {0};
+	struct facts                                             facts;
+
+	describe_system(w, &facts);
+	must(health_admit(&facts.system, req, &a) == 0);
+	if (a.decision.granted != NULL)
+		return leader_reserve(w, a.granted) == 0;
+	note(w, "the leader refuses: %s", a.decision.error);
+	return false;
+}
+
+enum avail_verdict
+facts_judge(struct world *w, unsigned slot, unsigned ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set next = set_of(ranks);
+	_cleanup_(strbuf_fini) struct strbuf     why  = STRBUF_INIT;
+	struct facts                             facts;
+	int                                      r;
+
+	describe_system(w, &facts);
+	r = health_judge_stop(&facts.system, slot_name(slot), &next, &why);
 	must(r >= 0 || r == -ENOENT);
 	note(w, "%s gets verdict %d: %s", slot_name(slot), r, strbuf_str(&why));
 	return r == HEALTH_REACHED       ? AVAIL_GO

@@ -125,8 +125,8 @@ commit(struct world *w)
 			       change->drop ? NULL : &change->saved);
 }
 
-static void
-read_table(struct world *w, struct sys_reservations *ret)
+void
+leader_read_table(struct world *w, struct sys_reservations *ret)
 {
 	for (unsigned slot = 0; slot < SLOTS; slot++) {
 		const Admin__Reservation *msg = w->db.reservations[slot];
@@ -152,7 +152,7 @@ leader_command(struct world *w, enum avail_command command, unsigned ranks, bool
 	struct sys_members                                       ms    = db_members(w);
 	struct avail_command_actions                             actions;
 
-	read_table(w, &table);
+	leader_read_table(w, &table);
 	must(avail_command_step(&ms, &table, &(struct avail_command_event){command, &set, lenient},
 				&actions, NULL) != -ENOMEM);
 	ranks = mask_of(&actions.ranks);
@@ -194,7 +194,7 @@ step(struct world *w)
 		for (EACH(rank, w->db.service[i]))
 			service[i][pools[i].n_service_ranks++] = rank;
 	}
-	read_table(w, &l->table);
+	leader_read_table(w, &l->table);
 	l->seen = w->db.version;
 	must(avail_step(l->machine, &in, &l->actions) == 0);
 	vec_foreach (&l->actions.requests, request)

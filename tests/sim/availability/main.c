@@ -130,6 +130,7 @@ run_seed(uint64_t seed, enum old_rule old_rule, FILE *trace)
 	w.max_failed                                      = draw(&w, 2) == 0 ? 2 : 4;
 	w.has_new_clients                                 = seed % 4 == 3;
 	w.has_drive_faults                                = seed % 3 == 2;
+	w.leader_admits                                   = seed % 5 < 2;
 	db_create(&w);
 	pools_create(&w);
 	run_for(&w, SECONDS(10));

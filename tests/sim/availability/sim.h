@@ -200,6 +200,7 @@ struct world {
 	unsigned      max_failed;       /* DAOS_POOL_RF */
 	unsigned      writers;          /* a mask of pools */
 	bool          has_new_clients;
+	bool          leader_admits; /* dmg sends EnterMaintenance, and not Reserve */
 
 	struct host hosts[HOSTS];
 	unsigned    powered, cut, started, joined; /* started: the engine's process exists */
@@ -303,16 +304,25 @@ bool                db_is_idle(const struct world *w);
 void leader_wake(struct world *w);
 void leader_step_down(struct world *w);
 void leader_tick(struct world *w);
+void leader_read_table(struct world *w, struct sys_reservations *ret);
 /* Runs a command through its step. Returns the ranks that it acts on; none if it is refused. */
 unsigned leader_command(struct world *w, enum avail_command command, unsigned ranks, bool lenient);
 void     leader_polled(struct world *w, const struct request *r);
 /* The answer to a pool service that is about to exclude ranks. */
 bool leader_allows_exclusion(struct world *w);
 
+/* ---- reserve.c: Reserve, Release and StopReserved. The results are those of the rules. ---- */
+
+int  leader_reserve(struct world *w, Admin__ReserveReq req);
+int  leader_release(struct world *w, unsigned slot, bool force);
+void leader_stop_reserved(struct world *w, unsigned host);
+
 /* ---- facts.c ---- */
 
 /* The answer to AVAIL_JUDGE. */
 enum avail_verdict facts_judge(struct world *w, unsigned slot, unsigned ranks);
+/* EnterMaintenance. Returns whether the host is reserved. */
+bool facts_enter(struct world *w, const Admin__ReserveReq *req);
 
 /* ---- requests.c ---- */
 
@@ -332,8 +342,8 @@ void admin_finish(struct world *w);
 
 /* ---- check.c ---- */
 
-/* For a command that reserves the rank. With 0 ms it is not protected. */
-void promise_reservation(struct world *w, unsigned rank, uint64_t ms, bool until_back);
+/* Before the reservation of a host is stored, for which a command has asked with that duration. */
+void promise_command(struct world *w, const Admin__Reservation *msg, uint64_t ms);
 void promise_outage(struct world *w);
 void promise_withdraw(struct world *w, unsigned rank);
 void check_move(struct world *w, unsigned slot, const Admin__Reservation *msg);

@@ -107,9 +107,9 @@ flush(void **state, struct load load)
 	msg.state       = AVAIL_STATE(FLUSHING);
 	msg.force       = load.force;
 	msg.incarnation = UINT64_MAX;
-	msg.stopped     = load.held;
-	if (load.degrade)
-		avail_command_degrade(&msg);
+	msg.stopped     = load.held && !load.degrade;
+	msg.was_held    = load.held && load.degrade;
+	msg.degrade     = load.degrade;
 	f->msg = stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
 	assert_non_null(f->msg);
 	assert_int_equal(rank_set_add(&stored.ranks, 0), 0);
