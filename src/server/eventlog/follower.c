@@ -2,6 +2,7 @@
  * A follower's side of replication. Raft stores its term durably, so refusing other terms keeps a
  * deposed leader from committing events that its successor has not seen.
  */
+#include <assert.h>
 #include <string.h>
 
 #include "server/eventlog/eventlog_private.h"
@@ -44,6 +45,7 @@ accept_call(struct srv_eventlog *s, struct rpc_call *call, uint64_t generation, 
 		return NULL;
 	}
 	srv_event_leader_step(s); /* it may not have noticed yet that it no longer leads */
+	assert(s->leader.phase == SRV_PHASE_FOLLOWER && s->leader.commit == 0);
 	o->call  = call;
 	o->epoch = (struct srv_epoch){sys_db_generation(db)->started_ns, term};
 	return o;
@@ -124,6 +126,8 @@ merged(struct srv_eventlog *s, struct srv_disk_op *op)
 	struct rpc_call        *call = ((struct follower_op *)op)->call;
 	Admin__EventsAppendResp resp = ADMIN__EVENTS_APPEND_RESP__INIT;
 
+	/* If this replica was elected meanwhile, it reads its file only after this write. */
+	assert(s->leader.phase == SRV_PHASE_FOLLOWER || s->leader.phase == SRV_PHASE_OPENING);
 	/* After a restart the leader must ask again what this replica lacks. */
 	if (op->error < 0 || !s->disk.announced) {
 		refuse(call, op->error ?: -EAGAIN);

@@ -4,6 +4,7 @@
  * It uses raft's election and term, and Viewstamped Replication's view change: a new leader first
  * takes the newest history among a majority. Its first event commits all that it took.
  */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,9 @@
 #define CHECK_MS       500 /* while calls, a summary or a retry of the start wait */
 #define LIMIT_BURST    256
 #define LIMIT_INTERVAL 2000
+
+_Static_assert(ARRAY_SIZE(((struct rep_info *)NULL)->servers) <= SRV_EVENT_PEERS_MAX,
+	       "every voter needs a peer");
 
 struct append_op {
 	struct srv_disk_op op;
@@ -92,6 +96,7 @@ opened(struct srv_eventlog *s, struct srv_disk_op *op)
 
 	if (((struct open_op *)op)->run != l->run)
 		return;
+	assert(l->phase == SRV_PHASE_OPENING);
 	if (op->error < 0) {
 		start_failed(s);
 		return;
@@ -138,6 +143,8 @@ start(struct srv_eventlog *s, const struct sys_db *db, const struct rep_info *in
 	struct srv_event_leader *l = &s->leader;
 	struct open_op          *o = calloc(1, sizeof(*o));
 
+	assert(l->phase == SRV_PHASE_FOLLOWER && l->n_peers == 0);
+	assert(l->first_seq == 0 && l->commit == 0 && l->waiters.n == 0);
 	l->phase      = SRV_PHASE_OPENING;
 	l->generation = sys_db_generation(db)->id;
 	l->epoch      = (struct srv_epoch){sys_db_generation(db)->started_ns, info->term};
@@ -171,6 +178,9 @@ appended(struct srv_eventlog *s, struct srv_disk_op *op)
 	struct srv_event_leader *l = &s->leader;
 	int                      r = a->run == l->run ? op->error : -EAGAIN;
 
+	assert(a->run != l->run || l->phase == SRV_PHASE_ACTIVE);
+	/* The first append of a run ends before its others. */
+	assert(a->run != l->run || a->is_first == (l->first_seq == 0));
 	srv_disk_changed(s);
 	s->disk.cannot_store = r < 0 && r != -EAGAIN && r != -ESTALE;
 	if (a->is_first && r == 0) {
@@ -283,6 +293,8 @@ activate(struct srv_eventlog *s)
 	Admin__Event             e = srv_outbox_template(s, SRV_KIND_SYSTEM, "leader_elected");
 	char                     message[160];
 
+	assert(l->phase == SRV_PHASE_RECOVERING && !l->adopting);
+	assert(l->first_seq == 0 && l->commit == 0);
 	(void)snprintf(message, sizeof(message), "%s leads the management service in term %" PRIu64,
 		       s->host->net.replica_addr, l->epoch.term);
 	e.message = message;
@@ -368,6 +380,8 @@ advance_commit(struct srv_eventlog *s)
 {
 	struct srv_event_leader *l = &s->leader;
 
+	assert(l->phase == SRV_PHASE_ACTIVE);
+	assert(l->commit == 0 || l->commit >= l->first_seq);
 	for (size_t i = 0; i <= l->n_peers; i++) {
 		uint64_t seq = i < l->n_peers ? l->peers[i].match : s->disk.state.last.seq;
 

@@ -1,4 +1,6 @@
 /* The leader's exchanges with one other replica: one at a time, with a pause after a failure. */
+#include <assert.h>
+
 #include "common/log.h"
 #include "server/eventlog/eventlog_private.h"
 #include "server/request/message.h"
@@ -59,6 +61,7 @@ call_failed(struct srv_event_peer *p, const struct rpc_status *status)
 static void
 exchange_done(struct srv_event_peer *p)
 {
+	assert(p->busy && p->call == NULL);
 	if (p->fetch.with_events)
 		p->s->leader.adopting = false;
 	p->fetch.with_events = false;
@@ -104,6 +107,7 @@ merged(struct srv_eventlog *s, struct srv_disk_op *op)
 
 	if (o->run != s->leader.run)
 		return;
+	assert(s->leader.phase == SRV_PHASE_RECOVERING && s->leader.adopting);
 	s->leader.adopted_to = op->error == 0 ? batch_end(op->batch) : (struct srv_position){0};
 	s->leader.adopted    = op->error == 0 && op->batch->complete;
 	if (op->error < 0)
@@ -180,6 +184,7 @@ call(struct srv_event_peer *p, const char *method, const ProtobufCMessage *req)
 	    .arg         = p,
 	};
 
+	assert(p->busy && p->call == NULL);
 	if (ctl_fanout_start(p->s->client, &opts, &p->call, NULL) < 0)
 		exchange_failed(p);
 }
@@ -189,6 +194,7 @@ fetch(struct srv_event_peer *p, bool with_events)
 {
 	const struct srv_event_leader *l = &p->s->leader;
 
+	assert(!p->busy && p->append.batch == NULL && p->fetched == NULL);
 	admin__events_fetch_req__init(&p->fetch);
 	p->fetch.sys         = srv_record_text(ctl_client_sys(p->s->client));
 	p->fetch.generation  = l->generation;
@@ -203,6 +209,8 @@ fetch(struct srv_event_peer *p, bool with_events)
 void
 srv_peer_adopt(struct srv_event_peer *p)
 {
+	assert(p->s->leader.phase == SRV_PHASE_RECOVERING && !p->s->leader.adopting);
+	assert(p->state == SRV_PEER_READY);
 	p->s->leader.adopting = true;
 	fetch(p, true);
 }
@@ -223,6 +231,9 @@ exported(struct srv_eventlog *s, struct srv_disk_op *op)
 
 	if (o->run != s->leader.run)
 		return;
+	/* A follower drops what a batch lacks, so the leader's recovery must be over. */
+	assert(s->leader.phase == SRV_PHASE_ACTIVE && s->leader.first_seq != 0);
+	assert(p->state == SRV_PEER_READY);
 	if (op->error < 0) {
 		exchange_failed(p);
 		return;
