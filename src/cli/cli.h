@@ -43,6 +43,8 @@ void cli_error_wrap(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
 void cli_error_reword(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
 /* For an error that is set: a line below the verdict. */
 void cli_error_add_reason(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
+/* For an error that is set: lines that are escaped and laid out already, such as a table. */
+void cli_error_add_lines(struct cli_error *e, const char *lines);
 /* For an error that is set: a layout that adds whole problems, indented, below the verdict. */
 struct diag_layout cli_error_details(struct cli_error *e);
 
@@ -203,6 +205,11 @@ int cli_manual(const struct cli_app *app, unsigned section, const char *version,
 
 /* Prints to stdout unless JSON is on; a newline is added when the text lacks one. */
 void cli_print(const struct cli_call *call, const char *text);
+/*
+ * Whether errors go to a terminal. There a failure is one error that begins with its verdict.
+ * Elsewhere it also has the further lines of DAOS 2.8, which scripts search.
+ */
+bool cli_errors_on_terminal(void);
 /* `ERROR: <text>` and `NOTICE: <text>` to stderr, in JSON mode too. */
 void cli_print_error(const char *text);
 void cli_print_notice(const char *text);

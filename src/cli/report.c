@@ -12,6 +12,14 @@
 #include "common/log.h"
 #include "common/manual.h"
 
+#define STANDARD_WIDTH 80
+
+bool
+cli_errors_on_terminal(void)
+{
+	return isatty(STDERR_FILENO) && !log_is_json();
+}
+
 static struct diag_layout
 stderr_layout(struct strbuf *out, enum log_level level)
 {
@@ -23,14 +31,18 @@ stderr_layout(struct strbuf *out, enum log_level level)
 
 /* ---- notices ---- */
 
-/* Returns false if the caller has to print the notice: only a terminal gets it wrapped. */
+/*
+ * Returns false if the caller has to print the notice: only a terminal gets it wrapped. Those of
+ * DAOS 2.8, which scripts may wait for, fit a standard line and stay whole on a narrower one.
+ */
 static bool
 put_wrapped_notice(const char *text)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
 
-	if (l.width == 0 || log_is_json() || strchr(text, '\n') != NULL)
+	if (l.width == 0 || log_is_json() || strchr(text, '\n') != NULL ||
+	    l.margin + strlen(text) <= STANDARD_WIDTH)
 		return false;
 	diag_paragraph(&l, text);
 	if (strbuf_error(&out) != 0)
@@ -93,6 +105,15 @@ cli_print_problem(const char *text)
 }
 
 /* ---- the error that ends a command ---- */
+
+void
+cli_error_add_lines(struct cli_error *e, const char *lines)
+{
+	_cleanup_(freep) char *resolved = manual_resolve(lines);
+	_cleanup_(freep) char *named    = host_names_text(resolved ?: lines);
+
+	strbuf_add(&e->details, named != NULL ? diag_make_plain(named) : lines);
+}
 
 /* "DER_BUSY(-1012): resource in use: REASON": the reason says more, so the status goes below it. */
 static void

@@ -134,8 +134,7 @@ pool_size_amount_parse(const char *text, struct pool_size_amount *ret, struct fa
 		return fault_plain(f, -EINVAL, "invalid pool size ratio \"%s\"", text);
 	if (percent == 0 || percent > 100)
 		return fault_plain(f, -ERANGE,
-				   "Creating DAOS pool with invalid full size ratio %s: allowed "
-				   "range 0 < ratio <= 100",
+				   "invalid full size ratio %s: allowed range 0 < ratio <= 100",
 				   text);
 	ret->percent = (unsigned)percent;
 	ret->bytes   = 0;

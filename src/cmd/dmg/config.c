@@ -34,9 +34,9 @@ dmg_config_generate(struct cli_call *call, void *args, struct cli_error *e)
 	int r = daosctl_config_generate_flags(dmg_control(call), &req, flags, &g, &errors, &error);
 
 	if (r != 0) {
-		if (!call->json)
-			dmg_print_host_errors(&errors);
 		(void)dmg_error(e, r, &error);
+		if (!call->json)
+			dmg_print_host_errors(&errors, e);
 	} else if (call->json) {
 		cli_print_envelope(call, write_json, g.json, NULL);
 	} else {

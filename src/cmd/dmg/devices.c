@@ -92,7 +92,7 @@ list(struct cli_call *call, const struct daosctl_smd_query_req *req, const struc
 	if (call->json) {
 		cli_print_envelope(call, show_smd_json, &resp, e);
 	} else {
-		dmg_print_host_errors(&resp.errors);
+		dmg_print_host_errors(&resp.errors, e);
 		show_smd(&resp, o, &out);
 		if (strbuf_error(&out) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
@@ -136,8 +136,9 @@ print_usage(struct cli_call *call, const struct daosctl_storage_resp *resp, bool
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
+	int                                  r   = dmg_host_errors(e, &resp->errors);
 
-	dmg_print_host_errors(&resp->errors);
+	dmg_print_host_errors(&resp->errors, e);
 	if (show_is_md_on_ssd(resp)) {
 		if (show_usage_by_rank(resp, usable, &out, &why) != 0 && why.len > 0)
 			cli_print_error(strbuf_str(&why));
@@ -151,7 +152,7 @@ print_usage(struct cli_call *call, const struct daosctl_storage_resp *resp, bool
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	if (out.len > 0)
 		cli_print(call, strbuf_str(&out));
-	return dmg_host_errors(e, &resp->errors);
+	return r;
 }
 
 int
@@ -183,10 +184,16 @@ dmg_storage_usage(struct cli_call *call, void *args, struct cli_error *e)
 
 /* One line for a device that was changed, on its only host. */
 static int
-print_change(struct cli_call *call, const char *what, const struct daosctl_storage_resp *resp)
+print_change(struct cli_call *call, const char *what, const struct daosctl_storage_resp *resp,
+	     struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
+	if (resp->errors.n > 0 && cli_errors_on_terminal()) {
+		cli_error_reword(e, "%s operation failed on %s: %s", what, resp->errors.v[0].hosts,
+				 resp->errors.v[0].text);
+		return 0;
+	}
 	for (size_t i = 0; i < resp->errors.n; i++) {
 		escape_addf(&out, "%s operation failed on %s: %s\n", what, resp->errors.v[i].hosts,
 			    resp->errors.v[i].text);
@@ -217,11 +224,11 @@ manage(struct cli_call *call, const struct daosctl_smd_manage_req *req, struct c
 		cli_print_envelope(call, show_smd_json, &resp, e);
 	} else if (req->op == DAOSCTL_SMD_SET_FAULTY || req->op == DAOSCTL_SMD_REPLACE) {
 		if (print_change(call,
-				 req->op == DAOSCTL_SMD_REPLACE ? "dev-replace" : "set-faulty",
-				 &resp) != 0)
+				 req->op == DAOSCTL_SMD_REPLACE ? "dev-replace" : "set-faulty", &resp,
+				 e) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
 	} else {
-		dmg_print_host_errors(&resp.errors);
+		dmg_print_host_errors(&resp.errors, e);
 		show_smd(&resp, &(struct show_smd_opts){.devices = true, .leds = true}, &out);
 		if (strbuf_error(&out) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
@@ -390,7 +397,7 @@ print_drive(struct cli_call *call, struct daosctl_storage_resp *resp, struct cli
 	if (call->json)
 		cli_print_envelope(call, write_errors, resp, e);
 	else
-		dmg_print_host_errors(&resp->errors);
+		dmg_print_host_errors(&resp->errors, e);
 	if (r == 0)
 		cli_print(call, "Command completed successfully");
 	daosctl_storage_resp_fini(resp);

@@ -106,15 +106,13 @@ add_error(struct cli_table *table, const struct row *row, const char *hosts, str
 	cli_table_error(table, 1, text);
 }
 
-int
-dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out)
+static int
+add_table(const struct daosctl_host_errors *errors, struct strbuf *out)
 {
 	_cleanup_(cli_table_freep) struct cli_table *table = NULL;
 	_cleanup_(rows_fini) struct rows             rows  = {0};
 	_cleanup_(strbuf_fini) struct strbuf         fixes = STRBUF_INIT;
 
-	if (errors->n == 0)
-		return 0;
 	table = cli_table_new((const char *const[]){"Hosts", "Error"}, 2);
 	if (table == NULL)
 		return -ENOMEM;
@@ -134,23 +132,36 @@ dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *ou
 		cli_table_cell(table, 0, "%s", hosts ? hosts : row->hosts_text);
 		add_error(table, row, rows.list.n > 1 ? hosts : NULL, &fixes);
 	}
-	strbuf_add(out, "Errors:\n");
 	(void)cli_table_print(table, 2, out); /* the buffer remembers */
 	strbuf_add(out, strbuf_str(&fixes));
 	out->error = out->error ?: strbuf_error(&fixes);
+	return strbuf_error(out);
+}
+
+int
+dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out)
+{
+	if (errors->n == 0)
+		return 0;
+	strbuf_add(out, "Errors:\n");
+	if (add_table(errors, out) != 0)
+		return -ENOMEM;
 	strbuf_add_char(out, '\n');
 	return strbuf_error(out);
 }
 
 void
-dmg_print_host_errors(const struct daosctl_host_errors *errors)
+dmg_print_host_errors(const struct daosctl_host_errors *errors, struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf out         = STRBUF_INIT;
+	bool                                 on_terminal = cli_errors_on_terminal();
 
 	if (errors->n == 0)
 		return;
-	if (dmg_host_errors_text(errors, &out) != 0)
+	if ((on_terminal ? add_table(errors, &out) : dmg_host_errors_text(errors, &out)) != 0)
 		cli_print_error("out of memory: the errors of hosts are not shown");
+	else if (on_terminal)
+		cli_error_add_lines(e, strbuf_str(&out));
 	else
 		cli_print_error(strbuf_str(&out));
 }

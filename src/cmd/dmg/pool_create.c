@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/acl.h"
 #include "common/pool_prop.h"
@@ -186,13 +187,14 @@ complete_owner(const char *text, char **owned, const char **ret, struct cli_erro
 	return 0;
 }
 
-/* Says what is going to happen. */
+/* Says what is asked for. A terminal gets it with the pool, so that a failure begins with its verdict. */
 static void
-announce(const struct cli_call *call, const struct pool_size_request *s)
+announce(const struct cli_call *call, const struct pool_size_request *s, bool is_created)
 {
-	_cleanup_(freep) char *line = pool_size_announcement(s);
+	_cleanup_(freep) char *line        = pool_size_announcement(s);
+	bool                   on_terminal = isatty(STDOUT_FILENO) && cli_errors_on_terminal();
 
-	if (line != NULL)
+	if (line != NULL && is_created == on_terminal)
 		cli_print(call, line);
 }
 
@@ -236,7 +238,9 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 	/* Only the answer tells whether the system uses MD-on-SSD, where a low ratio is usual. */
 	const char *notice = pool_size_notice(size, r == 0 && created.md_on_ssd);
 
-	if (notice != NULL)
+	if (r == 0)
+		announce(call, size, true);
+	if (notice != NULL && (r == 0 || !cli_errors_on_terminal()))
 		cli_print_notice(notice);
 	if (r != 0)
 		return dmg_error(e, r, &error);
@@ -299,7 +303,7 @@ dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e)
 	r                   = pool_size_request_make(&a->size, &size, &f);
 	if (r != 0)
 		return cli_error_from_fault(e, r, &f);
-	announce(call, &size);
+	announce(call, &size, false);
 	set_sizes(&req, &size);
 	req.properties   = a->properties.v;
 	req.n_properties = a->properties.n;

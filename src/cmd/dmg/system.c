@@ -161,7 +161,7 @@ print_absent(const char *what, const char *text, size_t n)
 {
 	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
 
-	if (n == 0)
+	if (n == 0 || cli_errors_on_terminal()) /* the command's error names them too */
 		return;
 	strbuf_add(&line, "Unknown ");
 	dmg_add_count(&line, n, what);
