@@ -124,6 +124,10 @@ check_characters(char *entry, struct fault *f)
 	if (r == -EILSEQ)
 		return fault_plain(f, -EBADMSG,
 				   "the entry is not UTF-8; " MARK_FIX "save the file as UTF-8");
+	if (marks_find(entry) != NULL)
+		return fault_plain(f, -EBADMSG,
+				   "the entry has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
+				   "remove it");
 	for (const char *p = entry; *p != '\0'; p++)
 		if ((unsigned char)*p < ' ' || (*p != ' ' && blank_len(p) > 0))
 			return fault_plain(f, -EBADMSG,
@@ -196,10 +200,6 @@ acl_read_file(const char *path, struct acl *ret, struct fault *f)
 		return fault_plain(f, r, "opening ACL file: open %s: %s", path,
 				   user_file_strerror(r));
 	r = decode(data, len, &text, f);
-	if (r == 0 && marks_find(strbuf_str(&text)) != NULL)
-		r = fault_plain(f, -EINVAL,
-				"the file has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
-				"remove it");
 	if (r == 0)
 		r = parse_lines(text.s, &acl, f);
 	if (r < 0) {

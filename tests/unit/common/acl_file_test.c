@@ -50,6 +50,7 @@ every_form_gives_the_same_entries(void **state)
             CLEAN,
             ("\ufeff" CLEAN),
             "# team\r\nA::OWNER@:rw\r\n\r\nA:G:b\u00fcro staff@:r\r\n\x1a",
+            ("# \xef\xb7\x93team\n" CLEAN),
             "# team\rA::OWNER@:rw\rA:G:b\u00fcro staff@:r",
             "\t# team\n A : : OWNER@ : rw\u00a0\n\ufeffA:G:\tb\u00fcro staff@ :r\n",
         };
@@ -71,6 +72,7 @@ errors_name_the_line(void **state)
 	} rows[] = {
 	    {BYTES("# c\r\n\r\nA::robin:r\r\n"), "line 3:", "NAME@"},
 	    {BYTES("\nA::x@:r\nA:G:x@:r\nA::x@:w\n"), "line 4:", "(line 2)"},
+	    {BYTES("A::x\xef\xb7\x93@:r\n"), "line 1:", "noncharacter"},
 	    {BYTES("A::x@:r # why\n"), "line 1:", "comment"},
 	    {BYTES("# \xfc\nA::j\xfcrg@:r\n"), "line 2:", "not UTF-8"},
 	    {BYTES("A::x\u00a0y@:r\n"), "line 1:", "invisible"},
