@@ -154,8 +154,8 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 	if (p->n == 0)
 		return fault_plain(f, -ENODEV,
 				   "there is no prepared PMem: " MARK_FIX "use --use-tmpfs-scm; "
-				   MARK_OR "or prepare it, which destroys its content: "
-				   CMD_HARM(ERASE_DEVICE, "daos_server scm prepare"));
+				   MARK_OR "or prepare it, which destroys its content: see "
+				   CMD_NAME("daos_server scm prepare --help"));
 	if (p->n < p->engines)
 		return fault_plain(f, -ENODEV,
 				   "%u engines need %s on as many NUMA nodes, but %zu ha%s some",

@@ -115,6 +115,8 @@ void ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s);
 void ctl_error_append(struct daosctl_error *e, const char *cause);
 /* Types the advice in the text of an error that is set. A fault has fault_advise() for that. */
 void ctl_error_advise(struct daosctl_error *e, struct advice_step step);
+/* The same for each step of a list. */
+void ctl_error_advise_all(struct daosctl_error *e, const char *list);
 /* A plain error; returns err. */
 int ctl_error_set(struct daosctl_error *e, int err, const char *fmt, ...) _printf_(3, 4);
 

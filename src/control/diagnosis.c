@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "common/advice.h"
 #include "common/marks.h"
 #include "common/str.h"
 
@@ -111,21 +112,27 @@ explain_no_quorum(const struct tally *t, size_t n, struct strbuf *text)
 }
 
 static void
-advise_on_quorum(const struct tally *t, size_t n, struct strbuf *text)
+advise_on_quorum(const struct tally *t, size_t n, struct strbuf *text,
+		 char advice[FAULT_ADVICE_SIZE])
 {
-	if (t->count[CTL_DB_UNREACHABLE] > 0)
+	if (t->count[CTL_DB_UNREACHABLE] > 0) {
 		strbuf_addf(text,
 			    "; " MARK_FIX
 			    "start daos_server on %s: " CMD("systemctl start daos_server"),
 			    strbuf_str(&t->unreachable));
-	else
+		(void)advice_list_add_bounded(advice, ADVICE(START_SERVER, .hosts = "?"));
+	} else {
 		strbuf_add(text, "; " MARK_FIX
 				 "find out what the replicas lack: " CMD("dmg system health"));
-	if (n > t->count[CTL_DB_UNREACHABLE] + count_without_database(t))
+		(void)advice_list_add_bounded(advice, ADVICE(INSPECT));
+	}
+	if (n > t->count[CTL_DB_UNREACHABLE] + count_without_database(t)) {
 		strbuf_add(text, ". " MARK_OR
 				 "Only if the majority is lost for good, follow the steps in "
 				 "docs/recovery.md, which can lose the latest changes: " CMD_HARM(
 				     RECOVER, "daos_server ms recover"));
+		(void)advice_list_add_bounded(advice, ADVICE(RECOVER, .hosts = "?"));
+	}
 }
 
 static enum ctl_outlook
@@ -177,6 +184,7 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 	struct strbuf                text   = STRBUF_INIT;
 	struct tally                 t      = {0};
 
+	ret->advice[0] = '\0';
 	count_replicas(s, source, &t);
 	if (source->n_replicas == 0) {
 		ret->outlook = explain_silence(s, &text);
@@ -189,7 +197,7 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 			strbuf_addf(&text, "; " MARK_REASON "%s: %s", t.broken->host,
 				    t.broken->db_cause);
 		if (ret->outlook == CTL_OUTLOOK_NO_QUORUM)
-			advise_on_quorum(&t, source->n_replicas, &text);
+			advise_on_quorum(&t, source->n_replicas, &text, ret->advice);
 	} else if (t.led->is_leader &&
 		   (need == CTL_NEED_ENGINE || (need == CTL_NEED_MEMBER && t.led->members == 0))) {
 		ret->outlook = explain_engines(s, need, &text);

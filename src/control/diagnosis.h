@@ -20,6 +20,7 @@ enum ctl_outlook {
 struct ctl_diagnosis {
 	enum ctl_outlook outlook;
 	char             text[1024]; /* cause and action; empty when healthy */
+	char             advice[FAULT_ADVICE_SIZE]; /* the steps of the text; see common/advice.h */
 };
 
 /* The host whose list of replicas counts. If no host has one, the list of the result is empty. */

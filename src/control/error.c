@@ -26,6 +26,17 @@ ctl_error_advise(struct daosctl_error *e, struct advice_step step)
 }
 
 void
+ctl_error_advise_all(struct daosctl_error *e, const char *list)
+{
+	_cleanup_(freep) char *copy   = strdup(list); /* without memory, the text must do */
+	char                  *cursor = copy;
+	struct advice_step     step;
+
+	while (advice_list_next(&cursor, &step))
+		ctl_error_advise(e, step);
+}
+
+void
 ctl_error_from_fault(struct daosctl_error *e, const struct fault *f)
 {
 	if (e == NULL)

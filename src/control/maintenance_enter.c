@@ -130,14 +130,35 @@ advise_on_failed_stop(struct ctl_work *w)
 	ctl_work_explain(w, "the hosts stay reserved", advice);
 }
 
+/* The leader's text advises --allow-unavailable by the same rule. */
+static int
+report_refusal(struct ctl_work *w, bool is_hold)
+{
+	int  r                = ctl_work_outcome(w) ?: ctl_work_errno(w, -EBADMSG);
+	bool only_unavailable = is_hold && w->decision->n_reasons > 0;
+
+	for (size_t i = 0; only_unavailable && i < w->decision->n_reasons; i++) {
+		const Admin__StopReason *p      = w->decision->reasons[i];
+		struct health_problem    reason = {.id = p->id, .hosts = p->hosts};
+
+		only_unavailable =
+		    health_reason_override(HEALTH_FOR_HOLD, &reason) == HEALTH_OVERRIDE_UNAVAILABLE;
+	}
+	if (only_unavailable)
+		ctl_error_advise(w->e, ADVICE(ENTER_MAINTENANCE, .hosts = w->hosts));
+	return r;
+}
+
 static int
 take_out(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 	 Admin__Reservation__Kind kind, unsigned flags, struct daosctl_health_report *ret_reasons)
 {
+	bool is_hold = kind == ADMIN__RESERVATION__KIND__MAINTENANCE && !req->drain &&
+		       (flags & DAOSCTL_DEGRADE) == 0;
 	int r = submit(w, req, kind, flags);
 
 	if (r == 0 && w->decision->granted == NULL)
-		return export_reasons(w, ret_reasons) ?: ctl_work_outcome(w) ?: ctl_work_errno(w, -EBADMSG);
+		return export_reasons(w, ret_reasons) ?: report_refusal(w, is_hold);
 	if (r == 0)
 		r = ctl_work_outcome(w);
 	if (r == 0)

@@ -181,6 +181,7 @@ ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret
 	rpc_status_set(ret_cause, RPC_FAILED_PRECONDITION, "%s", m->diagnosis.text);
 	ret_cause->detail = RPC_DETAIL_FAULT;
 	(void)fault_plain(&ret_cause->fault, -EREMOTEIO, "%s", m->diagnosis.text);
+	memcpy(ret_cause->fault.advice, m->diagnosis.advice, FAULT_ADVICE_SIZE);
 	return false;
 }
 
@@ -197,6 +198,7 @@ ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_error *e
 			m->method, found ? m->diagnosis.text : m->absence.text);
 	fault_resolve(&f, "find the cause: " CMD("dmg system health") "; then repeat the command");
 	ctl_error_from_fault(e, &f);
+	ctl_error_advise_all(e, m->diagnosis.advice);
 }
 
 void
@@ -289,6 +291,7 @@ ctl_explain_unavailable(struct daosctl *c, struct daosctl_error *e)
 	ctl_diagnose_service(c, NULL, CTL_NEED_LEADER, &diagnosis);
 	if (diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
 		ctl_error_append(e, diagnosis.text);
+	ctl_error_advise_all(e, diagnosis.advice);
 }
 
 void

@@ -2,6 +2,8 @@
 #include "control/planned_work.h"
 
 #define TRIES 8 /* while other reservations change */
+#define CONTINUE                                                                                   \
+	"To continue after the repair, run " CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
 
 struct restart {
 	struct ctl_work                           w; /* w.ranks: those of the plan */
@@ -159,8 +161,10 @@ check_hosts(struct ctl_work *w, const Admin__Reservation *like)
 	vec_foreach (&report.problems, p)
 		if (!health_reason_passes(like, p)) {
 			health_describe_reason(&text, p);
-			return ctl_error_set(w->e, -EBUSY, "%s; " MARK_FIX "%s", strbuf_str(&text),
-					     p->fix);
+			r = ctl_error_set(w->e, -EBUSY, "%s; " MARK_FIX "%s", strbuf_str(&text),
+					  p->fix);
+			ctl_error_advise_all(w->e, p->advice);
+			return r;
 		}
 	return ctl_work_errno(w, r);
 }
@@ -301,6 +305,18 @@ follow_steps(struct restart *x, const Admin__ReservationsResp *list)
 	}
 }
 
+/* A stored error has no marks, so the step that stands out is the one that leads to marked advice. */
+static int
+report_pause(struct restart *x, const char *error)
+{
+	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", error);
+	ctl_error_advise(x->w.e, ADVICE(INSPECT));
+	ctl_error_advise(x->w.e, ADVICE(ROLLING_RESTART));
+	ctl_work_explain(&x->w, "the restart has stopped",
+			 "see what needs repair: " CMD("dmg system health") ". " MARK_FIX CONTINUE);
+	return -EREMOTEIO;
+}
+
 static int
 watch_plan(const Admin__ReservationsResp *list, void *arg)
 {
@@ -329,10 +345,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 	if (str_empty(plan->error))
 		return ctl_error_set(x->w.e, -ECANCELED,
 				     "a dmg of release 0.3.0 has taken the restart over");
-	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", plan->error);
-	ctl_work_explain(&x->w, "the restart has stopped",
-			 "to continue after the repair: " CMD("dmg system rolling-restart"));
-	return -EREMOTEIO;
+	return report_pause(x, plan->error);
 }
 
 /* The plan is also gone after an abort, so each rank is compared with its own earlier incarnation. */

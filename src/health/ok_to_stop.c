@@ -193,6 +193,8 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 	/* A drain needs every rank of the pool. */
 	bool may_drain = !status->single_copy && health_ranks_within(&loss->down, &stop->ranks);
 
+	struct health_fix steps = FIX(INSPECT, fix);
+
 	assert(loss->failed_domains > loss->tolerated_domains);
 	if (status->single_copy) {
 		(void)snprintf(summary, sizeof(summary),
@@ -220,12 +222,14 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 					  "see " NAME_HEALTH "%s",
 					  alternative(stop));
 	}
+	if (may_drain)
+		steps = FIX(DRAIN_POOL, fix);
+	else if (status->single_copy && stop->is_question)
+		steps = FIX(ENTER_MAINTENANCE, fix, .hosts = "?");
 	health_add_reason(
 	    run, "STOP_POOL_REDUNDANCY",
-	    (struct health_finding){.summary = summary,
-				    .fix     = may_drain ? FIX(DRAIN_POOL, fix) : FIX(INSPECT, fix),
-				    .pool    = pool,
-				    .ranks   = &loss->down});
+	    (struct health_finding){
+		.summary = summary, .fix = steps, .pool = pool, .ranks = &loss->down});
 }
 
 /* A container may have any rd_fac. The engine reports only its UUID. */

@@ -1,6 +1,9 @@
 /* Only an administrator knows which of two storages that claim one rank is the later one. */
 #include "system/member_uuid.h"
 
+#include <stdio.h>
+
+#include "common/advice.h"
 #include "common/str.h"
 #include "system/changes_private.h"
 
@@ -11,6 +14,21 @@ struct uuid_op {
 	sys_done_cb   cb;
 	void         *arg;
 };
+
+static int
+refuse_running(const struct sys_member *m, struct fault *f)
+{
+	char rank[16];
+
+	(void)snprintf(rank, sizeof(rank), "%u", m->rank);
+	(void)fault_plain(f, -EPERM, "rank %s has joined with the UUID %s", rank, m->uuid.s);
+	fault_advise(f, ADVICE(INSPECT), "check the rank: " CMD("dmg system query -v"));
+	fault_advise(f, ADVICE(STOP_RANKS, .ranks = rank),
+		     "only if other storage is to take its place, stop it first: " CMD_HARM(
+			 STOP_RANKS, "dmg system stop --ranks " OPT_ARG),
+		     rank);
+	return -EPERM;
+}
 
 static int
 uuid_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
@@ -30,14 +48,7 @@ uuid_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	if (owner != NULL && owner != member)
 		return fault_plain(f, -EEXIST, "rank %u has the UUID %s", owner->rank, u->uuid.s);
 	if ((member->state & SYS_MEMBERS_AVAILABLE) != 0)
-		return fault_plain(
-		    f, -EPERM,
-		    "rank %u has joined with the UUID %s; " MARK_FIX "check the rank: " CMD(
-			"dmg system query -v") "; " MARK_OR
-					       "only if other storage is to take its place, stop "
-					       "it first: " CMD_HARM(STOP_RANKS,
-								     "dmg system stop --ranks %u"),
-		    u->rank, member->uuid.s, u->rank);
+		return refuse_running(member, f);
 	changed      = *member; /* borrows the strings */
 	changed.uuid = u->uuid;
 	if (owner == member) /* without its last start, an older copy of the storage may join */
