@@ -149,6 +149,27 @@ label() { head -c 512 "$H/aio" | cksum; }
 	on 2 is_labelled
 }
 
+pool_is_examined() { dmg_json system health --refresh | jq -e '.response.problems | all(.pool == "")'; }
+
+@test "a used device that no pool has is formatted while the system is stopped, also under a later leader" {
+	new_hosts 2 1
+	each_host add_file_device
+	on 1 start_server --auto-format
+	await_ranks 1
+	on 2 start_server --auto-format
+	await_ranks 2
+	dmg pool create --scm-size 64M --nvme-size 1GiB --ranks 0 tank
+	on 1 stop_server
+	on 1 start_server
+	wait_until 30 dmg pool query tank
+	wait_until 30 pool_is_examined
+	dmg system stop
+	on 2 stop_server
+	rm -r "$H/2/scm0"
+	on 2 start_server
+	dmg storage format -l "$NET.2"
+}
+
 @test "the first replica of a new system erases a used device while the others are not started" {
 	new_hosts 3 3
 	on 1 add_file_device

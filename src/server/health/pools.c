@@ -1,6 +1,7 @@
 /* The table of pools, with the latest answer of each. */
 #include "common/str.h"
 #include "server/health/health_private.h"
+#include "server/pools/pools.h"
 
 static void
 pool_free(struct srv_health_pool *pool)
@@ -76,6 +77,10 @@ on_probed(void *arg)
 
 		health_pool_probe_result(pool->result, &facts);
 		pool->has_answered = pool->has_answered || facts.status != NULL;
+		if (facts.status != NULL)
+			srv_pools_note_map(pool->owner->deps.pools, &pool->uuid,
+					   facts.status->enabled_ranks,
+					   facts.status->disabled_ranks);
 	}
 	srv_refresh_end(pool->owner, &pool->check);
 }

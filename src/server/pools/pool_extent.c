@@ -1,6 +1,7 @@
 /*
  * The ranks that a pool can have, for when its service cannot be asked. The database does not record
- * extensions, so this is known only of pools that were created since this server became the leader.
+ * extensions, so this is known only of pools that this server has created or examined since it became
+ * the leader. It sees each later extension.
  */
 #include "common/ranks.h"
 #include "server/pools/pool_private.h"
@@ -21,28 +22,61 @@ drop(struct srv_pools *s, size_t i)
 	vec_remove(&s->extents, i);
 }
 
+/* NULL without memory: the pool's ranks then stay unknown. */
+static struct srv_pool_extent *
+find_or_add(struct srv_pools *s, const struct uuid *pool)
+{
+	const struct sys_db    *db = srv_db_get(s->database);
+	struct srv_pool_extent *x  = find(s, pool);
+
+	if (x != NULL)
+		return x;
+	for (size_t i = s->extents.n; i-- > 0;)
+		if (db == NULL || sys_db_pool(db, &s->extents.v[i].pool) == NULL)
+			drop(s, i);
+	if (vec_push(&s->extents, ((struct srv_pool_extent){.pool = *pool})) < 0)
+		return NULL;
+	return &s->extents.v[s->extents.n - 1];
+}
+
 void
 srv_pool_note_extension(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
 			size_t n)
 {
-	struct srv_pool_extent *x = find(s, pool);
+	struct srv_pool_extent *x = find_or_add(s, pool);
 
 	if (x != NULL && rank_set_add_array(&x->ranks, ranks, n) < 0)
-		drop(s, (size_t)(x - s->extents.v));
+		x->is_whole = false;
 }
 
 void
 srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
 		       size_t n)
 {
-	const struct sys_db *db = srv_db_get(s->database);
+	struct srv_pool_extent *x = find_or_add(s, pool);
 
-	for (size_t i = s->extents.n; i-- > 0;)
-		if (db == NULL || sys_db_pool(db, &s->extents.v[i].pool) == NULL)
-			drop(s, i);
-	if (find(s, pool) == NULL) /* without memory it stays unknown */
-		(void)vec_push(&s->extents, ((struct srv_pool_extent){.pool = *pool}));
-	srv_pool_note_extension(s, pool, ranks, n);
+	if (x != NULL)
+		x->is_whole = rank_set_add_array(&x->ranks, ranks, n) == 0;
+}
+
+static int
+add_ranks(struct rank_set *to, const char *text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	return rank_set_parse(&ranks, text, NULL) ?: rank_set_merge(to, &ranks);
+}
+
+void
+srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const char *enabled,
+		   const char *disabled)
+{
+	struct srv_pool_extent *x = find_or_add(s, pool);
+
+	if (x != NULL)
+		x->is_whole = (!str_empty(enabled) || !str_empty(disabled)) &&
+			      add_ranks(&x->ranks, enabled) == 0 &&
+			      add_ranks(&x->ranks, disabled) == 0;
 }
 
 void
@@ -64,7 +98,7 @@ srv_pools_may_use(const struct srv_pools *s, const uint32_t *ranks, size_t n)
 		const struct srv_pool_extent *x = find(s, &pools.v[i]->uuid);
 
 		for (size_t k = 0; k < n; k++)
-			if (x == NULL || rank_set_has(&x->ranks, ranks[k]))
+			if (x == NULL || !x->is_whole || rank_set_has(&x->ranks, ranks[k]))
 				return true;
 	}
 	return false;

@@ -30,6 +30,7 @@ struct srv_pool_lock {
 struct srv_pool_extent {
 	struct uuid     pool;
 	struct rank_set ranks;
+	bool            is_whole; /* otherwise `ranks` may have only those of extensions */
 };
 
 /* Notices whether anybody locks a pool, without keeping them from it. */
