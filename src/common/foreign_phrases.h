@@ -31,6 +31,9 @@
 /* DAOS 2.8, src/control/server/faults.go: fault 603, where only its text is passed on. */
 #define FOREIGN_WRONG_SYSTEM "request system does not match"
 
+/* DAOS 2.8, src/control/lib/daos/pool_property.go: self_heal without a value, as dmg prints it. */
+#define FOREIGN_PROP_NOT_SET "not set"
+
 /* DAOS 2.8, src/control/pbin/app.go: its helper refuses the calling program. */
 #define FOREIGN_HELPER_CALLER "may only be invoked by"
 
@@ -54,6 +57,18 @@
 /* Earlier releases: the message of a stored system_set_attr event that only deletes. */
 #define FOREIGN_ATTR_DELETE "delete="
 #define FOREIGN_ATTR_SET    " set="
+
+/* libraft: the beginnings of its last error after a write to its log. */
+#define FOREIGN_RAFT_WRITE_FAILED "write failed"
+#define FOREIGN_RAFT_SHORT_WRITE  "short write"
+
+/* libyaml: the beginnings of problems, and the ends of contexts. */
+#define FOREIGN_YAML_CONTROL       "control characters"
+#define FOREIGN_YAML_UNEXPECTED    "found unexpected"
+#define FOREIGN_YAML_FLOW_SEQUENCE "flow sequence"
+#define FOREIGN_YAML_FLOW_MAPPING  "flow mapping"
+#define FOREIGN_YAML_SIMPLE_KEY    "simple key"
+#define FOREIGN_YAML_QUOTED        "quoted scalar"
 
 /* OpenSSL 3, for failed handshakes that another host reports as text. */
 #define FOREIGN_TLS_NO_ISSUER   "issuer certificate"

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "common/names.h"
 #include "common/size.h"
 #include "common/str.h"
@@ -79,7 +80,7 @@ static const struct rule rules[] = {
     {NUMBER(17, "scrub_freq", "Checksum scrubbing frequency", 0, UINT64_MAX), .drop_percent = true},
     {NUMBER(18, "scrub_thresh", "Checksum scrubbing threshold", 0, UINT64_MAX),
      .drop_percent = true},
-    {CHOICE(4, "self_heal", "Self-healing policy", self_heal), .unset = "not set",
+    {CHOICE(4, "self_heal", "Self-healing policy", self_heal), .unset = FOREIGN_PROP_NOT_SET,
      .unknown = "unknown"},
     {NUMBER(3, "space_rb", "Rebuild space ratio", 0, 100), .drop_percent = true,
      .add_percent = true},

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "control/control_private.h"
 #include "control/pool_notes.h"
 #include "control/pool_wire.h"
@@ -205,7 +206,7 @@ add_self_heal(struct daosctl *c, struct daosctl_pool *p, struct daosctl_error *e
 		}
 		return r;
 	}
-	if (props.n > 0 && !str_eq(props.v[0].text, "not set"))
+	if (props.n > 0 && !str_eq(props.v[0].text, FOREIGN_PROP_NOT_SET))
 		text = props.v[0].text;
 	p->self_heal = ctl_arena_text(p->memory, text);
 	daosctl_pool_props_fini(&props);

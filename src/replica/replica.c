@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/foreign_phrases.h"
 #include "common/log.h"
 #include "common/str.h"
 
@@ -151,7 +152,8 @@ device_refused(const struct rep_node *n)
 {
 	const char *last = n->rio.io.errmsg;
 
-	return n->rio.refused || str_starts(last, "write failed") || str_starts(last, "short write");
+	return n->rio.refused || str_starts(last, FOREIGN_RAFT_WRITE_FAILED) ||
+	       str_starts(last, FOREIGN_RAFT_SHORT_WRITE);
 }
 
 static void
