@@ -125,9 +125,10 @@ check_characters(char *entry, struct fault *f)
 		return fault_plain(f, -EBADMSG,
 				   "the entry is not UTF-8; " MARK_FIX "save the file as UTF-8");
 	if (marks_find(entry) != NULL)
-		return fault_plain(f, -EBADMSG,
-				   "the entry has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
-				   "remove it");
+		return fault_plain(
+		    f, -EBADMSG,
+		    "the entry has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
+		    "remove it");
 	for (const char *p = entry; *p != '\0'; p++)
 		if ((unsigned char)*p < ' ' || (*p != ' ' && blank_len(p) > 0))
 			return fault_plain(f, -EBADMSG,

@@ -189,7 +189,8 @@ diagnose_flow(const yaml_parser_t *parser, const struct line *line, struct fault
 		return blame(at, "a value with [ ] inside a list needs quotes, as in ['node[1-4]']",
 			     f);
 	if (*found == '\0' || (*found == ':' && at.line > parser->context_mark.line) ||
-	    (context_is(parser, FOREIGN_YAML_FLOW_SEQUENCE) && at.line > parser->context_mark.line &&
+	    (context_is(parser, FOREIGN_YAML_FLOW_SEQUENCE) &&
+	     at.line > parser->context_mark.line &&
 	     (strstr(found, ": ") != NULL || str_ends(found, ":") || str_starts(found, "- "))))
 		return blame(parser->context_mark, "the bracket that opens here is not closed", f);
 	(void)fault_plain(f, -EINVAL, "%s; the bracket opens in line %zu", parser->problem,
@@ -205,8 +206,8 @@ cfg_diagnose_syntax(const char *text, size_t len, const yaml_parser_t *parser,
 	static const char no_colon[]   = "a key needs a colon and a space after it";
 	struct cursor     c            = cursor_start(text, len, parser->encoding);
 	bool              lone_key     = context_is(parser, FOREIGN_YAML_SIMPLE_KEY);
-	bool              unclosed =
-	    context_is(parser, FOREIGN_YAML_QUOTED) && str_starts(parser->problem, FOREIGN_YAML_UNEXPECTED);
+	bool              unclosed     = context_is(parser, FOREIGN_YAML_QUOTED) &&
+			str_starts(parser->problem, FOREIGN_YAML_UNEXPECTED);
 	yaml_mark_t at      = lone_key || unclosed ? parser->context_mark : parser->problem_mark;
 	struct line line    = read_line(c, at.line);
 	bool        runs_on = last->start.line < at.line && last->end.line == at.line;
@@ -223,7 +224,8 @@ cfg_diagnose_syntax(const char *text, size_t len, const yaml_parser_t *parser,
 		return at;
 	if (unclosed || lone_key)
 		return blame(at, unclosed ? open_quote : no_colon, f);
-	if (context_is(parser, FOREIGN_YAML_FLOW_SEQUENCE) || context_is(parser, FOREIGN_YAML_FLOW_MAPPING))
+	if (context_is(parser, FOREIGN_YAML_FLOW_SEQUENCE) ||
+	    context_is(parser, FOREIGN_YAML_FLOW_MAPPING))
 		return diagnose_flow(parser, &line, f);
 	if (runs_on && last->style == YAML_PLAIN_SCALAR_STYLE) {
 		struct line first = read_line(c, last->start.line);

@@ -133,9 +133,8 @@ pool_size_amount_parse(const char *text, struct pool_size_amount *ret, struct fa
 	if (str_to_u64(word, 10, &percent) < 0)
 		return fault_plain(f, -EINVAL, "invalid pool size ratio \"%s\"", text);
 	if (percent == 0 || percent > 100)
-		return fault_plain(f, -ERANGE,
-				   "invalid full size ratio %s: allowed range 0 < ratio <= 100",
-				   text);
+		return fault_plain(
+		    f, -ERANGE, "invalid full size ratio %s: allowed range 0 < ratio <= 100", text);
 	ret->percent = (unsigned)percent;
 	ret->bytes   = 0;
 	return 0;

@@ -1,9 +1,8 @@
 /* Submits the plan of a rolling restart, and follows the leader through its steps. */
 #include "control/planned_work.h"
 
-#define TRIES 8 /* while other reservations change */
-#define CONTINUE                                                                                   \
-	"To continue after the repair, run " CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
+#define TRIES    8 /* while other reservations change */
+#define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
 
 struct restart {
 	struct ctl_work                           w; /* w.ranks: those of the plan */
@@ -313,7 +312,9 @@ report_pause(struct restart *x, const char *error)
 	ctl_error_advise(x->w.e, ADVICE(INSPECT));
 	ctl_error_advise(x->w.e, ADVICE(ROLLING_RESTART));
 	ctl_work_explain(&x->w, "the restart has stopped",
-			 "see what needs repair: " CMD("dmg system health") ". " MARK_FIX CONTINUE);
+			 "see what needs repair: " CMD(
+			     "dmg system health") ". " MARK_FIX
+						  "To continue after the repair, run " CONTINUE);
 	return -EREMOTEIO;
 }
 

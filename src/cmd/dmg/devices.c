@@ -224,8 +224,8 @@ manage(struct cli_call *call, const struct daosctl_smd_manage_req *req, struct c
 		cli_print_envelope(call, show_smd_json, &resp, e);
 	} else if (req->op == DAOSCTL_SMD_SET_FAULTY || req->op == DAOSCTL_SMD_REPLACE) {
 		if (print_change(call,
-				 req->op == DAOSCTL_SMD_REPLACE ? "dev-replace" : "set-faulty", &resp,
-				 e) != 0)
+				 req->op == DAOSCTL_SMD_REPLACE ? "dev-replace" : "set-faulty",
+				 &resp, e) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
 	} else {
 		dmg_print_host_errors(&resp.errors, e);
