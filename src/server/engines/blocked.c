@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/str.h"
+#include "server/engines/connection.h"
 #include "server/engines/pidfd.h"
 
 #define STATE_ESTABLISHED 1 /* netinet/tcp.h has it, but lacks the counters of tcp_info */
@@ -47,9 +48,9 @@ describe(int fd, struct srv_paused_connection *c)
 static int
 check_connection(struct check *x, int number)
 {
-	static const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
-	_cleanup_(closep) int        fd      = srv_pidfd_getfd(x->pidfd, number);
-	struct srv_paused_connection c       = {.since_ms = x->now_ms};
+	_cleanup_(closep) int        fd = srv_pidfd_getfd(x->pidfd, number);
+	struct srv_paused_connection c  = {.since_ms = x->now_ms};
+	int                          r;
 
 	if (fd < 0 || !describe(fd, &c))
 		return 0;
@@ -58,11 +59,9 @@ check_connection(struct check *x, int number)
 			c.since_ms = known->since_ms;
 	if (x->now_ms - c.since_ms < SRV_BLOCKED_LIMIT_MS)
 		return vec_push(&x->after.paused, c);
-	/* The engine would ignore a shutdown(). This leaves an error, which epoll always reports. */
-	if (connect(fd, &nowhere, sizeof(nowhere)) != 0)
-		return -errno;
-	x->n_reset++;
-	return 0;
+	r = srv_connection_reset(fd);
+	x->n_reset += r == 0;
+	return r;
 }
 
 /* A line of an epoll set is "tfd: NUMBER events: MASK ...". Returns the number if the mask lacks input. */

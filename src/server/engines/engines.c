@@ -306,7 +306,7 @@ srv_engines_note_event(struct srv_engines *s, const struct srv_event *e)
 	if (i == NULL)
 		return;
 	if (e->id == SRV_EVENT_SWIM_RANK_DEAD)
-		srv_keepalive_set(s, har_instance_index(i));
+		srv_keepalive_note_death(s, har_instance_index(i));
 	if (e->severity == SRV_SEV_ERROR && str_empty(error->text))
 		srv_cause_set(error, e->msg ?: "");
 	srv_drives_on_event(s, har_instance_index(i), e);

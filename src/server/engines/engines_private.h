@@ -35,7 +35,8 @@ struct srv_keepalive {
 	bool is_running, is_due; /* a pass over the engine's sockets, and another after it */
 	int  error;              /* of the latest */
 
-	uint64_t           watch_end_ms; /* until then, passes look for blocked connections */
+	uint64_t           repeat_end_ms; /* until then, a timer repeats the pass */
+	uint64_t           watch_end_ms;  /* until then, passes look for blocked connections */
 	struct srv_blocked blocked;
 };
 
@@ -108,10 +109,10 @@ void srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_e
 /* ---- keepalive.c ---- */
 int  srv_keepalive_init(struct srv_engines *s);
 void srv_keepalive_fini(struct srv_engines *s);
-/* Protects the sockets that the engine has now, and those that it accepts later. Does not wait. */
-void srv_keepalive_set(struct srv_engines *s, unsigned idx);
-/* The same for an engine that has started or was taken over, again and again for some minutes. */
+/* Protects the sockets of an engine that has started or was taken over. Does not wait. */
 void srv_keepalive_watch(struct srv_engines *s, unsigned idx);
+/* The same for an engine that has reported another rank dead. */
+void srv_keepalive_note_death(struct srv_engines *s, unsigned idx);
 /* After the engine's exit. */
 void srv_keepalive_forget(struct srv_engines *s, unsigned idx);
 

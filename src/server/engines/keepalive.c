@@ -5,9 +5,12 @@
  * that host's next engine, because it still has the old connection. With keep-alive, the rebooted
  * kernel resets that connection. docs/engine-faults.md describes the defect.
  *
- * Accepted sockets inherit the option from their listener. Outgoing ones cannot, so each report of
- * a dead rank repeats the pass. For some minutes after an engine's start, a timer repeats it too, and
- * each pass then also resets the connections that the engine has stopped reading (blocked.h).
+ * A connection with unacknowledged data is not probed, and TCP's next retransmission can be two minutes
+ * away. So a pass resets such a connection once its peer has been silent for a minute.
+ *
+ * Accepted sockets inherit the option from their listener, but outgoing ones cannot. A timer repeats
+ * the pass for some minutes after a report of a dead rank, and after the engine's start. After a
+ * start, it also resets the connections that the engine has stopped reading (blocked.h).
  */
 #include <dirent.h>
 #include <netinet/in.h>
@@ -21,6 +24,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "harness/embedded.h"
+#include "server/engines/connection.h"
 #include "server/engines/engines_private.h"
 #include "server/engines/pidfd.h"
 #include "server/host/failures.h"
@@ -32,6 +36,10 @@
 #define IDLE_S     30
 #define INTERVAL_S 10
 #define PROBES     90
+/* By then TCP has closed all connections to a dead host. */
+#define OUTAGE_MS ((IDLE_S + INTERVAL_S * PROBES) * 1000ULL)
+/* The default crt_timeout. An answered probe leaves at most IDLE_S of it before the outage. */
+#define UNANSWERED_MS 60000
 
 /* Peers reply within a crt_timeout, and Mercury tries to send a reply for two more minutes. */
 #define WATCH_MS          300000
@@ -45,8 +53,8 @@ struct pass {
 	struct sockaddr_un  listener; /* the engine's, for dRPC */
 	uint64_t            now_ms;
 	bool                is_watched;
-	struct srv_blocked  blocked; /* the engine's, while the pass runs */
-	int                 n_reset;
+	struct srv_blocked  blocked;                 /* the engine's, while the pass runs */
+	int                 n_blocked, n_unanswered; /* connections that were reset */
 	int                 error;
 };
 
@@ -69,7 +77,7 @@ set_option(int fd, int level, int name, int value)
 
 /* Returns 1 for a TCP listener. The idle time comes last: only then does the past silence count. */
 static int
-protect_socket(int pidfd, int number)
+protect_socket(struct pass *p, int pidfd, int number)
 {
 	_cleanup_(closep) int fd = srv_pidfd_getfd(pidfd, number);
 	int                   r  = 0;
@@ -83,12 +91,16 @@ protect_socket(int pidfd, int number)
 			?: set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, PROBES)
 			?: set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1)
 			?: set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, IDLE_S);
+	if (r == 0 && srv_connection_is_unanswered(fd, UNANSWERED_MS)) {
+		r = srv_connection_reset(fd);
+		p->n_unanswered += r == 0;
+	}
 	return r ?: get_option(fd, SO_ACCEPTCONN) != 0;
 }
 
 /* Returns the number of the process's TCP listeners. */
 static int
-protect_process(pid_t pid)
+protect_process(struct pass *p, pid_t pid)
 {
 	_cleanup_(closep) int pidfd = srv_pidfd_open(pid);
 	char                  path[32];
@@ -111,7 +123,7 @@ protect_process(pid_t pid)
 		if (readlink(link, target, sizeof(target) - 1) < 0)
 			r = errno == ENOENT ? 0 : -errno;
 		else
-			r = str_eq(target, "socket:") ? protect_socket(pidfd, (int)number) : 0;
+			r = str_eq(target, "socket:") ? protect_socket(p, pidfd, (int)number) : 0;
 		listeners = r < 0 ? r : listeners + r;
 	}
 	(void)closedir(dir);
@@ -138,15 +150,15 @@ run_pass(void *arg)
 {
 	struct pass *p   = arg;
 	pid_t        pid = p->pid;
-	int          r   = protect_process(pid);
+	int          r   = protect_process(p, pid);
 
 	/* A process without a listener may be a wrapper around the engine. */
 	if (r == 0) {
 		pid = find_owner(&p->listener);
-		r   = pid < 0 ? pid : protect_process(pid);
+		r   = pid < 0 ? pid : protect_process(p, pid);
 	}
 	if (r > 0 && p->is_watched)
-		r = p->n_reset = srv_blocked_reset(&p->blocked, pid, p->now_ms);
+		r = p->n_blocked = srv_blocked_reset(&p->blocked, pid, p->now_ms);
 	p->error =
 	    r == -ESRCH || r == -ENOENT || r == -ECONNREFUSED ? 0 : MIN(r, 0); /* it has ended */
 }
@@ -175,6 +187,8 @@ report(struct srv_engines *s)
 	srv_failure_clear(SRV_FAILURE_KEEPALIVE);
 }
 
+static void start_pass(struct srv_engines *s, unsigned idx);
+
 static void
 finish_pass(void *arg)
 {
@@ -188,20 +202,23 @@ finish_pass(void *arg)
 		srv_blocked_fini(&k->blocked);
 		return;
 	}
-	if (p->n_reset > 0)
+	if (p->n_blocked > 0)
 		log_notice(
 		    "engine %u had stopped reading %d of its connections, so they were reset",
-		    p->idx, p->n_reset);
+		    p->idx, p->n_blocked);
+	if (p->n_unanswered > 0)
+		log_info("engine %u got no answer on %d of its connections, so they were reset",
+			 p->idx, p->n_unanswered);
 	if (har_instance_pid(har_harness_get(s->harness, p->idx)) == p->pid) {
 		k->error = p->error;
 		report(s);
 	}
 	if (k->is_due)
-		srv_keepalive_set(s, p->idx);
+		start_pass(s, p->idx);
 }
 
-void
-srv_keepalive_set(struct srv_engines *s, unsigned idx)
+static void
+start_pass(struct srv_engines *s, unsigned idx)
 {
 	const struct har_instance *engine = har_harness_get(s->harness, idx);
 	const struct har_notify   *notify = har_instance_notify(engine);
@@ -240,20 +257,35 @@ on_watch_timer(struct loop_timer *t, void *arg)
 	struct srv_engines *s = arg;
 
 	for (unsigned i = 0; i < har_harness_count(s->harness); i++) {
-		if (loop_now_ms(s->loop) >= s->keepalive[i].watch_end_ms)
+		if (loop_now_ms(s->loop) >= s->keepalive[i].repeat_end_ms)
 			continue;
 		loop_timer_start(t, WATCH_INTERVAL_MS, 0);
-		srv_keepalive_set(s, i);
+		start_pass(s, i);
 	}
+}
+
+static void
+repeat_passes(struct srv_engines *s, unsigned idx, uint64_t duration_ms)
+{
+	struct srv_keepalive *k = &s->keepalive[idx];
+
+	k->repeat_end_ms = MAX(k->repeat_end_ms, loop_now_ms(s->loop) + duration_ms);
+	if (!loop_timer_active(s->watch_timer))
+		loop_timer_start(s->watch_timer, WATCH_INTERVAL_MS, 0);
+	start_pass(s, idx);
+}
+
+void
+srv_keepalive_note_death(struct srv_engines *s, unsigned idx)
+{
+	repeat_passes(s, idx, OUTAGE_MS);
 }
 
 void
 srv_keepalive_watch(struct srv_engines *s, unsigned idx)
 {
 	s->keepalive[idx].watch_end_ms = loop_now_ms(s->loop) + WATCH_MS;
-	if (!loop_timer_active(s->watch_timer))
-		loop_timer_start(s->watch_timer, WATCH_INTERVAL_MS, 0);
-	srv_keepalive_set(s, idx);
+	repeat_passes(s, idx, WATCH_MS);
 }
 
 int
@@ -273,7 +305,8 @@ srv_keepalive_fini(struct srv_engines *s)
 void
 srv_keepalive_forget(struct srv_engines *s, unsigned idx)
 {
-	s->keepalive[idx].error        = 0;
-	s->keepalive[idx].watch_end_ms = 0;
+	s->keepalive[idx].error         = 0;
+	s->keepalive[idx].watch_end_ms  = 0;
+	s->keepalive[idx].repeat_end_ms = 0;
 	report(s);
 }

@@ -1,5 +1,6 @@
 room_sources = files(
   'blocked.c',
+  'connection.c',
   'drive_record.c',
   'drives.c',
   'engines.c',

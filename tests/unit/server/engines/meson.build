@@ -1,5 +1,6 @@
 unit_tests = [
   'blocked',
+  'connection',
   'drive_record',
   'restart',
 ]
