@@ -114,6 +114,7 @@ struct srv_event_leader {
 	bool                  adopted;
 	bool                  step_again;
 	struct srv_position   adopted_to;
+	struct srv_epoch      adopted_epoch; /* adopted_to is valid in histories that end in it */
 	struct srv_event_peer peers[SRV_EVENT_PEERS_MAX];
 	size_t                n_peers;
 	VEC(struct srv_commit_waiter) waiters;

@@ -101,7 +101,8 @@ opened(struct srv_eventlog *s, struct srv_disk_op *op)
 		start_failed(s);
 		return;
 	}
-	l->phase = SRV_PHASE_RECOVERING;
+	l->phase         = SRV_PHASE_RECOVERING;
+	l->adopted_epoch = s->disk.state.epoch;
 	if (!s->disk.state.has_holes)
 		l->adopted_to = s->disk.state.last;
 	srv_event_leader_step(s);

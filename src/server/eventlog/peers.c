@@ -1,5 +1,6 @@
 /* The leader's exchanges with one other replica: one at a time, with a pause after a failure. */
 #include <assert.h>
+#include <string.h>
 
 #include "common/log.h"
 #include "server/eventlog/eventlog_private.h"
@@ -17,6 +18,8 @@ struct peer_op {
 	struct srv_event_peer *peer;
 	uint64_t               run;
 	struct srv_position    after;
+	bool                   is_first; /* since the peer became ready */
+	struct srv_store_state reported;
 };
 
 static struct srv_position
@@ -88,7 +91,7 @@ submit(struct srv_event_peer *p, struct srv_disk_op op)
 		(void)srv_batch_free(op.batch);
 		return -ENOMEM;
 	}
-	*o = (struct peer_op){op, p, p->s->leader.run, p->next};
+	*o = (struct peer_op){op, p, p->s->leader.run, p->next, p->sent_ms == 0, p->reported};
 	return srv_disk_submit_take(p->s, &o->op);
 }
 
@@ -209,9 +212,15 @@ fetch(struct srv_event_peer *p, bool with_events)
 void
 srv_peer_adopt(struct srv_event_peer *p)
 {
-	assert(p->s->leader.phase == SRV_PHASE_RECOVERING && !p->s->leader.adopting);
+	struct srv_event_leader *l = &p->s->leader;
+
+	assert(l->phase == SRV_PHASE_RECOVERING && !l->adopting);
 	assert(p->state == SRV_PEER_READY);
-	p->s->leader.adopting = true;
+	/* Of two histories that end in one epoch, one is a prefix of the other. Others may differ. */
+	if (memcmp(&l->adopted_epoch, &p->reported.epoch, sizeof(l->adopted_epoch)) != 0)
+		l->adopted_to = (struct srv_position){0};
+	l->adopted_epoch = p->reported.epoch;
+	l->adopting      = true;
 	fetch(p, true);
 }
 
@@ -220,7 +229,12 @@ srv_peer_adopt(struct srv_event_peer *p)
 static int
 export_batch(struct srv_store *st, struct srv_disk_op *op)
 {
-	return srv_store_export(st, ((struct peer_op *)op)->after, op->batch);
+	const struct peer_op *o     = (struct peer_op *)op;
+	struct srv_position   after = o->after;
+
+	if (o->is_first && !srv_store_extends(st, &o->reported))
+		after = (struct srv_position){0};
+	return srv_store_export(st, after, op->batch);
 }
 
 static void

@@ -575,6 +575,22 @@ srv_store_page(struct srv_store *st, uint64_t first, uint64_t last, bool forward
 	return 0;
 }
 
+bool
+srv_store_extends(struct srv_store *st, const struct srv_store_state *other)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+	size_t                i  = find_in(st, other->last.seq, other->last.seq, true);
+	Admin__Event         *e  = fd >= 0 && i != NO_SLOT ? read_event(st, fd, i) : NULL;
+	bool                  is_same;
+
+	if (e == NULL)
+		return other->last.seq == 0;
+	is_same = e->uid == other->last.uid && e->generation_ns == other->epoch.generation_ns &&
+		  e->term == other->epoch.term;
+	(void)srv_record_free(e);
+	return is_same;
+}
+
 int
 srv_store_export(struct srv_store *st, struct srv_position after, Admin__EventBatch *batch)
 {

@@ -66,6 +66,11 @@ int srv_store_sync(struct srv_store *st);
 /* Checks that the file is still there, and derives the state from it again. */
 int srv_store_refresh(struct srv_store *st);
 
+/*
+ * Whether the other history is a prefix of this one. Its last seq and uid do not show that: two
+ * leaders can give an event that was reported again the same seq, behind different events.
+ */
+bool srv_store_extends(struct srv_store *st, const struct srv_store_state *other);
 /* Fills an empty batch for a replica that has `after`; from the start if this one lacks that. */
 int srv_store_export(struct srv_store *st, struct srv_position after, Admin__EventBatch *batch);
 /*
