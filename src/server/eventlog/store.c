@@ -496,16 +496,17 @@ find_conflict(const struct srv_store *st, const Admin__EventBatch *b, struct srv
 	return conflict;
 }
 
+/* The newest event goes first, so that a crash leaves no gap for a later leader to take over. */
 static int
 truncate_from(struct srv_store *st, int fd, uint64_t seq)
 {
-	int r;
+	size_t i;
+	int    r;
 
 	st->state.commit = MIN(st->state.commit, seq - 1);
 	r                = write_header(st, fd);
-	for (size_t i = 1; r == 0 && i < SLOTS; i++)
-		if (st->index[i].seq >= seq)
-			r = write_slot(st, fd, i, NULL);
+	while (r == 0 && (i = find_in(st, seq, UINT64_MAX, false)) != NO_SLOT)
+		r = write_slot(st, fd, i, NULL);
 	return r;
 }
 
