@@ -11,3 +11,4 @@ db_sim = executable('db_sim',
 test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600, priority: 1,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '10000'] : ['seeds', '2000', '10000'])
 subdir('availability')
+subdir('eventlog')
