@@ -58,11 +58,14 @@ trim(const char *text, const char *end, const char *punctuation)
 
 /* ---- lines ---- */
 
-/* The end of the word at s, with the blanks before it. A command counts as one word. */
+/*
+ * The end of the word at s, with the blanks before it. A command is part of the word before it: at
+ * the start of a line it would look like one to paste.
+ */
 static const char *
 word_end(const char *s, const char *end)
 {
-	for (s += strspn(s, " "); s < end && *s != ' ';)
+	for (s += strspn(s, " "); s < end && (*s != ' ' || marks_at_command(s + 1));)
 		s = marks_skip(s);
 	return MIN(s, end);
 }

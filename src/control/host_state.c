@@ -149,7 +149,7 @@ ctl_engine_down_cause(const Health__Engine *engine)
 	case HEALTH__ENGINE__STATE__FAILED:
 		return engine->cause;
 	case HEALTH__ENGINE__STATE__STOPPED:
-		return "the engine is stopped (start it with " CMD_NAME("dmg system start") ")";
+		return "the engine is stopped; " MARK_FIX "start it: " CMD("dmg system start");
 	case HEALTH__ENGINE__STATE__UNFORMATTED:
 		return "the engine's storage is not formatted";
 	default:

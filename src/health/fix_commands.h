@@ -125,6 +125,7 @@
 #define NAME_EVENTS           CMD_NAME("dmg system events")
 #define NAME_HEALTH_IGNORE    CMD_NAME("dmg system health --ignore")
 #define NAME_HEALTH_REFRESH   CMD_NAME("dmg system health --refresh")
+#define NAME_HEALTH_VERBOSE   CMD_NAME("dmg system health --verbose")
 #define NAME_HEALTH           CMD_NAME("dmg system health")
 #define NAME_MAINTENANCE_EXIT CMD_NAME("dmg system maintenance exit")
 #define NAME_MAINTENANCE_LIST CMD_NAME("dmg system maintenance list")

@@ -52,7 +52,7 @@ fix_for_refused(const struct health_run *run, const Health__Host *host,
 	if (is_member(run, host, engine))
 		return FIX(
 		    INSPECT,
-		    "remove the cause; then start the ranks as this says: " RUN_HEALTH_VERBOSE);
+		    "remove the cause; then start the ranks as this says: " NAME_HEALTH_VERBOSE);
 	if (count_taken_replicas(run, host) > 0)
 		return FIX(INSPECT, "see HOST_OTHER_SYSTEM");
 	if (health_find_rank(run, engine->rank) != NULL &&

@@ -13,12 +13,13 @@
 	     .hosts = "?"),                                                                        \
 	    STEP(REBUILD, "without a backup: " HARM_MS_REBUILD, .hosts = "?")
 #define CLOSED_COPY_FIX                                                                            \
-	FIXES(STEP(INSPECT, "remove the cause, which REPLICA_DOWN names in: " RUN_HEALTH_VERBOSE), \
-	      STEP(RECOVER,                                                                        \
-		   "If the replicas have new addresses, follow \"Change the address of a host\" "  \
-		   "in docs/operations.md, on one of them: " HARM_MS_RECOVER,                      \
-		   .hosts = "?"),                                                                  \
-	      RESTORE_STEPS)
+	FIXES(                                                                                     \
+	    STEP(INSPECT, "remove the cause, which REPLICA_DOWN names in: " NAME_HEALTH_VERBOSE),  \
+	    STEP(RECOVER,                                                                          \
+		 "If the replicas have new addresses, follow \"Change the address of a host\" "    \
+		 "in docs/operations.md, on one of them: " HARM_MS_RECOVER,                        \
+		 .hosts = "?"),                                                                    \
+	    RESTORE_STEPS)
 #define STEP_UNDO_ERASE                                                                            \
 	STEP(INSPECT, "to undo the erase, do not format. Rename each superblock.erased to "        \
 		      "superblock, on all hosts, and restore the saved database, as \"Erase a "    \

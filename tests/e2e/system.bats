@@ -176,7 +176,7 @@ teardown() { end_host; }
 	dmg system stop
 	run dmg system self-heal eval
 	[ "$status" = 1 ]
-	[[ $output == *"no replica of the management service has a running engine"* ]]
+	[[ $output == *"no replica of the management service has a running engine"*$'\n    dmg system start'* ]]
 	dmg system set-prop self_heal:none
 	dmg system self-heal eval
 }

@@ -554,6 +554,11 @@ offers() {
 
 @test "in an outage the harmless command stands out, and each step is printed once" {
 	new_hosts_system 3
+	dmg system exclude --ranks 1
+	wait_until 30 grep -q 'join failed.*administratively excluded' "$H"/?/log/server.out
+	dmg system clear-exclude --ranks 1
+	wait_until 20 offers ENGINE_REFUSED 'dmg system start --ranks 1'
+	dmg system start --ranks 1 --wait
 	dmg pool create --scm-size 16MiB tank
 	dmg system stop --ranks 0
 	wait_until 20 offers RANK_NOT_JOINED 'dmg system start --ranks 0'

@@ -47,6 +47,17 @@ explain_no_target_ranks(struct cli_call *call, const char *rest, struct cli_erro
 				 call->command->path);
 }
 
+/* Our server appends the ranks, and the library the cause. */
+static void
+explain_no_service_ranks(struct cli_call *call, const char *rest, struct cli_error *e)
+{
+	const char *reason = strstr(rest, ": ");
+
+	if (reason != NULL)
+		cli_error_reword(e, "%.*s; " MARK_REASON "%s", (int)(reason - e->text), e->text,
+				 reason + strlen(": "));
+}
+
 static void
 explain_no_pool_ranks(struct cli_call *call, const char *rest, struct cli_error *e)
 {
@@ -82,6 +93,7 @@ dmg_explain(struct cli_call *call, struct cli_error *e)
 	} refusals[] = {
 	    {FOREIGN_NO_SUCH_LABEL, suggest_pool},
 	    {FOREIGN_NO_TARGET_RANKS, explain_no_target_ranks},
+	    {FOREIGN_NO_SERVICE_RANKS, explain_no_service_ranks},
 	    {FOREIGN_NO_POOL_RANKS, explain_no_pool_ranks},
 	    {FOREIGN_ALL_EXCLUDED, explain_all_excluded},
 	};

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -175,11 +176,24 @@ wrapping_never_breaks_a_verdict_or_a_command(void **state)
 	diag_fix(&l, "first: " CMD("dmg system maintenance exit host4"));
 	assert_string_equal(strbuf_str(&out), "host3 cannot enter maintenance\n"
 					      "query failed: storage format required\n"
-					      "  as\n"
-					      "  dmg system maintenance list\n"
+					      "  as dmg system maintenance list\n"
 					      "  shows\n"
 					      "  Fix: first:\n"
 					      "    dmg system maintenance exit host4\n");
+}
+
+static void
+no_width_gives_a_harmful_command_a_line_of_its_own(void **state)
+{
+	for (unsigned width = 20; width <= 100; width++) {
+		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+		const struct diag_layout             l   = {.out = &out, .width = width};
+
+		diag_fix(&l, "undo the erase. " MARK_OR
+			     "Only to go on with it, which destroys all pools: " CMD_HARM(
+				 FORMAT_SYSTEM, "dmg storage format --wait"));
+		assert_non_null(strstr(strbuf_str(&out), "pools: dmg storage format --wait\n"));
+	}
 }
 
 int
@@ -192,6 +206,7 @@ main(void)
 	    cmocka_unit_test(a_fix_repeats_nothing),
 	    cmocka_unit_test(a_harmful_command_stands_out_only_without_a_harmless_step),
 	    cmocka_unit_test(wrapping_never_breaks_a_verdict_or_a_command),
+	    cmocka_unit_test(no_width_gives_a_harmful_command_a_line_of_its_own),
 	};
 
 	marks_enable(true);
