@@ -124,11 +124,6 @@ check_characters(char *entry, struct fault *f)
 	if (r == -EILSEQ)
 		return fault_plain(f, -EBADMSG,
 				   "the entry is not UTF-8; " MARK_FIX "save the file as UTF-8");
-	if (marks_find(entry) != NULL)
-		return fault_plain(
-		    f, -EBADMSG,
-		    "the entry has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
-		    "remove it");
 	for (const char *p = entry; *p != '\0'; p++)
 		if ((unsigned char)*p < ' ' || (*p != ' ' && blank_len(p) > 0))
 			return fault_plain(f, -EBADMSG,
@@ -144,6 +139,11 @@ add_line(struct acl *acl, char *line, struct fault *f)
 	_cleanup_(strbuf_fini) struct strbuf entry = STRBUF_INIT;
 	int                                  r;
 
+	if (marks_find(line) != NULL)
+		return fault_plain(
+		    f, -EBADMSG,
+		    "the entry has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
+		    "remove it");
 	while (line != NULL) {
 		strbuf_add(&entry, trim(strsep(&line, ":")));
 		if (line != NULL)
