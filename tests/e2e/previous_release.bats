@@ -368,14 +368,15 @@ on_terminal() { script -qec "stty cols 80 rows 24; $(printf '%q ' "$1" -o "$H/co
 	run -1 on_terminal "$DMG" pool destroy tank
 	[[ $output != *'code = '* && $output != *'existing containers'*'existing containers'* ]]
 	[[ $output == 'ERROR: dmg: Pool-destroy command failed: '* && $output != *failed*failed* ]]
-	for command in 'pool create --scm-size=32MB tank' 'storage scan -l 127.0.0.1:1' 'system query -v --ranks 0,9'; do
+	for command in 'pool create --scm-size=32MB tank' 'system query -v --ranks 0,9'; do
 		# shellcheck disable=SC2086
 		run -1 on_terminal "$DMG" $command
 		[[ $output == *'ERROR: dmg: '* && $output != *ERROR*ERROR* && $output != *Creating* ]]
 	done
-	run -1 on_terminal "$DMG" storage scan -l 127.0.0.1:1
-	[[ $output == 'ERROR: dmg: 1 host had errors'*'refused the connection'* ]]
 	on_terminal "$DMG" pool create --scm-size=32MB vat | grep '^Creating DAOS pool with manual'
+	stop_server
+	run -1 on_terminal "$DMG" storage scan
+	[[ $output == *'ERROR: dmg: 1 host had errors'*'refused the connection'* && $output != *ERROR*ERROR* ]]
 }
 
 # ---- ways to start again: each runs with the releases in which it worked, and with these programs ----
