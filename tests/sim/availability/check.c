@@ -153,6 +153,9 @@ check_targets(struct world *w, unsigned rank, const Admin__Reservation *msg)
 		    msg->state == AVAIL_STATE(RESTORING) && is_steady(w, rank) &&
 		    (p->taken_out & ~p->enabled & BIT(rank)) != 0)
 			violate(w, EXIT_LEFT_TARGET_OUT);
+		/* It has given up what is still out, also if another one replaces it at once. */
+		if (msg->state == AVAIL_STATE(RESTORING))
+			p->taken_out &= ~BIT(rank);
 	}
 }
 
