@@ -19,7 +19,7 @@ enum ctl_outlook {
 
 struct ctl_diagnosis {
 	enum ctl_outlook outlook;
-	char             text[1024]; /* cause and action; empty when healthy */
+	char             text[1024];                /* cause and action; empty when healthy */
 	char             advice[FAULT_ADVICE_SIZE]; /* the steps of the text; see common/advice.h */
 };
 
