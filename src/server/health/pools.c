@@ -1,5 +1,6 @@
 /* The table of pools, with the latest answer of each. */
 #include "common/str.h"
+#include "health/pool_usage.h"
 #include "server/health/health_private.h"
 #include "server/pools/pools.h"
 
@@ -73,14 +74,13 @@ on_probed(void *arg)
 	pool->result            = TAKE_PTR(pool->query.probe);
 	pool->counts_containers = false;
 	if (pool->result != NULL) {
-		Health__Pool facts = HEALTH__POOL__INIT;
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		Health__Pool                             facts = HEALTH__POOL__INIT;
 
 		health_pool_probe_result(pool->result, &facts);
 		pool->has_answered = pool->has_answered || facts.status != NULL;
-		if (facts.status != NULL)
-			srv_pools_note_map(pool->owner->deps.pools, &pool->uuid,
-					   facts.status->enabled_ranks,
-					   facts.status->disabled_ranks);
+		if (facts.status != NULL && health_pool_ranks(facts.status, &ranks) == 0)
+			srv_pools_note_map(pool->owner->deps.pools, &pool->uuid, &ranks);
 	}
 	srv_refresh_end(pool->owner, &pool->check);
 }

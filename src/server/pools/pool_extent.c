@@ -59,24 +59,13 @@ srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const uint3
 		x->is_whole = rank_set_add_array(&x->ranks, ranks, n) == 0;
 }
 
-static int
-add_ranks(struct rank_set *to, const char *text)
-{
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-
-	return rank_set_parse(&ranks, text, NULL) ?: rank_set_merge(to, &ranks);
-}
-
 void
-srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const char *enabled,
-		   const char *disabled)
+srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const struct rank_set *ranks)
 {
 	struct srv_pool_extent *x = find_or_add(s, pool);
 
 	if (x != NULL)
-		x->is_whole = (!str_empty(enabled) || !str_empty(disabled)) &&
-			      add_ranks(&x->ranks, enabled) == 0 &&
-			      add_ranks(&x->ranks, disabled) == 0;
+		x->is_whole = !rank_set_empty(ranks) && rank_set_merge(&x->ranks, ranks) == 0;
 }
 
 void

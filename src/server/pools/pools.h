@@ -163,9 +163,8 @@ typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_f
 int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
 			uint64_t time_ms, srv_ranks_cb cb, void *arg);
 
-/* A pool's service has listed its enabled and disabled ranks. */
-void srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const char *enabled,
-			const char *disabled);
+/* A pool's service has listed its ranks, in any state. */
+void srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const struct rank_set *ranks);
 /* False if no pool can have any of the ranks. It asks nobody, and is true when in doubt. */
 bool srv_pools_may_use(const struct srv_pools *s, const uint32_t *ranks, size_t n);
 /* Whether this host has an engine through which it can ask the pools. */
