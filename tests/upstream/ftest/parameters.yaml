@@ -91,7 +91,7 @@ pool/list_verbose:
 pool/target_query:
   lab: &one_drive {drives: [{roles: [wal, meta, data], count: 1}]}
   pool: {scm_size: 256M}
-  ior: {block_size: 64M}
+  ior: {block_size: 256M}  # a smaller file may miss one of the 20 targets
 pool/verify_space:
   lab: {<<: *md_on_ssd, ramdisk_gib: 5}
   # The test reads df in whole GiB, so each step takes one from the ramdisk.
