@@ -236,7 +236,7 @@ srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 		srv_discovery_check_in(s);
 	if (!s->known.loaded) {
 		/* The leader repeats only what failed, and the host may know no other way to it. */
-		struct rpc_status status;
+		_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
 
 		log_debug("replica %s is announced before the known replicas are read",
 			  learned.replicas[0]);
