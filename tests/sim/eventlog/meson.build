@@ -14,4 +14,4 @@ eventlog_sim = executable('eventlog_sim', files('check.c', 'hosts.c', 'main.c', 
   dependencies: eventlog_sim_deps, link_args: eventlog_sim_wraps)
 # The sanitizers get other seeds, so that the two runs of CI add up.
 test('model/eventlog', eventlog_sim, suite: 'model', protocol: 'tap', timeout: 600,
-  args: get_option('b_sanitize') == 'none' ? ['seeds', '150'] : ['seeds', '50', '150'])
+  args: get_option('b_sanitize') == 'none' ? ['seeds', '150'] : ['seeds', '150', '150'])
