@@ -11,13 +11,15 @@ setup() {
 teardown() {
 	[ "${#NAMESPACES[@]}" -gt 0 ] || return 0
 	connect_all
-	while ip rule delete pref 2 2>/dev/null; do :; done
+	delete_rules 2
+	delete_rules 3
 	end_hosts
 	for host in "${!NAMESPACES[@]}"; do
 		ip link delete "host$host"
 	done
 	close_networks
 }
+delete_rules() { while ip rule delete pref "$1" 2>/dev/null; do :; done; }
 
 routed_hosts() {
 	open_networks "$1"
@@ -42,7 +44,7 @@ routed_system() {
 	wait_until 20 replicas_added $(($2 - 1))
 	each_host wait_until 20 knows_group
 }
-knows_group() { grep -q "group version is [0-9]*, $RANKS ranks" "$H/log/engine0.log"; }
+knows_group() { [[ $(grep 'group version is' "$H/log/engine0.log" | tail -n 1) == *", $RANKS ranks"* ]]; }
 # From now on, cuts affect only the fabric.
 spare_control_network() {
 	ip rule add pref 2 ipproto tcp dport "$PORT" lookup main
@@ -190,9 +192,24 @@ has_no_engine() { [ -z "$(on "$1" engine_pids)" ]; }
 		[ "$(on 3 engine_pids)" = "$engine" ]
 		# The survivors probe the connections that they have opened, too.
 		[ "$(nsenter --target "${NAMESPACES[2]}" --net ss -Htno state established "dst $NET.3 and not dport $PORT" | grep -cv timer:)" = 0 ]
+		# The map waits in an old connection. If TCP delivered it before the leader acts, the restart would be
+		# the engine's own, and the next one would wait for engine_auto_restart_min_delay.
+		delay_open_connections 3
 		connect_all
+		wait_until 60 has_logged $outage "rank $rank is excluded but still runs"
+		delete_rules 3
 		wait_until 60 rank_is "$rank" joined
 		on 3 wait_until 30 has_joined $((outage + 1))
+		on 3 wait_until 60 knows_group
+	done
+}
+# delay_open_connections HOST: its present fabric connections lose their packets, by rules of preference 3.
+delay_open_connections() {
+	local pid from to
+	for pid in "${NAMESPACES[@]}"; do
+		nsenter --target "$pid" --net ss -Htn4 "( src $NET.$1 or dst $NET.$1 ) and not sport $PORT and not dport $PORT"
+	done | while read -r _ _ _ from to; do
+		ip rule add pref 3 from "${from%:*}" to "${to%:*}" ipproto tcp sport "${from#*:}" dport "${to#*:}" blackhole
 	done
 }
 has_logged() { [ "$(grep -c "$2" "$H/1/log/server.log")" -ge "$1" ]; }

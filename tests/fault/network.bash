@@ -48,7 +48,7 @@ connect_all() {
 	local cut a b
 	for cut in "${CUTS[@]}"; do
 		read -r a b <<<"$cut"
-		ip rule delete from "$NET.$a" to "$NET.$b" blackhole
+		ip rule delete pref 100 from "$NET.$a" to "$NET.$b" blackhole
 	done
 	CUTS=()
 }
