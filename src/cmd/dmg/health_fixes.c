@@ -3,8 +3,17 @@
 
 #include <string.h>
 
-#define SHORT_STEP                                                                                 \
-	40 /* up to this length, a step without a command is no longer than a reference */
+#include "health.h"
+
+/* Up to this length, a step without a command is no longer than a reference. */
+#define SHORT_STEP 40
+
+struct fix_writer {
+	struct dmg_fixes                    *fixes;
+	const struct daosctl_health_problem *problem;
+	struct strbuf                       *out;
+	bool hides_harmless; /* a harmless command of this fix has its line further up */
+};
 
 /* Without the punctuation that leads to the next step. */
 static size_t
@@ -15,44 +24,90 @@ step_length(const char *step, const char *end)
 	return (size_t)(end - step);
 }
 
-/* Returns the id of the problem that has the step in full, or NULL if this is the first. */
-static const char *
-note_step(struct dmg_fixes *fixes, struct dmg_given_step step, struct strbuf *out)
+static bool
+has_mark(const char *text, const char *end, const char *mark)
 {
-	if (fixes->in_full)
-		return NULL;
-	if (step.len <= SHORT_STEP && memmem(step.text, step.len, MARK_END, MARK_LEN) == NULL)
-		return NULL;
-	vec_foreach (&fixes->given, given)
-		if (given->len == step.len && memcmp(given->text, step.text, step.len) == 0)
-			return given->id;
-	if (vec_push(&fixes->given, step) < 0)
-		out->error = -ENOMEM;
+	return memmem(text, (size_t)(end - text), mark, MARK_LEN) != NULL;
+}
+
+/* Returns the earlier problem that has this text, or NULL if this is the first. */
+static const struct daosctl_health_problem *
+note_given(struct fix_writer *w, struct dmg_given *texts, const char *text, size_t len)
+{
+	vec_foreach (&texts->list, given)
+		if (given->len == len && memcmp(given->text, text, len) == 0)
+			return given->problem != w->problem ? given->problem : NULL;
+	if (vec_push(&texts->list, ((struct dmg_given_text){text, len, w->problem})) < 0)
+		w->out->error = -ENOMEM;
 	return NULL;
 }
 
+/* The id alone would not do if several problems have it, each with its own fix. */
 static void
-add_new_steps(struct dmg_fixes *fixes, const struct daosctl_health_problem *p, struct strbuf *out)
+add_reference(struct fix_writer *w, const char *order, const struct daosctl_health_problem *p)
 {
-	const char *named = NULL; /* by the step before */
+	const struct daosctl_health_report *report = w->fixes->report;
+	size_t                              n      = 0;
 
-	for (const char *step = p->fix, *next; step != NULL; step = next) {
+	for (size_t i = 0; i < report->n_problems; i++)
+		n += str_eq(report->problems[i].id, p->id);
+	strbuf_addf(w->out, "%s as for ", order);
+	if (n > 1)
+		dmg_add_subject(w->out, p->id, p->pool, p->ranks, p->hosts);
+	else
+		strbuf_add(w->out, p->id);
+}
+
+/*
+ * A step in other words can have other conditions, so its words stay. Commands that were given lose
+ * their lines, but only until the first new one: what follows that must be run after it.
+ */
+static void
+add_step(struct fix_writer *w, const char *s, const char *end)
+{
+	bool has_new = false;
+
+	for (const char *next; s < end && !str_starts(s, MARK_HARMFUL); s = next) {
+		bool is_command = str_starts(s, MARK_COMMAND);
+
+		next = marks_skip(s);
+		has_new |=
+		    is_command && note_given(w, &w->fixes->commands, s, (size_t)(next - s)) == NULL;
+		if (is_command && !has_new) {
+			strbuf_addf(w->out, MARK_MENTION "%.*s (as above)",
+				    (int)(next - s) - MARK_LEN, s + MARK_LEN);
+			w->hides_harmless = true;
+		} else {
+			strbuf_add_len(w->out, s, (size_t)(next - s));
+		}
+	}
+	strbuf_add_len(w->out, s, (size_t)(end - s));
+}
+
+static void
+add_new_steps(struct fix_writer *w)
+{
+	const struct daosctl_health_problem *named = NULL; /* by the step before */
+	const char                          *fix   = w->problem->fix;
+
+	for (const char *step = fix, *next; step != NULL; step = next) {
 		const char *mark = strstr(step, MARK_OR), *end = mark ?: strchr(step, '\0');
-		const char *id = note_step(
-		    fixes, (struct dmg_given_step){step, step_length(step, end), p->id}, out);
+		const char *first                            = mark != NULL ? "first" : "the same";
+		size_t      len                              = step_length(step, end);
+		const struct daosctl_health_problem *earlier = NULL;
 
+		if (len > SHORT_STEP || has_mark(step, end, MARK_END))
+			earlier = note_given(w, &w->fixes->steps, step, len);
 		next = mark != NULL ? mark + MARK_LEN : NULL;
-		if (step != p->fix)
-			strbuf_add(out, MARK_OR);
-		if (id == NULL)
-			strbuf_add_len(out, step, (size_t)(end - step));
-		else if (id != named)
-			strbuf_addf(out, "%s as for %s",
-				    step != p->fix ? "otherwise"
-				    : next != NULL ? "first"
-						   : "the same",
-				    id);
-		named = id;
+		if (step != fix)
+			strbuf_add(w->out, MARK_OR);
+		if (earlier == NULL)
+			add_step(w, step, end);
+		else if (earlier != named)
+			add_reference(w, step != fix ? "otherwise" : first, earlier);
+		w->hides_harmless |= earlier != NULL && has_mark(step, end, MARK_COMMAND) &&
+				     !has_mark(step, end, MARK_HARMFUL);
+		named = earlier;
 	}
 }
 
@@ -61,16 +116,20 @@ dmg_fixes_add(struct dmg_fixes *fixes, const struct diag_layout *layout, size_t 
 {
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 	struct diag_layout                   own  = *layout;
+	struct fix_writer                    w    = {
+				  .fixes = fixes, .problem = &fixes->report->problems[index], .out = &text};
 
-	if (daosctl_health_cause(fixes->report, index) != DAOSCTL_HEALTH_NONE)
+	if (!fixes->in_full)
+		add_new_steps(&w);
+	if (w.hides_harmless || daosctl_health_cause(fixes->report, index) != DAOSCTL_HEALTH_NONE)
 		own.harm = DIAG_HARM_NEVER;
-	add_new_steps(fixes, &fixes->report->problems[index], &text);
-	diag_fix(&own, strbuf_str(&text));
+	diag_fix(&own, fixes->in_full ? w.problem->fix : strbuf_str(&text));
 	layout->out->error = layout->out->error ?: text.error;
 }
 
 void
 dmg_fixes_fini(struct dmg_fixes *fixes)
 {
-	vec_fini(&fixes->given);
+	vec_fini(&fixes->steps.list);
+	vec_fini(&fixes->commands.list);
 }

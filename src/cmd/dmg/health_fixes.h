@@ -6,21 +6,26 @@
 #include "common/diagnostic.h"
 #include "common/vec.h"
 
-struct dmg_given_step {
-	const char *text; /* in the report */
-	size_t      len;
-	const char *id; /* of the problem that has it in full */
+struct dmg_given_text {
+	const char                          *text; /* in the report */
+	size_t                               len;
+	const struct daosctl_health_problem *problem; /* that has it in full */
+};
+
+struct dmg_given {
+	VEC(struct dmg_given_text) list;
 };
 
 struct dmg_fixes {
 	const struct daosctl_health_report *report;
 	bool                                in_full; /* repeat the steps that were given */
-	VEC(struct dmg_given_step) given;
+	struct dmg_given                    steps, commands;
 };
 
 /*
  * Appends the fix of a problem. In place of a step that an earlier call has given, it names that
- * call's problem. If the problem has a cause, no command of it that destroys or stops stands out.
+ * call's problem, and a command that has had a line stays in its sentence. If the problem has a
+ * cause, no command of it that destroys or stops stands out.
  */
 void dmg_fixes_add(struct dmg_fixes *fixes, const struct diag_layout *layout, size_t index);
 void dmg_fixes_fini(struct dmg_fixes *fixes);

@@ -7,5 +7,12 @@ foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
   test('help/' + name, tap, args: [driver], suite: 'unit', protocol: 'tap', timeout: 240)
   drivers += driver
 endforeach
+
+health_fixes = executable('unit_dmg_health_fixes', 'health_fixes_test.c',
+  objects: programs['dmg'][0].extract_all_objects(recursive: false), dependencies: [cmocka] + programs['dmg'][1],
+  override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main,--wrap=daosctl_health_cause',
+  include_directories: [public_include, include_directories('../../../src/cmd/dmg')])
+test('dmg/health_fixes', tap, args: [health_fixes], suite: 'unit', protocol: 'tap')
+
 test('help/advised_commands', find_program('advised_commands'), suite: 'unit', protocol: 'tap', timeout: 600,
   args: [meson.project_source_root(), meson.project_build_root()], depends: [drivers, bin_targets])
