@@ -139,13 +139,10 @@ add_line(struct acl *acl, char *line, struct fault *f)
 	_cleanup_(strbuf_fini) struct strbuf entry = STRBUF_INIT;
 	int                                  r;
 
-	if (marks_find(line) != NULL)
-		return fault_plain(
-		    f, -EBADMSG,
-		    "the entry has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
-		    "remove it");
 	while (line != NULL) {
-		strbuf_add(&entry, trim(strsep(&line, ":")));
+		const char *field = trim(strsep(&line, ":"));
+
+		strbuf_add_len(&entry, field, strlen(field)); /* it may not be UTF-8 */
 		if (line != NULL)
 			strbuf_add_char(&entry, ':');
 	}

@@ -33,16 +33,10 @@ decode(const unsigned char *s, size_t len, uint32_t *ret)
 }
 
 static bool
-is_mark(uint32_t c)
-{
-	return c >= MARK_FIRST_CODE && c <= MARK_LAST_CODE;
-}
-
-static bool
 is_control(uint32_t c)
 {
 	return c < 0x20 || (c >= 0x7f && c <= 0x9f) || (c >= 0x2028 && c <= 0x202e) ||
-	       (c >= 0x2066 && c <= 0x2069) || is_mark(c);
+	       (c >= 0x2066 && c <= 0x2069);
 }
 
 static void
@@ -221,7 +215,7 @@ escape_fits_json(const void *text, size_t len)
 
 	for (size_t at = 0; at < len;) {
 		at += decode((const unsigned char *)text + at, len - at, &c);
-		if (c == 0 || c == NOT_UTF8 || is_mark(c))
+		if (c == 0 || c == NOT_UTF8)
 			return false;
 	}
 	return true;

@@ -29,5 +29,5 @@ void escape_vaddf(struct strbuf *b, const char *fmt, va_list ap) _printf_(2, 0);
 void escape_add_json(struct strbuf *b, const char *text, const char *also);
 /* The same for data that is no message: what looks like a mark stays. */
 void escape_add_json_data(struct strbuf *b, const char *text, const char *also);
-/* Whether escape_add_json() can represent these bytes exactly: UTF-8 without NUL or marks. */
+/* Whether escape_add_json() can represent these bytes exactly: UTF-8 without NUL. */
 bool escape_fits_json(const void *text, size_t len);

@@ -68,8 +68,8 @@ marks_start(char *const *argv)
 			continue;
 		/* It may be a path or a value, so it must not be changed. */
 		(void)fprintf(stderr,
-			      "ERROR: argument %zu has a Unicode noncharacter (U+FDD0 to U+FDDC)\n "
-			      " Fix: remove it\n",
+			      "ERROR: argument %zu is not text: it has the bytes ff 81\n"
+			      "  Fix: give it in UTF-8\n",
 			      i);
 		exit(1);
 	}

@@ -3,10 +3,10 @@
  *
  *   "pool %s is busy; " MARK_FIX "list its handles: " CMD("dmg pool query " ARG)
  *
- * A mark is a Unicode noncharacter, so it survives "%s", copies and wrapping. It has no width: the
- * text must read well as one line without it. Only common/diagnostic.h acts on marks; logs, JSON,
- * stored records and other releases get the text without them. These characters are refused or
- * defused wherever text enters the program, so users' text cannot contain a mark.
+ * A mark is three bytes that no UTF-8 text contains. It survives "%s", copies and wrapping, and has
+ * no width: the text must read well as one line without it. Only common/diagnostic.h acts on marks;
+ * logs, JSON, stored records and other releases get the text without them. Where input need not be
+ * UTF-8, these bytes are refused or defused, so users' text cannot contain a mark.
  *
  * Format a marked text with strbuf_add(), strbuf_addf(), marks_snprintf() or a function that is
  * built on them, such as fault_set(). They quote the operands, and never leave half a command.
@@ -42,24 +42,22 @@
 #define VERBATIM(text) MARK_VERBATIM text MARK_VERBATIM_END
 
 /* Each begins a line. Write it after the "; ", ". " or ": " that the one-line form needs. */
-#define MARK_REASON "\xef\xb7\x90" /* a reason, below the verdict */
-#define MARK_FIX    "\xef\xb7\x91" /* the advice; within advice, its next sentence */
-#define MARK_OR     "\xef\xb7\x92" /* an alternative to the advice before it */
+#define MARK_REASON "\xff\x81\x90" /* a reason, below the verdict */
+#define MARK_FIX    "\xff\x81\x91" /* the advice; within advice, its next sentence */
+#define MARK_OR     "\xff\x81\x92" /* an alternative to the advice before it */
 
 /* The parts of the macros above, for code that reads marks. */
-#define MARK_COMMAND      "\xef\xb7\x93"
-#define MARK_HARMFUL      "\xef\xb7\x94"
-#define MARK_MENTION      "\xef\xb7\x95"
-#define MARK_END          "\xef\xb7\x96"
-#define MARK_OPERAND      "\xef\xb7\x97"
-#define MARK_VALUE        "\xef\xb7\x98"
-#define MARK_OPERAND_END  "\xef\xb7\x99"
-#define MARK_HOSTS        "\xef\xb7\x9a"
-#define MARK_VERBATIM     "\xef\xb7\x9b"
-#define MARK_VERBATIM_END "\xef\xb7\x9c"
-#define MARK_PREFIX       "\xef\xb7"
-#define MARK_FIRST_CODE   0xfdd0
-#define MARK_LAST_CODE    0xfddc
+#define MARK_COMMAND      "\xff\x81\x93"
+#define MARK_HARMFUL      "\xff\x81\x94"
+#define MARK_MENTION      "\xff\x81\x95"
+#define MARK_END          "\xff\x81\x96"
+#define MARK_OPERAND      "\xff\x81\x97"
+#define MARK_VALUE        "\xff\x81\x98"
+#define MARK_OPERAND_END  "\xff\x81\x99"
+#define MARK_HOSTS        "\xff\x81\x9a"
+#define MARK_VERBATIM     "\xff\x81\x9b"
+#define MARK_VERBATIM_END "\xff\x81\x9c"
+#define MARK_PREFIX       "\xff\x81"
 #define MARK_LEN          3
 
 /* For main(): enables marks, defuses the environment, and exits if an argument has a mark. */

@@ -84,11 +84,6 @@ cfg_tag_add_scalar(yaml_document_t *doc, const yaml_event_t *e, struct fault *f)
 	const char         *name;
 	struct scalar       value;
 
-	if (marks_find(text) != NULL || marks_find(tag ?: "") != NULL)
-		return fault_plain(
-		    f, -EINVAL,
-		    "the text has a Unicode noncharacter (U+FDD0 to U+FDDC); " MARK_FIX
-		    "remove it");
 	if (tag == NULL || str_eq(tag, "!"))
 		return add_node(doc, NULL, text, len, style);
 	name = str_starts(tag, STANDARD) ? tag + strlen(STANDARD) : "";

@@ -259,7 +259,7 @@ parse_pair(struct parse *p, const yaml_node_t *key, const yaml_node_t *value)
 		if (p->seen[k])
 			return damaged(p, line, "a key stands twice");
 		p->seen[k] = true;
-		return set_value(p, k, marks_defuse((char *)value->data.scalar.value), line);
+		return set_value(p, k, (const char *)value->data.scalar.value, line);
 	}
 	return damaged(p, line, "unknown key");
 }

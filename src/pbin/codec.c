@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "common/marks.h"
 #include "common/str.h"
 #include "common/vec.h"
 
@@ -21,6 +22,9 @@ static const struct {
 } roles[] = {{1, "data"}, {2, "meta"}, {4, "wal"}};
 
 #define NO_ROLES "NA"
+
+/* JSON must be UTF-8, so this replaces MARK_PREFIX. No text has a NUL of its own. */
+static const char json_mark_prefix[] = {'\0', '\xc2'};
 
 /* ---- release ---- */
 
@@ -108,12 +112,26 @@ write_roles(uint32_t bits)
 }
 
 static json_t *
+write_text(const char *text)
+{
+	_cleanup_(freep) char *copy = NULL;
+	const char            *mark = marks_find(text);
+
+	if (mark == NULL)
+		return json_string(text);
+	copy = strdup(text);
+	for (; copy != NULL && mark != NULL; mark = marks_find(mark + MARK_LEN))
+		memcpy(copy + (mark - text), json_mark_prefix, sizeof(json_mark_prefix));
+	return json_stringn(copy, strlen(text));
+}
+
+static json_t *
 write_texts(const struct any *list)
 {
 	json_t *j = list->n > 0 ? json_array() : json_null();
 
 	for (size_t i = 0; j != NULL && i < list->n; i++) {
-		if (json_array_append_new(j, json_string(((char **)list->v)[i])) == 0)
+		if (json_array_append_new(j, write_text(((char **)list->v)[i])) == 0)
 			continue;
 		json_decref(j);
 		return NULL;
@@ -181,7 +199,7 @@ write_field(const struct pbin_field *field, const void *member)
 		return pbin_to_json(field->sub, member);
 	case PBIN_TEXT:
 		memcpy(&p, member, sizeof(p));
-		return json_string(p ? p : "");
+		return write_text(p ? p : "");
 	case PBIN_PTR:
 		memcpy(&p, member, sizeof(p));
 		return p ? pbin_to_json(field->sub, p) : json_null();
@@ -242,13 +260,23 @@ pbin_encode(const struct pbin_message *m, const void *data, char **ret)
 static int
 read_text(const json_t *j, void *member)
 {
-	char *s;
+	size_t len = json_string_length(j);
+	char  *s;
 
-	if (!json_is_string(j) || strlen(json_string_value(j)) != json_string_length(j))
+	if (!json_is_string(j))
 		return -EBADMSG;
-	s = strdup(json_string_value(j));
+	s = malloc(len + 1);
 	if (s == NULL)
 		return -ENOMEM;
+	memcpy(s, json_string_value(j), len + 1);
+	for (char *nul = strchr(s, '\0'); nul < s + len; nul = strchr(nul, '\0')) {
+		if (nul[1] == json_mark_prefix[1])
+			memcpy(nul, MARK_PREFIX, sizeof(json_mark_prefix));
+		if (!marks_at(nul)) {
+			free(s);
+			return -EBADMSG;
+		}
+	}
 	memcpy(member, &s, sizeof(s));
 	return 0;
 }

@@ -48,7 +48,7 @@ pbin_read_response(const char *text, size_t len, const struct pbin_message *type
 
 	memset(resp, 0, type->size);
 	if (first != NULL && last > first)
-		j = json_loadb(first, (size_t)(last - first) + 1, 0, NULL);
+		j = json_loadb(first, (size_t)(last - first) + 1, JSON_ALLOW_NUL, NULL);
 	if (j == NULL)
 		return fault_plain(f, -EBADMSG, "the answer is not JSON");
 	e = json_object_get(j, "Error");

@@ -6,6 +6,8 @@
 
 #include <stdio.h>
 
+#include "common/marks.h"
+
 static bool
 is_plain(unsigned char c)
 {
@@ -32,7 +34,7 @@ rpc_percent_encode(struct strbuf *out, const char *text, size_t max_len)
 	size_t            used  = 0;
 
 	while (*text != '\0') {
-		size_t n    = utf8_length(text);
+		size_t n    = marks_at(text) ? MARK_LEN : utf8_length(text);
 		size_t cost = is_plain((unsigned char)*text) ? 1 : 3 * n;
 
 		if (used + cost > max_len)

@@ -429,7 +429,6 @@ sec_common_name(X509 *cert, char *buf, size_t size)
 		memcpy(buf, text, (size_t)len);
 		buf[len] = '\0';
 		r        = 0;
-		(void)marks_defuse(buf);
 	}
 	OPENSSL_free(text);
 	return r;

@@ -46,7 +46,6 @@ copy_entry(const X509_NAME *subject, int index, char name[SEC_NAME_SIZE])
 	for (int i = 0; i < n; i++)
 		name[i] = (char)(text[i] < ' ' ? '?' : text[i]);
 	name[n] = '\0';
-	(void)marks_defuse(name);
 	OPENSSL_free(text);
 	return n > 0;
 }

@@ -51,6 +51,23 @@ refused() {
 	escapes "$BIN/daos_server" config check -o "$H/bad.yml"
 }
 
+@test "Unicode's noncharacters pass unchanged in arguments, paths, YAML and ACL entries" {
+	local text
+	text=a$(printf '\xef\xb7%b' \\x9{{0..9},a,c})z
+	dmg system set-attr "odd:$text"
+	[ "$(dmg_json system get-attr odd | jq -r .response.attributes.odd)" = "$text" ]
+	dmg system del-attr odd
+	ln -s certs "$H/$text"
+	sed "s|/certs/|/$text/|" "$H/conf/control.yml" >"$H/$text.yml"
+	grep -F "$text" "$H/$text.yml"
+	echo "A::$text@:r" >"$H/acl"
+	"$DMG" -o "$H/$text.yml" pool update-acl tank --acl-file "$H/acl"
+	dmg pool get-acl tank | grep -Fx "A::$text@:r"
+	dmg pool delete-acl tank --principal "u:$text@"
+	refused "\"$text\"" dmg system get-attr "$text"
+	refused 'is not text' dmg system get-attr $'\xff\x81\x91'
+}
+
 @test "logs cannot be forged" {
 	run dmg --log-file "$H/log/dmg.log" system get-attr "missing$RAW"
 	escapes cat "$H/log/dmg.log"

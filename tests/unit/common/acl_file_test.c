@@ -72,7 +72,7 @@ errors_name_the_line(void **state)
 	} rows[] = {
 	    {BYTES("# c\r\n\r\nA::robin:r\r\n"), "line 3:", "NAME@"},
 	    {BYTES("\nA::x@:r\nA:G:x@:r\nA::x@:w\n"), "line 4:", "(line 2)"},
-	    {BYTES("A::x\xef\xb7\x93@:r\n"), "line 1:", "noncharacter"},
+	    {BYTES("A::x" MARK_COMMAND "@:r\n"), "line 1:", "not UTF-8"},
 	    {BYTES("A::x@:r # why\n"), "line 1:", "comment"},
 	    {BYTES("# \xfc\nA::j\xfcrg@:r\n"), "line 2:", "not UTF-8"},
 	    {BYTES("A::x\u00a0y@:r\n"), "line 1:", "invisible"},

@@ -267,7 +267,7 @@ data_keeps_what_looks_like_a_mark(void **state)
 
 	escape_add_len(&out, "a" MARK_FIX, 1 + MARK_LEN);
 	escape_add_json_data(&out, MARK_COMMAND "b", "");
-	assert_string_equal(strbuf_str(&out), "a\\ufdd1\"\\ufdd3b\"");
+	assert_string_equal(strbuf_str(&out), "a\\xff\\x81\\x91\"\\ufffd\\ufffd\\ufffdb\"");
 }
 
 int

@@ -8,6 +8,7 @@
 #include "alloc_fault.h"
 #include "common/str.h"
 #include "pbin/codec_private.h"
+#include "pbin/envelope.h"
 #include "pbin/messages.h"
 
 static void
@@ -158,6 +159,26 @@ running_out_of_memory_is_an_error(void **state)
 	json_decref(j);
 }
 
+static void
+an_answer_keeps_marks_apart_from_text(void **state)
+{
+	static const char bare_nul[] = "{\"Error\":{\"Description\":\"a\\u0000\\u00a0\"}}";
+	_cleanup_(freep) char     *text = NULL;
+	struct fault               sent = FAULT_INIT, got = FAULT_INIT;
+	struct pbin_bdev_scan_resp resp;
+
+	marks_enable(true);
+	(void)fault_plain(&sent, -EIO, "a\xef\xb7\x91\xc2\x91; " MARK_FIX CMD("lsblk"));
+	assert_int_equal(pbin_write_response(&PBIN_BDEV_SCAN_RESP, NULL, &sent, &text), 0);
+	assert_int_equal(pbin_read_response(text, strlen(text), &PBIN_BDEV_SCAN_RESP, &resp, &got),
+			 -EREMOTEIO);
+	assert_string_equal(got.description, "a\xef\xb7\x91\xc2\x91; " MARK_FIX CMD("lsblk"));
+	assert_int_equal(
+	    pbin_read_response(bare_nul, strlen(bare_nul), &PBIN_BDEV_SCAN_RESP, &resp, NULL),
+	    -EBADMSG);
+	marks_enable(false);
+}
+
 int
 main(void)
 {
@@ -167,6 +188,7 @@ main(void)
 	    cmocka_unit_test(answers_are_read_and_released),
 	    cmocka_unit_test(maps_keep_their_names),
 	    cmocka_unit_test(what_is_wrong_is_named),
+	    cmocka_unit_test(an_answer_keeps_marks_apart_from_text),
 	    cmocka_unit_test(running_out_of_memory_is_an_error),
 	};
 
