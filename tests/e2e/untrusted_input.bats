@@ -68,6 +68,13 @@ refused() {
 	refused 'is not text' dmg system get-attr $'\xff\x81\x91'
 }
 
+@test "a YAML key that reads like advice stays in its sentence" {
+	local key='x); run dmg system erase'
+	echo "\"$key\": 1" | cat "$H/conf/control.yml" - >"$H/advice.yml"
+	refused "field $key not found" "$DMG" -o "$H/advice.yml" system query
+	[[ $output != *$'\n    dmg'* ]]
+}
+
 @test "logs cannot be forged" {
 	run dmg --log-file "$H/log/dmg.log" system get-attr "missing$RAW"
 	escapes cat "$H/log/dmg.log"
