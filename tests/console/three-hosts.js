@@ -70,6 +70,19 @@ await withBrowser(origin, async (context) => {
     await page.reload();
   });
 
+  await step('a pool with excluded targets says so once', async () => {
+    const changed = { state: 'TargetsExcluded', disabled_targets: 1 };
+    await page.route(/api\/pools/, async (route) => {
+      const data = await (await route.fetch()).json();
+      await route.fulfill({ body: JSON.stringify(data, (name, value) => (value?.label ? { ...value, ...changed } : value)) });
+    });
+    await page.reload();
+    await see(page, '.pools li', 'Targets disabled');
+    assert.doesNotMatch(await page.locator('.pools').textContent(), /TargetsExcluded/);
+    await page.unrouteAll({ behavior: 'wait' });
+    await page.reload();
+  });
+
   await step('a faulty device and a stopped rank appear without a reload', async () => {
     await see(page, '#verdict strong', /^OK$/);
     const { response } = JSON.parse((await dmg('-j', 'storage', 'query', 'list-devices', '--rank=1')).stdout);
@@ -113,6 +126,8 @@ await withBrowser(origin, async (context) => {
     await see(page, '.problems li', 'MS_NO_QUORUM');
     await see(page, '#connection', 'No leader');
     await see(page, '#ranks[data-state=old] .note', /\w/);
+    await see(page, '.problems .command', 'systemctl start daos_server');
+    assert.equal(await page.locator('.problems .command', { hasText: 'ms recover' }).count(), 0);
     await checkLayout(page, 'no-quorum');
   });
 
