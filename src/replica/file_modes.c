@@ -26,7 +26,7 @@ rep_modes_set(const char *dir)
 		    (st.st_mode & ALLPERMS) != (S_IRUSR | S_IWUSR))
 			continue;
 		/* On failure the file stays private, which the replica does not mind. */
-		(void)fchmodat(fd, e->d_name, REP_FILE_MODE, AT_SYMLINK_NOFOLLOW);
+		(void)!fchmodat(fd, e->d_name, REP_FILE_MODE, AT_SYMLINK_NOFOLLOW);
 	}
 	(void)closedir(d); /* opened for reading */
 }

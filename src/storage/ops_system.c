@@ -282,8 +282,8 @@ sys_make_file(const struct stor_ops *o, const char *path, uint64_t size_bytes, m
 	if (r == 0 && fsync(fd) != 0)
 		r = -errno;
 	if (r < 0)
-		(void)ftruncate(fd,
-				0); /* give back what was allocated; r is the error that matters */
+		(void)!ftruncate(fd,
+				 0); /* give back what was allocated; r is the error that matters */
 	return r;
 }
 

@@ -34,7 +34,7 @@ static unsigned
 each_row(row_fn fn)
 {
 	const char            *dir = getenv("TEST_DATA_DIR");
-	_cleanup_(freep) char *path, *text = NULL;
+	_cleanup_(freep) char *path = NULL, *text = NULL;
 	char                  *rest, *line;
 	unsigned               n = 0;
 

@@ -131,7 +131,7 @@ mac_bind(struct machine *m, const char *addr, bool bind)
 		return;
 	text[strcspn(text, "\n")] = '\0';
 	to = str_format("%s/sys/bus/pci/drivers/%s", m->root, text[0] ? text : "nvme");
-	(void)symlink(to, link); /* a test that waits for it tells */
+	(void)!symlink(to, link); /* a test that waits for it tells */
 }
 
 static void *

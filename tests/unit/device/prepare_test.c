@@ -92,7 +92,7 @@ a_missing_driver_is_named(void **state)
 	struct pbin_bdev_prepare_req req = {.allow_list = TEXT("0000:81:00.0")};
 	struct machine               m;
 	struct fault                 f = FAULT_INIT;
-	_cleanup_(freep) char       *driver;
+	_cleanup_(freep) char       *driver = NULL;
 
 	make_machine(&m);
 	m.env.run = no_program;
