@@ -3,6 +3,7 @@
  * nothing else to tell the cases apart. Each stands under its origin. Where our server answers in
  * the place of such a program, it sends the same phrase, so none of them may be reworded.
  *
+ * The summaries in mutes of earlier releases stand beside their kinds, in health/finding_kinds.h.
  * No decision depends on any other wording: use a fault code, a field or an errno instead.
  */
 #pragma once
@@ -44,11 +45,19 @@
 /* DAOS 2.8, src/bio: the engine's events about a drive begin with this and the drive's UUID. */
 #define FOREIGN_DRIVE_EVENT "Device: "
 
+/* DAOS 2.8, src/engine/drpc_ras.c, and the embedded engine: events about other ranks. */
+#define FOREIGN_SWIM_DEAD  "SWIM marked rank as dead."
+#define FOREIGN_SWIM_ALIVE "SWIM marked rank as alive."
+
 /* Release 0.4.0: its leader refuses an inquiry that names no rank to replace. */
 #define FOREIGN_NO_LOST_RANKS "has 0 lost ranks"
 
 /* Releases up to 0.5.0: a join is refused, because its rank is another host's. */
 #define FOREIGN_RANK_TAKEN "belongs to another host"
+
+/* Releases up to 0.5.0: the result of a rank has no field for these facts. */
+#define FOREIGN_RANK_UNCHANGED "unchanged: it is not administratively excluded"
+#define FOREIGN_NO_RESULT      "the host gave no result for this rank"
 
 /* Releases up to 0.5.0: the lines of a format's plan that only describe the storage. */
 #define FOREIGN_PLAN_FINDING ": found "

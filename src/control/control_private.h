@@ -24,8 +24,6 @@
 
 struct cfg_control;
 
-#define CTL_TEXT_NO_RESULT "the host gave no result for this rank"
-
 /* protobuf-c messages hold char * also for what is only read. */
 static inline char *
 ctl_readonly(const char *s)

@@ -331,7 +331,7 @@ take_rankless_cause(const char *host, const struct rpc_status *status, const Pro
 							     "again, retire it with " CMD_NAME(
 								 "dmg system exclude");
 	for (size_t i = 0; cause != NULL && i < results->n; i++)
-		if (str_eq(v[i].addr, host) && str_eq(v[i].msg, CTL_TEXT_NO_RESULT))
+		if (str_eq(v[i].addr, host) && str_eq(v[i].msg, FOREIGN_NO_RESULT))
 			v[i].msg =
 			    ctl_arena_take(results->memory, str_format("%s: %s", v[i].msg, cause));
 }
@@ -344,7 +344,7 @@ ctl_explain_missing_ranks(struct daosctl *c, struct daosctl_rank_results *result
 	size_t                n     = 0;
 
 	for (size_t i = 0; hosts != NULL && i < results->n; i++)
-		if (str_eq(results->v[i].msg, CTL_TEXT_NO_RESULT) && !str_empty(results->v[i].addr))
+		if (str_eq(results->v[i].msg, FOREIGN_NO_RESULT) && !str_empty(results->v[i].addr))
 			hosts[n++] = results->v[i].addr;
 	if (n > 0) /* on failure the results stay as they are */
 		(void)ctl_hosts_sync_within(c, HOST_ANSWER_MS, "HostStatus",

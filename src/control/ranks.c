@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "control/control_private.h"
@@ -149,7 +150,7 @@ host_answered(struct ctl_ranks_call *call, const struct rank_host *h, const Ctl_
 	}
 	for (size_t i = h->first; i < h->first + h->n; i++)
 		if (call->results[i].action == NULL)
-			set_failed(call, i, STATE_UNKNOWN, CTL_TEXT_NO_RESULT);
+			set_failed(call, i, STATE_UNKNOWN, FOREIGN_NO_RESULT);
 	for (size_t i = h->first; call->opts.on_answer != NULL && i < h->first + h->n; i++)
 		call->opts.on_answer(call->targets[i].rank, call->opts.answer_arg);
 }

@@ -9,6 +9,7 @@
 
 #include "common/diagnostic.h"
 #include "common/field.h"
+#include "common/foreign_phrases.h"
 #include "common/host_names.h"
 #include "event_arguments.h"
 
@@ -16,8 +17,8 @@
 static const struct {
 	const char *stored, *shown;
 } phrases[] = {
-    {"SWIM marked rank as dead.", "the rank does not answer on the fabric"},
-    {"SWIM marked rank as alive.", "the rank answers on the fabric again"},
+    {FOREIGN_SWIM_DEAD, "the rank does not answer on the fabric"},
+    {FOREIGN_SWIM_ALIVE, "the rank answers on the fabric again"},
     {" (rank 4294967295)", ""},
     {" adminexcluded", " excluded by an administrator"},
     {" awaitformat", " waiting for a format"},

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "common/advice.h"
+#include "common/foreign_phrases.h"
 #include "common/ranks.h"
 #include "common/escape.h"
-#include "common/result_text.h"
 #include "dmg.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */
@@ -46,7 +46,7 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 		return r;
 	}
 	for (size_t i = 0; i < resp->n; i++)
-		if (str_eq(resp->v[i].msg, RESULT_TEXT_UNCHANGED))
+		if (str_eq(resp->v[i].msg, FOREIGN_RANK_UNCHANGED))
 			print_message(&resp->v[i]);
 		else if (rank_set_add(&set, resp->v[i].rank) != 0)
 			return cli_error_set(e, -ENOMEM, "out of memory");

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "common/result_text.h"
+#include "common/foreign_phrases.h"
 #include "mgmt/system.pb-c.h"
 #include "server/availability/availability_private.h"
 #include "server/group/group.h"
@@ -73,11 +73,12 @@ change(struct exclude_op *op, const struct srv_selection *sel,
 			.rank   = m->rank,
 			.action = clear ? "clear admin-excluded state" : "set admin-excluded state",
 			.state  = sys_member_state_name(acts ? actions->stores : m->state),
-			.msg    = acts ? "" : RESULT_TEXT_UNCHANGED,
+			.msg    = acts ? "" : FOREIGN_RANK_UNCHANGED,
 			.addr   = m->addr});
 	}
-	return r ?: sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, n, clear, stored,
-					 op);
+	return r
+		   ?: sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, n, clear,
+					   stored, op);
 }
 
 void
@@ -88,9 +89,9 @@ srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	struct srv_selection          sel = {0};
 	struct exclude_op            *op  = calloc(1, sizeof(*op));
 	struct fault                  f   = FAULT_INIT;
-	struct avail_command_event    e   = {req->clear ? AVAIL_CMD_CLEAR_EXCLUDE : AVAIL_CMD_EXCLUDE};
-	struct avail_command_actions  actions = {0};
-	int                           r;
+	struct avail_command_event   e = {req->clear ? AVAIL_CMD_CLEAR_EXCLUDE : AVAIL_CMD_EXCLUDE};
+	struct avail_command_actions actions = {0};
+	int                          r;
 
 	if (op == NULL) {
 		srv_call_fail(call, -ENOMEM, &f);
