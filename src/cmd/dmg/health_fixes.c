@@ -5,8 +5,9 @@
 
 #include "health.h"
 
-/* Up to this length, a step without a command is no longer than a reference. */
-#define SHORT_STEP 40
+/* Enough of a step to recognize it by. */
+#define OPENING  40
+#define AS_ABOVE " (as above)"
 
 struct fix_writer {
 	struct dmg_fixes                    *fixes;
@@ -44,18 +45,46 @@ note_given(struct fix_writer *w, struct dmg_given *texts, const char *text, size
 
 /* The id alone would not do if several problems have it, each with its own fix. */
 static void
-add_reference(struct fix_writer *w, const char *order, const struct daosctl_health_problem *p)
+add_reference(struct fix_writer *w, const struct daosctl_health_problem *p)
 {
 	const struct daosctl_health_report *report = w->fixes->report;
 	size_t                              n      = 0;
 
 	for (size_t i = 0; i < report->n_problems; i++)
 		n += str_eq(report->problems[i].id, p->id);
-	strbuf_addf(w->out, "%s as for ", order);
+	strbuf_add(w->out, "the same as above for ");
 	if (n > 1)
 		dmg_add_subject(w->out, p->id, p->pool, p->ranks, p->hosts);
 	else
 		strbuf_add(w->out, p->id);
+}
+
+static void
+add_mention(struct fix_writer *w, const char *command, const char *end)
+{
+	strbuf_addf(w->out, MARK_MENTION "%.*s", (int)(end - command) - MARK_LEN,
+		    command + MARK_LEN);
+}
+
+/* Names a step that was given by its first words, because its problem can have other steps too. */
+static void
+add_opening(struct fix_writer *w, const char *step, const char *end)
+{
+	const char *s = step;
+
+	while (s < end &&
+	       !(*s == ' ' && (s - step >= OPENING || str_starts(s + 1, MARK_HARMFUL)))) {
+		const char *next = marks_skip(s);
+
+		if (marks_at_command(s))
+			add_mention(w, s, next);
+		else
+			strbuf_add_len(w->out, s, (size_t)(next - s));
+		s = next;
+	}
+	strbuf_add(w->out, s < end ? " ..." AS_ABOVE : AS_ABOVE);
+	w->hides_harmless |=
+	    has_mark(step, end, MARK_COMMAND) && !has_mark(step, end, MARK_HARMFUL);
 }
 
 /*
@@ -74,8 +103,8 @@ add_step(struct fix_writer *w, const char *s, const char *end)
 		has_new |=
 		    is_command && note_given(w, &w->fixes->commands, s, (size_t)(next - s)) == NULL;
 		if (is_command && !has_new) {
-			strbuf_addf(w->out, MARK_MENTION "%.*s (as above)",
-				    (int)(next - s) - MARK_LEN, s + MARK_LEN);
+			add_mention(w, s, next);
+			strbuf_add(w->out, AS_ABOVE);
 			w->hides_harmless = true;
 		} else {
 			strbuf_add_len(w->out, s, (size_t)(next - s));
@@ -84,30 +113,36 @@ add_step(struct fix_writer *w, const char *s, const char *end)
 	strbuf_add_len(w->out, s, (size_t)(end - s));
 }
 
+/* A short text without a command is no longer than a reference to it. */
+static bool
+is_worth_folding(const char *text, size_t len)
+{
+	return len > OPENING || has_mark(text, text + len, MARK_END);
+}
+
 static void
 add_new_steps(struct fix_writer *w)
 {
-	const struct daosctl_health_problem *named = NULL; /* by the step before */
-	const char                          *fix   = w->problem->fix;
+	const char                          *fix = w->problem->fix ?: "";
+	const struct daosctl_health_problem *same =
+	    note_given(w, &w->fixes->whole, fix, strlen(fix));
 
+	if (same != NULL && is_worth_folding(fix, strlen(fix))) {
+		add_reference(w, same);
+		return;
+	}
 	for (const char *step = fix, *next; step != NULL; step = next) {
 		const char *mark = strstr(step, MARK_OR), *end = mark ?: strchr(step, '\0');
-		const char *first                            = mark != NULL ? "first" : "the same";
-		size_t      len                              = step_length(step, end);
-		const struct daosctl_health_problem *earlier = NULL;
+		size_t      len = step_length(step, end);
 
-		if (len > SHORT_STEP || has_mark(step, end, MARK_END))
-			earlier = note_given(w, &w->fixes->steps, step, len);
 		next = mark != NULL ? mark + MARK_LEN : NULL;
 		if (step != fix)
 			strbuf_add(w->out, MARK_OR);
-		if (earlier == NULL)
+		if (is_worth_folding(step, len) &&
+		    note_given(w, &w->fixes->steps, step, len) != NULL)
+			add_opening(w, step, step + len);
+		else
 			add_step(w, step, end);
-		else if (earlier != named)
-			add_reference(w, step != fix ? "otherwise" : first, earlier);
-		w->hides_harmless |= earlier != NULL && has_mark(step, end, MARK_COMMAND) &&
-				     !has_mark(step, end, MARK_HARMFUL);
-		named = earlier;
 	}
 }
 
@@ -130,6 +165,7 @@ dmg_fixes_add(struct dmg_fixes *fixes, const struct diag_layout *layout, size_t 
 void
 dmg_fixes_fini(struct dmg_fixes *fixes)
 {
+	vec_fini(&fixes->whole.list);
 	vec_fini(&fixes->steps.list);
 	vec_fini(&fixes->commands.list);
 }

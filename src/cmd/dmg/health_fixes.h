@@ -19,13 +19,12 @@ struct dmg_given {
 struct dmg_fixes {
 	const struct daosctl_health_report *report;
 	bool                                in_full; /* repeat the steps that were given */
-	struct dmg_given                    steps, commands;
+	struct dmg_given                    whole, steps, commands;
 };
 
 /*
- * Appends the fix of a problem. In place of a step that an earlier call has given, it names that
- * call's problem, and a command that has had a line stays in its sentence. If the problem has a
- * cause, no command of it that destroys or stops stands out.
+ * Appends the fix of a problem. It only refers to a fix, a step or a command that an earlier call
+ * has given. If the problem has a cause, no command of it that destroys or stops stands out.
  */
 void dmg_fixes_add(struct dmg_fixes *fixes, const struct diag_layout *layout, size_t index);
 void dmg_fixes_fini(struct dmg_fixes *fixes);

@@ -6,9 +6,10 @@
 
 #include <cmocka.h>
 
-#define EXIT    CMD("dmg system maintenance exit h1")
-#define QUERY   CMD("dmg system query")
-#define EXCLUDE CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks 1")
+#define EXIT      CMD("dmg system maintenance exit h1")
+#define QUERY     CMD("dmg system query")
+#define EXCLUDE   CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks 1")
+#define LONG_STEP "check that the storage of these hosts is mounted, and mount it"
 
 struct cli_app;
 int    __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv);
@@ -40,8 +41,18 @@ expect(const char *first, const char *second_id, const char *second, const char 
 static void
 a_reference_names_one_problem(void **state)
 {
-	expect(EXIT, "B", EXIT, "  Fix: the same as for A\n");
-	expect(EXIT, "A", EXIT, "  Fix: the same as for A (ranks 1)\n");
+	expect(EXIT, "B", EXIT, "  Fix: the same as above for A\n");
+	expect(EXIT, "A", EXIT, "  Fix: the same as above for A (ranks 1)\n");
+}
+
+static void
+a_shared_step_does_not_refer_to_the_other_steps(void **state)
+{
+	expect(LONG_STEP "; " MARK_OR EXIT, "B", LONG_STEP "; " MARK_OR QUERY,
+	       "  Fix: check that the storage of these hosts is ... (as above)\n"
+	       "    dmg system query\n");
+	expect(QUERY "; " MARK_OR "if it is gone: " EXCLUDE, "B", "if it is gone: " EXCLUDE,
+	       "  Fix: if it is gone: ... (as above)\n");
 }
 
 static void
@@ -75,7 +86,8 @@ no_harmful_command_stands_out_in_place_of_a_given_one(void **state)
 	       "  Fix: dmg system maintenance exit h1 (as above); then: "
 	       "dmg system exclude --ranks 1\n");
 	expect(EXIT, "B", "if it is gone: " EXCLUDE "; " MARK_OR EXIT,
-	       "  Fix: if it is gone: dmg system exclude --ranks 1\n  otherwise as for A\n");
+	       "  Fix: if it is gone: dmg system exclude --ranks 1\n"
+	       "  dmg system maintenance exit h1 (as above)\n");
 }
 
 int
@@ -83,6 +95,7 @@ __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 {
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_reference_names_one_problem),
+	    cmocka_unit_test(a_shared_step_does_not_refer_to_the_other_steps),
 	    cmocka_unit_test(a_command_has_one_line_whatever_the_words),
 	    cmocka_unit_test(a_command_that_must_follow_a_new_one_keeps_its_line),
 	    cmocka_unit_test(a_command_that_had_no_line_gets_one),
