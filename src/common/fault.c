@@ -160,6 +160,8 @@ add_quoted(char *buf, size_t size, const char *text)
 
 	n += (size_t)snprintf(buf + n, size - n, "\"");
 	for (; *text != '\0' && n + 1 < size; text++) {
+		if (marks_at(text) && n + MARK_LEN >= size)
+			return;
 		quote_char((unsigned char)*text, one);
 		n += (size_t)snprintf(buf + n, size - n, "%s", one);
 	}

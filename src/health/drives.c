@@ -366,9 +366,9 @@ summarize(const Health__FaultyDevice *d, char summary[HEALTH_TEXT_SIZE])
 				 "has failed"
 			       : "");
 	}
-	(void)snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s", name_of(d),
-		       d->unplugged ? "unplugged" : "faulty", details.len > 0 ? ": " : "",
-		       strbuf_str(&details));
+	(void)marks_snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s", name_of(d),
+			     d->unplugged ? "unplugged" : "faulty", details.len > 0 ? ": " : "",
+			     strbuf_str(&details));
 }
 
 void

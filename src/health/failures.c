@@ -51,11 +51,11 @@ health_check_failures(struct health_run *run, const Health__Host *host)
 		if (kind >= ARRAY_SIZE(kinds) || kinds[kind].fix.text == NULL ||
 		    (kinds[kind].of_replica && host->role == HEALTH__HOST__ROLE__MEMBER))
 			continue;
-		(void)snprintf(summary, sizeof(summary), "%s%s",
-			       kind == HEALTH__SERVER_FAILURE__KIND__REEXEC
-				   ? "the latest reexec failed: "
-				   : "",
-			       facts->failures[i]->text);
+		(void)marks_snprintf(summary, sizeof(summary), "%s%s",
+				     kind == HEALTH__SERVER_FAILURE__KIND__REEXEC
+					 ? "the latest reexec failed: "
+					 : "",
+				     facts->failures[i]->text);
 		health_add(
 		    run, kinds[kind].check,
 		    (struct health_finding){.summary = summary,

@@ -59,7 +59,7 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 	char own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
 	bool is_contested = health_database_is_contested(run);
 
-	(void)snprintf(
+	(void)marks_snprintf(
 	    summary, sizeof(summary),
 	    "these hosts follow %sdatabase %s, and take no orders from database %s at %s",
 	    is_contested ? "" : "the earlier ", db_ref_text(followed(host), theirs),

@@ -80,6 +80,9 @@ struct health_finding {
 #define HEALTH_FIX_MOUNT                                                                           \
 	"check that the storage of control_metadata, or without that key of scm_mount, is "        \
 	"mounted; after mounting it, " HEALTH_FIX_RESTART
+#define HEALTH_FIX_REPLACE                                                                         \
+	"Only if that storage is lost for good, follow \"Replace a rank\" in docs/repair.md, one " \
+	"host at a time; its last step is: " HARM_STORAGE_FORMAT_REPLACE
 
 void health_shared_loss_free(struct health_shared_loss *shared);
 

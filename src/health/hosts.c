@@ -62,9 +62,9 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 	if (engine->rank != DAOS_RANK_NIL || engine->refused || !run->facts->has_database)
 		return;
 	(void)snprintf(name, sizeof(name), "engine %u", engine->index);
-	(void)snprintf(summary, sizeof(summary), "%s %s%s%s", name,
-		       unformatted ? "is not formatted" : "has not joined",
-		       str_empty(engine->cause) ? "" : ": ", engine->cause);
+	(void)marks_snprintf(summary, sizeof(summary), "%s %s%s%s", name,
+			     unformatted ? "is not formatted" : "has not joined",
+			     str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (engine->erased && lacks_rank)
 		fix =
 		    FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
@@ -73,9 +73,8 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,
-		    FIXES(STEP(MOUNT_STORAGE, "these hosts have had ranks: " HEALTH_FIX_MOUNT),
-			  STEP(REPLACE_RANKS, "Only if that storage is lost for good, follow "
-					      "\"Replace a rank\" in docs/repair.md")));
+		    FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+			  STEP(REPLACE_RANKS, HEALTH_FIX_REPLACE)));
 	else if (unformatted)
 		fix = FIX(FORMAT_HOSTS, "if the engine is new: " RUN_STORAGE_FORMAT);
 	health_add(run, HEALTH_ENGINE_WITHOUT_RANK,
@@ -98,8 +97,8 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 
 		if (error->timed_out)
 			continue; /* RANK_UNRESPONSIVE */
-		(void)snprintf(summary, sizeof(summary), "the engine did not list its devices: %s",
-			       error->cause);
+		(void)marks_snprintf(summary, sizeof(summary),
+				     "the engine did not list its devices: %s", error->cause);
 		health_add(
 		    run, HEALTH_DEVICE_UNCHECKED,
 		    (struct health_finding){.summary = summary,
@@ -117,8 +116,8 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 	for (size_t i = 0; i < facts->n_storage_errors; i++) {
 		const Health__EngineError *error = facts->storage_errors[i];
 
-		(void)snprintf(summary, sizeof(summary),
-			       "the file system of scm_mount has failed: %s", error->cause);
+		(void)marks_snprintf(summary, sizeof(summary),
+				     "the file system of scm_mount has failed: %s", error->cause);
 		health_add(
 		    run, HEALTH_STORAGE_FAILED,
 		    (struct health_finding){

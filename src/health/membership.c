@@ -50,9 +50,8 @@ fix_for_refused(const struct health_run *run, const Health__Host *host,
 		const Health__Engine *engine)
 {
 	if (is_member(run, host, engine))
-		return FIX(
-		    INSPECT,
-		    "remove the cause; then start the ranks as this says: " NAME_HEALTH_VERBOSE);
+		return FIX(INSPECT, "remove the cause if it remains; then start the ranks as this "
+				    "says: " NAME_HEALTH_VERBOSE);
 	if (count_taken_replicas(run, host) > 0)
 		return FIX(INSPECT, "see HOST_OTHER_SYSTEM");
 	if (health_find_rank(run, engine->rank) != NULL &&
@@ -73,8 +72,8 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 		if (!engine->refused || is_admin_excluded(run, host, engine))
 			continue;
 		(void)snprintf(name, sizeof(name), "engine %u", engine->index);
-		(void)snprintf(summary, sizeof(summary), "the join of %s was refused: %s", name,
-			       engine->cause);
+		(void)marks_snprintf(summary, sizeof(summary), "the join of %s was refused: %s",
+				     name, engine->cause);
 		health_add(run, HEALTH_ENGINE_REFUSED,
 			   (struct health_finding){.summary = summary,
 						   .host    = host,

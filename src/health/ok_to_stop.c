@@ -330,10 +330,10 @@ report_unknown_redundancy(struct health_run *run, const Health__Pool *pool)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
-	(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
-		       !str_eq(pool->state, "Ready") ? "it is being created"
-		       : str_empty(pool->error)      ? "no recent answer"
-						     : pool->error);
+	(void)marks_snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
+			     !str_eq(pool->state, "Ready") ? "it is being created"
+			     : str_empty(pool->error)      ? "no recent answer"
+							   : pool->error);
 	health_add_reason(run, "STOP_UNKNOWN",
 			  (struct health_finding){
 			      .summary = summary, .fix = FIX(INSPECT, RUN_HEALTH), .pool = pool});

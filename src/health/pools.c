@@ -420,11 +420,11 @@ check_rebuild(const struct pool_check *c)
 		    FIX(SET_SELF_HEAL, RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_REBUILD_START));
 		return;
 	}
-	(void)snprintf(summary, sizeof(summary), "%s%s%s",
-		       state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
-		       : error != 0 ? "the engine retries a rebuild that failed"
-				    : "a rebuild is running",
-		       error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
+	(void)marks_snprintf(summary, sizeof(summary), "%s%s%s",
+			     state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
+			     : error != 0 ? "the engine retries a rebuild that failed"
+					  : "a rebuild is running",
+			     error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
 	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
 	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
 	    !rank_set_empty(&c->loss.unrebuilt) && !c->pool->policy_overridden)
@@ -478,8 +478,8 @@ report_unchecked(const struct pool_check *c, enum health_kind kind, const char *
 {
 	char summary[HEALTH_TEXT_SIZE];
 
-	(void)snprintf(summary, sizeof(summary), "%s not checked: %s", what,
-		       str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
+	(void)marks_snprintf(summary, sizeof(summary), "%s not checked: %s", what,
+			     str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
 	report(c, HEALTH_POOL_UNCHECKED, kind, summary, NULL, FIX(INSPECT, RUN_POOL_QUERY));
 }
 

@@ -6,6 +6,7 @@
 
 #define START_TEXT RUN_START_RANKS
 #define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_HOSTS)
+#define FIX_CAUSE  FIX(START_RANKS, "remove the cause if it remains; then: " START_TEXT)
 
 static struct health_fix
 fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
@@ -42,9 +43,7 @@ explain_missing_engine(const struct health_run *run, const Health__Rank *rank, s
 	d->fix    = health_lost_storage_fix(
             run, health_rank_host(run, rank),
             FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-		     STEP(REPLACE_RANKS, "Only if that storage is lost for good, follow \"Replace a "
-					    "rank\" in docs/repair.md, one host at a time; its last step "
-					    "is: " HARM_STORAGE_FORMAT_REPLACE),
+		     STEP(REPLACE_RANKS, HEALTH_FIX_REPLACE),
 		     STEP(EXCLUDE_RANKS, "or to retire the ranks: " HARM_EXCLUDE_RANKS)));
 }
 
@@ -67,7 +66,7 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 		d->effect = HEALTH_EFFECT_OF_DRIVE;
 		d->fix    = FIX(INSPECT, "see DEVICE_FAULTY");
 	} else if (engine != NULL && engine->refused) {
-		d->fix = FIX(START_RANKS, "remove the cause; then: " START_TEXT);
+		d->fix = FIX_CAUSE;
 	} else if (health_rank_lacks_engine(run, rank)) {
 		explain_missing_engine(run, rank, d);
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
@@ -85,6 +84,8 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 		d->effect = HEALTH_EFFECT_WITHOUT_CAUSE; /* a maintenance stops it by command */
 		d->fix =
 		    FIX(EXIT_MAINTENANCE, "remove the cause; then: " RUN_MAINTENANCE_EXIT_HOSTS);
+	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED) {
+		d->fix = FIX_CAUSE;
 	} else if (joined && str_empty(d->detail)) {
 		d->detail = "the engine is not ready";
 	}
@@ -113,12 +114,12 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	} else {
 		explain_engine(run, rank, &d);
 	}
-	(void)snprintf(summary, sizeof(summary), "%s %s%s%s", joined ? "recorded as" : "in state",
-		       rank->state,
-		       str_empty(d.detail) ? ""
-		       : joined            ? ", but "
-					   : ": ",
-		       d.detail);
+	(void)marks_snprintf(summary, sizeof(summary), "%s %s%s%s",
+			     joined ? "recorded as" : "in state", rank->state,
+			     str_empty(d.detail) ? ""
+			     : joined            ? ", but "
+						 : ": ",
+			     d.detail);
 	health_add(run, d.check,
 		   (struct health_finding){.summary = summary,
 					   .fix     = d.fix,

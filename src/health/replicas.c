@@ -334,8 +334,8 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 			 .hosts = host->address),
 		    STEP(INSPECT, "Otherwise follow \"A lost superblock\" in docs/repair.md"));
 	}
-	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
-		       str_empty(cause) ? "" : ": ", cause);
+	(void)marks_snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
+			     str_empty(cause) ? "" : ": ", cause);
 	finding.summary = summary;
 	health_add(run, HEALTH_REPLICA_DOWN, finding);
 }

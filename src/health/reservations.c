@@ -175,9 +175,10 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 		    FIXES(STEP(ENTER_MAINTENANCE, "its ranks run again, so stop them before "
 						  "another reboot: " HARM_MAINTENANCE_ENTER_HOSTS),
 			  STEP(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_HOSTS));
-	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
-		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
-		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
+	(void)marks_snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s",
+			     describe_phase(r), end, r->owner, str_empty(r->reason) ? "" : ": ",
+			     r->reason,
+			     str_empty(r->error) ? "" : "; the last step failed: ", r->error);
 	health_add(run, HEALTH_HOST_MAINTENANCE, finding);
 	if (!overdue || reservation_keeps_data(r))
 		return;
@@ -380,8 +381,9 @@ check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
-	(void)snprintf(summary, sizeof(summary), "the rolling restart by %s has not finished%s%s",
-		       r->owner, str_empty(r->error) ? "" : ": ", r->error);
+	(void)marks_snprintf(summary, sizeof(summary),
+			     "the rolling restart by %s has not finished%s%s", r->owner,
+			     str_empty(r->error) ? "" : ": ", r->error);
 	health_add(
 	    run, HEALTH_ROLLING_RESTART,
 	    (struct health_finding){

@@ -571,7 +571,7 @@ offers() {
 	on 2 stop_server
 	on 3 stop_server
 	wait_until 20 offers MS_NO_QUORUM 'systemctl start daos_server'
-	[ "$(grep -c 'further steps must wait' "$BATS_TEST_TMPDIR/report")" = 1 ]
+	[ "$(grep -c 'further steps must wait.*hosts follow' "$BATS_TEST_TMPDIR/report")" = 1 ]
 	[[ $(tail -n 1 "$BATS_TEST_TMPDIR/report") == *'see dmg system health --verbose' ]]
 	[[ $(dmg system health --verbose) == *'blank system:'*'first start daos_server'* ]]
 	shows MS_NO_QUORUM
@@ -583,4 +583,36 @@ offers() {
 	dmg system erase
 	wait_until 20 offers SYSTEM_UNFORMATTED ''
 	grep -q 'to undo the erase' "$BATS_TEST_TMPDIR/report"
+}
+
+@test "a rank with damaged or missing storage gets one fix, which is not merely its start" {
+	new_hosts 2 1
+	on 1 start_server --auto-format
+	await_ranks 1
+	on 2 start_server --auto-format
+	await_ranks 2
+	dmg system stop --ranks 1
+	mv "$H/2/scm0/superblock" "$H/superblock"
+	echo 'a: [' >"$H/2/scm0/superblock"
+	run dmg system start --ranks 1
+	[ "$status" = 1 ]
+	names_cause() { [[ $(dmg system health --refresh) == *'is damaged'*'Fix: remove the cause'* ]]; }
+	wait_until 20 names_cause
+
+	on 2 stop_server
+	rm -r "$H/2/scm0"
+	on 2 start_server
+	lacks_storage() { offers RANK_NOT_JOINED '' && grep -q 'is not formatted' "$BATS_TEST_TMPDIR/report"; }
+	wait_until 20 lacks_storage
+	[ "$(grep -c 'after mounting it' "$BATS_TEST_TMPDIR/report")" = 1 ]
+	[ "$(grep -c 'Replace a rank' "$BATS_TEST_TMPDIR/report")" = 1 ]
+}
+
+@test "the error of a pool in the list keeps its fix" {
+	new_hosts_system 3
+	dmg pool create --scm-size 16MiB tank
+	on 2 stop_server
+	on 3 stop_server
+	advises_start() { [[ $(dmg pool list 2>&1) == *'ERROR: '*$'\n    systemctl start daos_server\n'* ]]; }
+	wait_until 20 advises_start
 }

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cli/table.h"
-#include "common/escape.h"
 #include "common/vec.h"
 #include "pool.h"
 #include "pool_values.h"
@@ -226,19 +225,19 @@ add_failure(const struct daosctl_pool *const *pools, size_t n, struct strbuf *ou
 	if (n > NAMES_SHOWN)
 		strbuf_addf(out, " and %zu more", n - NAMES_SHOWN);
 	strbuf_add(out, " unsuccessful, error: ");
-	escape_add(out, pools[0]->error);
-	strbuf_add_char(out, '\n');
+	strbuf_add(out, pools[0]->error);
 }
 
-/* One line for each error of pools that gave no answer; nothing when all did. */
+/* Reports each error of pools that gave no answer. Returns 0 when all did. */
 static int
-add_failures(const struct daosctl_pool_list *list, struct strbuf *out)
+report_failures(const struct daosctl_pool_list *list, struct cli_error *e)
 {
+	_cleanup_(strbuf_fini) struct strbuf         text   = STRBUF_INIT;
 	_cleanup_(freep) const struct daosctl_pool **failed = calloc(list->n + 1, sizeof(*failed));
 	size_t                                       n      = 0;
 
 	if (failed == NULL)
-		return -ENOMEM;
+		return cli_error_set(e, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < list->n; i++)
 		if (list->v[i].error != NULL)
 			failed[n++] = &list->v[i];
@@ -246,37 +245,32 @@ add_failures(const struct daosctl_pool_list *list, struct strbuf *out)
 	for (size_t first = 0, i = 1; i <= n; i++) {
 		if (i < n && str_eq(failed[i]->error, failed[first]->error))
 			continue;
-		add_failure(&failed[first], i - first, out);
+		strbuf_reset(&text);
+		add_failure(&failed[first], i - first, &text);
+		if (first == 0)
+			(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+		else
+			cli_error_add_reason(e, "%s", strbuf_str(&text));
 		first = i;
 	}
-	return strbuf_error(out);
+	return n > 0 ? -EREMOTEIO : 0;
 }
 
 static int
 print_list(struct cli_call *call, const struct daosctl_pool_list *list, const struct shown *s,
 	   bool verbose, struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf failures = STRBUF_INIT;
-	int                                  r        = add_failures(list, &failures);
-	char                                *lines;
+	int failed = report_failures(list, e), r = 0;
 
-	if (r < 0)
-		return cli_error_set(e, r, "out of memory");
 	if (!s->any)
 		cli_print(call, "No pools in system\n");
 	else if (s->list.n > 0)
 		r = verbose ? print_long(call, s, e) : print_short(call, s, e);
-	else if (failures.len == 0)
+	else if (failed == 0)
 		cli_print(call, "No pools with rebuild activity\n");
 	for (size_t i = 0; i < s->list.n; i++)
 		dmg_warn_pool_values(s->list.v[i]);
-	if (r != 0 || failures.len == 0)
-		return r;
-	lines = failures.s;
-	r     = cli_error_set(e, -EREMOTEIO, "%s", strsep(&lines, "\n"));
-	while (!str_empty(lines))
-		cli_error_add_reason(e, "%s", strsep(&lines, "\n"));
-	return r;
+	return r ?: failed;
 }
 
 /* With -r, pools whose rebuild does something or has done it; in text, pools that answered. */

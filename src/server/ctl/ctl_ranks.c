@@ -157,9 +157,9 @@ judge(struct rank_row *row)
 	 * deadline. */
 	if (state == HAR_STATE_STOPPED && (op->kind == START || op->kind == RESET_FORMAT) &&
 	    !har_instance_starts_again(row->i) && har_instance_last_error(row->i)[0] != '\0') {
-		(void)snprintf(msg, sizeof(msg), "%s%s%.400s", kinds[op->kind].failed,
-			       kinds[op->kind].failed[0] == '\0' ? "" : ": ",
-			       start_error(op->s, row->i));
+		(void)marks_snprintf(msg, sizeof(msg), "%s%s%s", kinds[op->kind].failed,
+				     kinds[op->kind].failed[0] == '\0' ? "" : ": ",
+				     start_error(op->s, row->i));
 		row_set(row, true, SYS_MEMBER_ERRORED, msg);
 	}
 	if (!row->done && state == HAR_STATE_STOPPED && op->s->host->stopping)

@@ -1411,6 +1411,23 @@ a_listed_replica_of_another_system_has_not_diverged(void **state)
 }
 
 static void
+a_long_cause_is_not_cut_within_a_mark(void **state)
+{
+	char cause[1100];
+
+	s.engines[79].state = HEALTH__ENGINE__STATE__FAILED;
+	s.engines[79].cause = cause;
+	s.ranks[79].state   = TEXT("errored");
+	for (int len = 700; len < 800; len++) {
+		(void)snprintf(cause, sizeof(cause), "%0*d" MARK_FIX "repair it", len, 0);
+		assert_string_equal(problems(), "RANK_NOT_JOINED");
+		assert_ptr_equal(strchr(report.problems.v[0].summary, MARK_PREFIX[0]),
+				 marks_find(report.problems.v[0].summary));
+	}
+	s.engines[79].cause = TEXT("");
+}
+
+static void
 a_refused_engine_is_an_error_unless_it_was_excluded(void **state)
 {
 	s.engines[79].state   = HEALTH__ENGINE__STATE__FAILED;
@@ -2111,6 +2128,7 @@ main(void)
 	    CASE(no_restore_is_advised_over_pools_or_beside_another_copy),
 	    CASE(no_boot_is_advised_for_a_rank_that_no_engine_has),
 	    CASE(a_pool_can_give_up_a_rank_that_is_no_member),
+	    CASE(a_long_cause_is_not_cut_within_a_mark),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
 	    CASE(no_format_is_advised_while_a_silent_replica_may_have_the_database),
