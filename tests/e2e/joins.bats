@@ -85,7 +85,7 @@ start_refused() {
 	new_hosts_system 2 1
 	private_hosts_file "$NET.1 host1" "$NET.2 host2"
 	write_control "'host[1-2]'"
-	named() { nsenter --mount -t "$HOST_NS" script -qec "stty cols 60; $DMG -o $H/conf/control.yml system $*" /dev/null </dev/null; }
+	named() { nsenter --target "$HOST_NS" --mount --root --wd script -qec "stty cols 60; $DMG -o $H/conf/control.yml system $*" /dev/null </dev/null; }
 	named query -v | grep -E "$NET.2:$PORT .* Joined +host2"
 	named replica list | grep -E "^$NET.1:$PORT .* host1"
 	named leader-query | grep -F "Current Leader: $NET.1:$PORT (host1)"
