@@ -42,6 +42,7 @@ format_free(struct srv_format *op)
 	free(op->saved);
 	if (op->s->format == op)
 		op->s->format = NULL;
+	srv_startup_continue(op->s);
 	free(op);
 }
 
@@ -322,6 +323,8 @@ proceed(void *arg)
 
 	if (r == 0 && s->host->stopping)
 		r = fault_plain(&op->f, -ESHUTDOWN, "nothing was changed: the server is stopping");
+	if (r == 0 && s->startup == SRV_STARTUP_PREPARING)
+		return;
 	if (r == 0)
 		r = har_watch_add(s->harness, state_changed, op, &op->watch);
 	if (r < 0) {
@@ -333,6 +336,13 @@ proceed(void *arg)
 					SIGKILL); /* it may have exited */
 	if (s->format == op)                      /* the last stop may have started it */
 		try_format(op);
+}
+
+void
+srv_format_continue(struct srv_ctl *s)
+{
+	if (s->format != NULL)
+		proceed(s->format);
 }
 
 /* ---- what is checked before anything is changed ---- */

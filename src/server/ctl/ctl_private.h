@@ -8,6 +8,13 @@
 #include "server/request/call.h"
 #include "storage/storage.h"
 
+/* What the first start of the engines waits for. */
+enum srv_startup {
+	SRV_STARTUP_IDLE,
+	SRV_STARTUP_PREPARING, /* the helper is at the drives, so a format waits too */
+	SRV_STARTUP_FORMATTING,
+};
+
 struct srv_ctl {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -24,6 +31,7 @@ struct srv_ctl {
 	loop_fn                  on_format;
 	void                    *arg;
 
+	enum srv_startup   startup;
 	struct srv_format *format;           /* the running one, or NULL */
 	VEC(struct srv_inquiry *) inquiries; /* of release.c */
 	struct srv_links links;              /* of the drives, as last seen */
@@ -31,6 +39,10 @@ struct srv_ctl {
 
 /* Formats what needs it, without a caller (--auto-format); then starts the engines. */
 void srv_auto_format(struct srv_ctl *s);
+/* Continues a format that has waited for the preparation of the drives. */
+void srv_format_continue(struct srv_ctl *s);
+/* Continues a first start that has waited for a format. */
+void srv_startup_continue(struct srv_ctl *s);
 
 /* ---- handlers ---- */
 void srv_collect_log(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -30,12 +30,20 @@ has_bdevs(const struct cfg_server *cfg)
 static void
 begin(struct srv_ctl *s)
 {
-	if (s->host->stopping)
+	s->startup = s->format != NULL ? SRV_STARTUP_FORMATTING : SRV_STARTUP_IDLE;
+	if (s->host->stopping || s->format != NULL)
 		return;
 	if (s->auto_format && s->cfg->n_engines > 0)
 		srv_auto_format(s);
 	else
 		har_harness_start(s->harness);
+}
+
+void
+srv_startup_continue(struct srv_ctl *s)
+{
+	if (s->startup == SRV_STARTUP_FORMATTING)
+		begin(s);
 }
 
 /* Before anything needs the hugepages that killed engines still hold. */
@@ -73,6 +81,7 @@ prepare_done(void *arg)
 		log_error("NVMe drives are not prepared: %s",
 			  p->f.set ? fault_format(&p->f, text, sizeof(text)) : strerror(-p->err));
 	begin(p->s);
+	srv_format_continue(p->s);
 	free(p);
 }
 
@@ -101,7 +110,8 @@ srv_start_engines(struct srv_ctl *s)
 	struct preparation *p = select_driver(s) ? calloc(1, sizeof(*p)) : NULL;
 
 	if (p != NULL) {
-		p->s = s;
+		p->s       = s;
+		s->startup = SRV_STARTUP_PREPARING;
 		if (loop_job_submit(s->loop, prepare_work, prepare_done, p) == 0)
 			return;
 		free(p);
