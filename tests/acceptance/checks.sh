@@ -2,6 +2,7 @@
 # shellcheck shell=bash disable=SC2016,SC2154 # remote commands; the variables of run
 
 declare -A host_at # the named host that has an address
+other_hosts=()     # those that do not run this script
 erased_pool=none
 
 refuse() { die "nothing was changed: $*"; }
@@ -37,22 +38,35 @@ check_server() {
 	on -n "$1" 'daos_server reexec --help >/dev/null &&
 		[ "$(command -v daos_server)" -ef "/proc/$(systemctl show --property MainPID --value daos_server)/exe" ]' ||
 		refuse "on $1, the service and the command daos_server must be the same program of this project: see daos_switch status"
-	on "$1" config=$active_config bash <<<"$(declare -f has_upstream_engine); has_upstream_engine" ||
+	on "$1" config="$active_config" bash <<<"$(declare -f has_upstream_engine); has_upstream_engine" ||
 		refuse "$1 would not run upstream's engine: install it, or set engine_path"
+	on -n "$1" '! grep -qF -e --auto-format "/proc/$(systemctl show --property MainPID --value daos_server)/cmdline"' ||
+		refuse "start the server of $1 without --auto-format"
 	addresses=$(on -n "$1" ip -o -4 address show scope global | awk '{ sub("/.*", "", $4); print $4 }')
 	for address in $addresses; do
 		host_at[$address]=$1
 	done
 }
 
+# Which host reboots depends on the leader after the format, so each must be able to.
+check_reboot() {
+	local id
+	id=$(boot_id "$1") || refuse "cannot tell whether $1 is the host of this script"
+	[ "$id" != "$(</proc/sys/kernel/random/boot_id)" ] || return 0
+	# The exit status would also accept enabled-runtime, which a reboot undoes.
+	on -n "$1" '[ "$(systemctl is-enabled daos_server)" = enabled ]' ||
+		refuse "the server of $1 would not start after a reboot: run systemctl enable daos_server there"
+	other_hosts+=("$1")
+}
+
 # check_system_of HOST: all replicas and members that this host knows must be named. The hosts may be of several systems.
 check_system_of() {
 	local control=$work/one.yml known name address
 	control_config "$1" >"$control"
-	known=$(on -n "$1" cat $active_config | sed -n '/^mgmt_svc_replicas:/,/^[a-z]/s/^ *- *//p' | tr -d "\"'")
+	known=$(on -n "$1" cat "$active_config" | sed -n '/^mgmt_svc_replicas:/,/^[a-z]/s/^ *- *//p' | tr -d "\"'")
 	[ -n "$known" ] || refuse "$active_config on $1 names no replicas"
 	require_named "$1" "$known"
-	if dmg -j system query >"$work/members" 2>&1; then
+	if dmg -j system query >"$work/members" 2>/dev/null || grep -q 'no engine has joined' "$work/members"; then
 		known=$(jq -r '.response.members[]?.addr' "$work/members" && query '.replicas[]' system leader-query) ||
 			refuse "cannot tell which hosts the system of $1 has: see dmg system health"
 		require_named "$1" "$known"
@@ -89,6 +103,7 @@ check_and_list() {
 	check_this_host
 	for host in "${hosts[@]}"; do
 		check_server "$host"
+		check_reboot "$host"
 	done
 	for host in "${hosts[@]}"; do
 		[[ " ${host_at[*]} " == *" $host "* ]] || refuse "--erase names $host twice, or that host has no network address of its own"
@@ -97,6 +112,8 @@ check_and_list() {
 		check_system_of "$host"
 	done
 	[ ${#hosts[@]} -ge 3 ] || refuse "the test needs at least three servers"
+	[ ${#other_hosts[@]} -ge 2 ] || refuse "the test reboots a server, so at least two must not share the kernel of this host"
+	say "One of these hosts will reboot: ${other_hosts[*]}"
 	say "Pools that will be erased: $erased_pool"
 	say "Storage that will be erased:"
 	for host in "${hosts[@]}"; do # a running system refuses the plan for all its hosts at once

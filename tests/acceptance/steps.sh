@@ -6,10 +6,14 @@
 # Clients name the pool by its UUID, so an agent of another system cannot lead them to a pool with the same label.
 pool() { cat "$work/pool"; }
 
-verify() {
+compare_file() {
 	rm -f "$work/copy"
 	daos filesystem copy --src "daos://$(pool)/files/value" --dst "$work/copy"
 	cmp "$work/value" "$work/copy"
+}
+
+verify() {
+	compare_file
 	query '.disabled_targets == 0' pool query "$(pool)"
 }
 
@@ -38,10 +42,27 @@ under_load() {
 
 # ---- steps ----
 
+# skip REASON: ends the step, which does not count as passed.
+skip() {
+	echo "$1" >"$work/skipped"
+	exit 0
+}
+
+# Neither the host of this script nor the leader, which may be the only replica.
+spare_host() {
+	local leader
+	leader=$(leader)
+	printf '%s\n' "${other_hosts[@]}" | grep -vxF "$leader" | tail -n 1
+}
+
+is_reported() { [[ " $(health) " == *" $1 "* ]]; }
+
 step_format() {
 	local addresses address
 	if dmg system query; then
 		dmg system stop --force
+		dmg system erase
+	elif dmg system leader-query; then # formatted, but no engine has joined
 		dmg system erase
 	fi
 	dmg storage format --force --wait
@@ -70,11 +91,9 @@ reexec() {
 }
 step_reexec() { under_load reexec; }
 
-# Not on the leader, which may be the only replica.
 step_maintenance() {
-	local host=${hosts[-1]} leader before
-	leader=$(leader)
-	[ "$host" != "$leader" ] || host=${hosts[0]}
+	local host before
+	host=$(spare_host)
 	before=$(members)
 	dmg system maintenance enter "$host" --reason acceptance
 	on "$host" systemctl restart daos_server
@@ -84,12 +103,115 @@ step_maintenance() {
 	verify
 }
 
-crash_is_reported() { [[ $(health) == *SERVER_CRASHED* ]]; }
+# has_booted HOST FORMER_BOOT_ID
+has_booted() {
+	local id
+	id=$(boot_id "$1") && [ "$id" != "$2" ]
+}
+
+reboot_host() {
+	local before start=$SECONDS
+	before=$(boot_id "$1")
+	on "$1" systemctl reboot || [ $? = 255 ] # the shutdown may close the connection first
+	within 1800 has_booted "$1" "$before"
+	eventually on "$1" systemctl --quiet is-active daos_server
+	printf '; server back after %s s' $((SECONDS - start)) >>"$work/figures"
+}
+
+# A hold has a condition if the pools of the host are only on a ramdisk.
+step_reboot() {
+	local host conditions ranks='.members | map([.rank, .addr]) | sort | tojson' before
+	host=$(spare_host)
+	before=$(query "$ranks" system query)
+	conditions=$(query '.conditions | length' system maintenance enter "$host" --reason acceptance)
+	if [ "$conditions" = 0 ]; then
+		printf '; held' >"$work/figures"
+		reboot_host "$host"
+	else
+		printf '; drained, because a reboot erases the pools on its ramdisk' >"$work/figures"
+		dmg system maintenance exit "$host"
+		dmg system maintenance enter "$host" --drain --reason acceptance
+		reboot_host "$host"
+		dmg storage format --replace -l "$host" --wait
+	fi
+	dmg system maintenance exit "$host"
+	all_joined
+	[ "$(query "$ranks" system query)" = "$before" ]
+	verify
+}
+
+pool_state() { query "$1" pool query --health-only "$(pool)"; }
+
+# await_rebuild CONDITION: until the pool meets that jq condition and has all its redundancy.
+await_rebuild() {
+	eventually pool_state "($1)"' and .rebuild.state == "done" and (.rebuild.degraded | not)'
+	pool_state '.rebuild.status == 0'
+}
+
+# survives CONDITION: the pool excludes targets, rebuilds their data, and has the file without them.
+# The engine's counts of rebuilt objects and records tell nothing: its clean-up after a rebuild resets them.
+survives() {
+	local start=$SECONDS
+	await_rebuild "$1"
+	pool_state '"; \(.disabled_targets) of \(.total_targets) targets excluded and rebuilt after '$((SECONDS - start))' s"' >"$work/figures"
+	compare_file
+}
+
+becomes_whole() {
+	await_rebuild '.disabled_targets == 0'
+	all_joined
+	verify
+	dmg pool acknowledge "$(pool)"
+}
+
+# Nothing excludes the rank by hand: the other engines must notice its death.
+step_rebuild() {
+	local host rank
+	host=$(spare_host)
+	rank=$(query '.members[0].rank' system query --rank-hosts "$host")
+	dmg system stop --force --ranks "$rank"
+	survives ".disabled_ranks == [$rank]"
+	dmg system start --ranks "$rank" --wait
+	dmg system reintegrate --ranks "$rank"
+	becomes_whole
+}
+
+# drives HOST FILTER: applies the filter to the list of the host's drives.
+drives() { query "[.host_storage_map[]?.storage.smd_info.devices[]?] | $2" storage query list-devices -l "$1"; }
+# drive_is HOST UUID STATE
+drive_is() { drives "$1" "any(.uuid == \"$2\" and .ctrlr.dev_state == \"$3\")"; }
+
+# Prints the UUID and the number of targets of a data drive, or an empty line. An engine ends when its SysXS drive is faulty.
+# Without MD-on-SSD, drives have no roles.
+data_drive() {
+	drives "$1" 'map(select(.ctrlr.dev_state == "NORMAL" and (.has_sys_xs | not) and (.tgt_ids | length > 0) and
+		(.role_bits == 0 or (.roles | contains("data")))) | "\(.uuid) \(.tgt_ids | unique | length)") | first // ""'
+}
+
+step_drive() {
+	local host drive uuid targets before
+	for host in "${hosts[@]}"; do
+		drive=$(data_drive "$host")
+		[ -z "$drive" ] || break
+	done
+	[ -n "$drive" ] || skip "no engine uses a data drive that is not its SysXS drive"
+	read -r uuid targets <<<"$drive"
+	before=$(members)
+	dmg storage set nvme-faulty -l "$host" --uuid "$uuid" --force
+	survives ".disabled_targets == $targets"
+	drive_is "$host" "$uuid" EVICTED
+	eventually is_reported DEVICE_FAULTY
+	dmg storage replace nvme -l "$host" --old-uuid "$uuid" --new-uuid "$uuid"
+	becomes_whole
+	drive_is "$host" "$uuid" NORMAL
+	[ "$(members)" = "$before" ]
+}
+
 crash() {
 	local leader
 	leader=$(leader)
 	on "$leader" systemctl kill --kill-who main --signal ABRT daos_server
-	eventually crash_is_reported
+	eventually is_reported SERVER_CRASHED
 	eventually dmg system set-attr acceptance:crashed
 }
 step_crash() { under_load crash; }
