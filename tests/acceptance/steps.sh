@@ -62,7 +62,7 @@ step_format() {
 	if dmg system query; then
 		dmg system stop --force
 		dmg system erase
-	elif dmg system leader-query; then # formatted, but no engine has joined
+	elif [[ $(dmg system query 2>&1) == *'no engine has joined'* ]]; then
 		dmg system erase
 	fi
 	dmg storage format --force --wait
