@@ -6,7 +6,6 @@
 
 #define START_TEXT RUN_START_RANKS
 #define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_HOSTS)
-#define FIX_CAUSE  FIX(START_RANKS, "remove the cause if it remains; then: " START_TEXT)
 
 static struct health_fix
 fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
@@ -53,6 +52,7 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 {
 	const Health__Engine *engine = health_rank_engine(run, rank);
 	bool                  joined = str_eq(rank->state, "joined");
+	bool failed = engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED;
 
 	d->detail = engine != NULL ? engine->cause : "";
 	if (!str_empty(rank->other_uuid)) {
@@ -65,8 +65,9 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 	} else if (health_drive_stops_rank(run, rank->rank)) {
 		d->effect = HEALTH_EFFECT_OF_DRIVE;
 		d->fix    = FIX(INSPECT, "see DEVICE_FAULTY");
-	} else if (engine != NULL && engine->refused) {
-		d->fix = FIX_CAUSE;
+	} else if ((engine != NULL && engine->refused) ||
+		   (failed && !rank_set_has(&run->maintained_ranks, rank->rank))) {
+		d->fix = FIX(START_RANKS, "remove the cause if it remains; then: " START_TEXT);
 	} else if (health_rank_lacks_engine(run, rank)) {
 		explain_missing_engine(run, rank, d);
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
@@ -79,13 +80,10 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 			       "If it lasts, check that the other hosts can reach the engine's "
 			       "fabric_iface; then kill the engine and start it again: " HARM_STOP
 			       "; " START_TEXT));
-	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED &&
-		   rank_set_has(&run->maintained_ranks, rank->rank)) {
+	} else if (failed) {
 		d->effect = HEALTH_EFFECT_WITHOUT_CAUSE; /* a maintenance stops it by command */
 		d->fix =
 		    FIX(EXIT_MAINTENANCE, "remove the cause; then: " RUN_MAINTENANCE_EXIT_HOSTS);
-	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED) {
-		d->fix = FIX_CAUSE;
 	} else if (joined && str_empty(d->detail)) {
 		d->detail = "the engine is not ready";
 	}
