@@ -279,6 +279,27 @@ sys_db_join(struct sys_db *db, const struct sys_join_req *reqs, size_t n, sys_jo
 	return sys_db_submit_take(db, &j->op);
 }
 
+static void
+find_incarnation(const struct sys_op *op, uint32_t rank, uint64_t *ret)
+{
+	const struct join_op *j = (const struct join_op *)op;
+
+	for (size_t i = 0; op != NULL && op->type == &join_type && i < j->n; i++)
+		if (j->reqs[i].rank == rank)
+			*ret = j->reqs[i].incarnation;
+}
+
+uint64_t
+sys_db_pending_incarnation(const struct sys_db *db, uint32_t rank)
+{
+	uint64_t incarnation = 0;
+
+	find_incarnation(db->running, rank, &incarnation);
+	for (const struct sys_op *op = db->head; op != NULL; op = op->next)
+		find_incarnation(op, rank, &incarnation);
+	return incarnation;
+}
+
 /* ---- results ---- */
 
 struct results_op {

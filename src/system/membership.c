@@ -10,6 +10,13 @@
 #include "common/str.h"
 #include "common/version.h"
 
+static bool
+is_current(const struct sys_rank_result *r, const struct sys_member *m)
+{
+	return !r->dated || r->incarnation == m->incarnation ||
+	       (r->pending_incarnation != 0 && r->pending_incarnation == m->incarnation);
+}
+
 int
 sys_results_check(const struct sys_members *ms, const struct sys_rank_result *r, size_t n,
 		  bool update_on_fail, bool *ret_apply, struct fault *f)
@@ -29,8 +36,7 @@ sys_results_check(const struct sys_members *ms, const struct sys_rank_result *r,
 					   " has conflicting state '%s'",
 					   r[i].rank, name != NULL ? name : "?");
 		}
-		ret_apply[i] = (!r[i].errored || update_on_fail) &&
-			       (!r[i].dated || r[i].incarnation == m->incarnation) &&
+		ret_apply[i] = (!r[i].errored || update_on_fail) && is_current(&r[i], m) &&
 			       sys_member_may_change(m->state, r[i].state);
 	}
 	return 0;

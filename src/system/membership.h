@@ -103,8 +103,9 @@ struct sys_rank_result {
 	bool                  errored;
 	enum sys_member_state state; /* errored: SYS_MEMBER_ERRORED or SYS_MEMBER_UNRESPONSIVE */
 	const char           *msg;   /* NULL or borrowed */
-	bool                  dated; /* it is left out unless the member still has this incarnation */
+	bool                  dated; /* it is left out unless the member has one of these two */
 	uint64_t              incarnation;
+	uint64_t              pending_incarnation; /* 0: none; see sys_db_pending_incarnation() */
 };
 
 /*

@@ -213,6 +213,8 @@ typedef void (*sys_event_cb)(int err, const struct fault *f, enum sys_event_verd
  */
 int sys_db_join(struct sys_db *db, const struct sys_join_req *reqs, size_t n, sys_join_cb cb,
 		void *arg);
+/* The incarnation in the rank's last join that is submitted but not finished, or 0. It may be refused. */
+uint64_t sys_db_pending_incarnation(const struct sys_db *db, uint32_t rank);
 /*
  * Stores the results of an operation on ranks (sys_results_check() decides which). Results are
  * copied.

@@ -24,7 +24,10 @@ find_run(const struct srv_rank_results *r, uint32_t rank)
 		       sizeof(*r->runs.v), compare_runs);
 }
 
-/* An answer also covers an engine that joined after the request was sent. Silence does not. */
+/*
+ * An answer also covers an engine that joined after the request was sent, even if that join is not
+ * committed yet. Silence does not.
+ */
 static void
 note_run(uint32_t rank, void *arg)
 {
@@ -33,8 +36,10 @@ note_run(uint32_t rank, void *arg)
 	const struct sys_member *m   = db != NULL ? sys_db_member(db, rank) : NULL;
 	struct srv_rank_run     *run = find_run(r, rank);
 
-	if (m != NULL && run != NULL)
-		run->incarnation = m->incarnation;
+	if (m == NULL || run == NULL)
+		return;
+	run->incarnation         = m->incarnation;
+	run->pending_incarnation = sys_db_pending_incarnation(db, rank);
 }
 
 int
@@ -118,8 +123,11 @@ srv_rank_results_store(const struct srv_rank_results *r, struct sys_db *db, bool
 
 		*row = (struct sys_rank_result){
 		    .rank = from->rank, .errored = from->errored, .msg = from->msg};
-		row->dated       = run != NULL;
-		row->incarnation = run != NULL ? run->incarnation : 0;
+		if (run != NULL) {
+			row->dated               = true;
+			row->incarnation         = run->incarnation;
+			row->pending_incarnation = run->pending_incarnation;
+		}
 		if (sys_member_state_parse(from->state, &row->state) < 0)
 			row->state = from->errored ? SYS_MEMBER_ERRORED : SYS_MEMBER_UNKNOWN;
 		if (row->state == SYS_MEMBER_UNKNOWN)

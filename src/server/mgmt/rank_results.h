@@ -22,6 +22,7 @@ struct srv_rank_result {
 struct srv_rank_run {
 	uint32_t rank;
 	uint64_t incarnation;
+	uint64_t pending_incarnation;
 };
 
 struct srv_db;

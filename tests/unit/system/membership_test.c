@@ -73,6 +73,9 @@ results(void **state)
 	    {{2, false, J, NULL}, true, -ENOENT, false},
 	    {{5, false, S, NULL, true, 10}, true, 0, true},
 	    {{5, false, S, NULL, true, 9}, true, 0, false}, /* it has joined again */
+	    {{5, false, S, NULL, true, 9, 10}, true, 0, true},  /* that join was pending */
+	    {{5, false, S, NULL, true, 10, 11}, true, 0, true}, /* the pending one was refused */
+	    {{5, false, S, NULL, true, 8, 9}, true, 0, false},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

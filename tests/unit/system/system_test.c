@@ -247,6 +247,39 @@ join(struct fixture *x, unsigned first, unsigned n, uint32_t rank)
 }
 
 static void
+stop_covers_a_pending_join(void **state)
+{
+	struct fixture        *x = *state;
+	char                   uuid[64];
+	struct sys_join_req    again = {.uuid         = uuid,
+					.addr         = "10.0.0.1:10001",
+					.uri          = "ofi+tcp://10.0.0.1:31416",
+					.fault_domain = "/host0",
+					.nctxs        = 1,
+					.incarnation  = 101};
+	struct sys_rank_result stop  = {
+	     .state = SYS_MEMBER_STOPPED, .dated = true, .incarnation = 100};
+	unsigned before;
+
+	join(x, 0, 1, 0);
+	before = x->answers;
+	uuid_of(0, uuid, sizeof(uuid));
+	assert_int_equal(sys_db_join(x->db, &again, 1, on_join, x), 0);
+	assert_int_equal(sys_db_pending_incarnation(x->db, 1), 0);
+	while (sys_db_member(x->db, 0)->incarnation == 100 && x->answers == before) {
+		stop.pending_incarnation = sys_db_pending_incarnation(x->db, 0);
+		assert_int_equal(stop.pending_incarnation, 101); /* queued, then in the log */
+		(void)loop_run_once(x->l, true);
+	}
+	run_until(x->l, x->answers > before);
+	assert_int_equal(sys_db_member(x->db, 0)->incarnation, 101);
+	assert_int_equal(sys_db_pending_incarnation(x->db, 0), 0);
+
+	wait_answer(x, sys_db_update_members(x->db, &stop, 1, false, on_done, x));
+	assert_int_equal(sys_db_member(x->db, 0)->state, SYS_MEMBER_STOPPED);
+}
+
+static void
 batch_is_one_entry_and_one_map_version(void **state)
 {
 	struct fixture    *x = *state;
@@ -916,6 +949,7 @@ main(void)
 {
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
 	const struct CMUnitTest tests[] = {
+	    CASE(stop_covers_a_pending_join),
 	    CASE(batch_is_one_entry_and_one_map_version),
 	    CASE(repeated_join_gets_its_first_answer),
 	    CASE(refusal_in_a_batch_harms_no_other),
