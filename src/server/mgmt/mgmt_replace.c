@@ -34,10 +34,11 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 
 	if (failed != NULL && !srv_pools_can_be_asked(c->pools))
 		r = fault_set(&f, FAULT_SERVER_DATA_PLANE_NOT_STARTED, SRV_TEXT_NO_ENGINE_TO_ASK);
-	else if (failed != NULL)
+	else if (failed != NULL &&
+		 (failed->cause != RPC_CAUSE_SILENT_POOL || found->unasked[0] == '\0'))
 		r = fault_plain(&f, -EIO, "query on pool failed: %s",
 				rpc_status_format(failed, text, sizeof(text)));
-	else if (found->list.n > 0)
+	else if (failed == NULL && found->list.n > 0)
 		r = fault_set(&f, FAULT_SERVER_JOIN_REPLACE_ENABLED_POOL_RANK,
 			      "rank %u is enabled on pool %s and cannot be replaced until excluded "
 			      "on all pools",

@@ -70,7 +70,7 @@ finish(const struct rpc_status *failed, void *arg)
 		rpc_status_from_fault(&excess, &f);
 		failed = &excess;
 	}
-	x->cb(failed, failed == NULL ? &x->found : NULL, x->arg);
+	x->cb(failed, &x->found, x->arg);
 	rpc_status_fini(&excess);
 	search_free(x);
 }
@@ -177,10 +177,11 @@ queried(const struct srv_walk_step *step, const struct rpc_status *failed,
 	Health__PoolStatus         status;
 	int                        r;
 
-	if (failed != NULL && failed->detail != RPC_DETAIL_DAOS_STATUS)
-		return -EIO;
-	if (failed != NULL) { /* the others are asked all the same */
+	if (failed != NULL) {
 		(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
+		if (failed->detail != RPC_DETAIL_DAOS_STATUS)
+			return -EIO;
+		/* The others are asked all the same. */
 		return count_pairs(x, &x->wanted) ?: add_unknown(x, step->pool);
 	}
 	status = health_status_of_query(resp);

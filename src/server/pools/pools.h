@@ -158,6 +158,7 @@ struct srv_found_ranks {
 	VEC(struct srv_pool_ranks) unknown;
 	char unasked[SYS_POOL_LABEL_MAX + 1]; /* a pool whose service gave no ranks; "": none */
 };
+/* After a failure, found has only the pools that were asked until then. */
 typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_found_ranks *found,
 			     void *arg);
 int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
