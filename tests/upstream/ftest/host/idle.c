@@ -2,15 +2,20 @@
  * Preloaded into upstream's engine, so that its threads wait when they have nothing to run.
  * The engine assumes a core for each thread and spins for seconds after every request.
  * Its scheduler asks for the total size of a pool only when nothing can run.
+ * During a rebuild, tasks also wait by yielding. That shows as a series of very short cycles.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <time.h>
 #include <unistd.h>
 
-#define WAIT_US 4000
+#define WAIT_US        4000
+#define SHORT_CYCLE_US 40
+#define SHORT_CYCLES   20
+#define SPIN_WAIT_US   2000
 
 /* From Argobots, hwloc and CaRT, whose headers an installation may lack. */
 int ABT_self_get_last_pool(void **pool);
@@ -38,17 +43,36 @@ ABT_pool_get_total_size(void *pool, size_t *size)
 	return next(pool, size);
 }
 
+static int64_t
+now_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (now.tv_sec * 1000000) + (now.tv_nsec / 1000);
+}
+
 int
 crt_progress(void *context, int64_t timeout_us)
 {
 	static _Thread_local int (*next)(void *, int64_t);
+	static _Thread_local int64_t  returned_us;
+	static _Thread_local unsigned short_cycles;
+	int                           rc;
 
 	if (next == NULL)
 		*(void **)&next = dlsym(RTLD_NEXT, "crt_progress");
 	if (idle && timeout_us == 0)
 		timeout_us = WAIT_US;
-	idle = false;
-	return next(context, timeout_us);
+	short_cycles = now_us() - returned_us < SHORT_CYCLE_US ? short_cycles + 1 : 0;
+	if (short_cycles >= SHORT_CYCLES && timeout_us == 0)
+		timeout_us = SPIN_WAIT_US;
+	if (timeout_us != 0)
+		short_cycles = 0;
+	idle        = false;
+	rc          = next(context, timeout_us);
+	returned_us = now_us();
+	return rc;
 }
 
 static void
