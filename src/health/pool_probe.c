@@ -223,11 +223,37 @@ choose_step(struct health_pool_probe *p)
 	return STEP_NONE;
 }
 
+/*
+ * A space query waits for every rank in use, and upstream's engine repeats it for minutes. Each try
+ * is answered after its timeout, which can block a connection: see "Late replies" in engine-faults.md.
+ */
+static void
+fail_if_rank_is_down(struct health_pool_probe *p)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+	char                                     cause[32];
+
+	if (p->status.single_copy || health_used_ranks(&p->status, &used) < 0)
+		return;
+	rank_set_foreach(&used, rank)
+	{
+		if (rank_set_has(&p->survey.dead, (uint32_t)rank) ||
+		    (p->runs != NULL && !p->runs((uint32_t)rank, p->runs_arg))) {
+			(void)snprintf(cause, sizeof(cause), "rank %u is down", (unsigned)rank);
+			health_pool_probe_fail(p, cause);
+			return;
+		}
+	}
+}
+
 bool
 health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *ret)
 {
-	if (p->step == STEP_NONE)
+	if (p->step == STEP_NONE) {
 		p->step = choose_step(p);
+		if (p->step == STEP_SPACE)
+			fail_if_rank_is_down(p);
+	}
 	p->query.query_mask = p->step == STEP_SPACE
 				  ? QUERY_SPACE
 				  : QUERY_REBUILD | QUERY_ENABLED | QUERY_DISABLED | QUERY_DEAD;

@@ -36,7 +36,7 @@ int health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *ser
 struct health_pool_probe *health_pool_probe_free(struct health_pool_probe *p);
 /* Adds to what is asked, at any time. facts is a mask of enum health_pool_facts. */
 void health_pool_probe_want(struct health_pool_probe *p, unsigned facts);
-/* Tells which ranks can be asked about their targets. It is called when the map arrives. */
+/* Tells which ranks can be asked about their targets and their space. */
 typedef bool (*health_rank_runs_fn)(uint32_t rank, const void *arg);
 void health_pool_probe_ranks_run(struct health_pool_probe *p, health_rank_runs_fn fn,
 				 const void *arg);

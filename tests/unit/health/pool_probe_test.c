@@ -106,6 +106,50 @@ targets_and_containers_may_stay_unknown(void **state)
 	assert_false(result()->has_containers);
 }
 
+static bool
+runs_except(uint32_t rank, const void *stopped)
+{
+	return rank != *(const uint32_t *)stopped;
+}
+
+static void
+space_is_not_asked_while_a_used_rank_is_down(void **state)
+{
+	static const struct {
+		const char *dead;
+		uint32_t    stopped;
+		const char *request, *error;
+	} cases[] = {
+	    {"1", 9, "", "rank 1 is down"},
+	    {"", 0, "", "rank 0 is down"},
+	    {"", 2, "PoolQuery", ""}, /* it is out of the pool */
+	    {"", 9, "PoolQuery", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		Mgmt__PoolQueryResp resp = MGMT__POOL_QUERY_RESP__INIT;
+		Health__Pool        pool = HEALTH__POOL__INIT;
+
+		assert_int_equal(teardown(state), 0);
+		assert_int_equal(setup(state), 0);
+		health_pool_probe_want(probe, HEALTH_POOL_SPACE);
+		health_pool_probe_ranks_run(probe, runs_except, &cases[i].stopped);
+		resp.rebuild          = &rebuild;
+		resp.total_engines    = 3;
+		resp.total_targets    = 6;
+		resp.disabled_targets = 2;
+		resp.enabled_ranks    = TEXT("[0-1]");
+		resp.disabled_ranks   = TEXT("2");
+		resp.dead_ranks       = TEXT(cases[i].dead);
+		assert_string_equal(next(), "PoolQuery");
+		health_pool_probe_answer(probe, &resp.base);
+		assert_string_equal(next(), cases[i].request);
+		health_pool_probe_result(probe, &pool);
+		assert_non_null(pool.status);
+		assert_string_equal(pool.error, cases[i].error);
+	}
+}
+
 static void
 a_rebuild_that_retries_has_not_failed(void **state)
 {
@@ -199,6 +243,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    CASE(a_degraded_pool_is_asked_for_its_disabled_targets),
 	    CASE(targets_and_containers_may_stay_unknown),
+	    CASE(space_is_not_asked_while_a_used_rank_is_down),
 	    CASE(a_rebuild_that_retries_has_not_failed),
 	    CASE(a_rank_whose_targets_do_not_answer_stays_in_use),
 	    CASE(a_rank_that_returns_makes_the_pool_busy),
