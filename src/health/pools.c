@@ -503,8 +503,7 @@ report_unanswered(const struct pool_check *c)
 static bool
 cannot_report_space(const struct pool_check *c)
 {
-	return is_maintained(c, &c->loss.down) || !rank_set_empty(&c->loss.no_shard) ||
-	       (c->pool->policy_overridden && !rank_set_empty(&c->loss.down)) ||
+	return !rank_set_empty(&c->loss.down) || !rank_set_empty(&c->loss.no_shard) ||
 	       health_rebuild_is_delayed(c->run, c->pool);
 }
 

@@ -634,6 +634,16 @@ advises(const char *text)
 }
 
 static void
+no_space_query_is_advised_while_a_rank_is_down(void **state)
+{
+	s.ranks[14].state   = TEXT("stopped");
+	s.engines[14].state = HEALTH__ENGINE__STATE__STOPPED;
+	s.status.n_tiers    = 0;
+	assert_string_equal(problems(), "RANK_NOT_JOINED POOL_DEGRADED");
+	assert_false(advises("pool query"));
+}
+
+static void
 a_rank_without_its_shard_counts_as_down(void **state)
 {
 	s.status.n_tiers = 0;
@@ -2079,6 +2089,7 @@ main(void)
 	    CASE(a_drain_needs_pools_that_evict),
 	    CASE(a_host_with_an_unlisted_pool_is_not_given_up),
 	    CASE(a_held_pool_does_not_concern_other_hosts),
+	    CASE(no_space_query_is_advised_while_a_rank_is_down),
 	    CASE(a_rank_without_its_shard_counts_as_down),
 	    CASE(a_service_replica_that_does_not_exist_counts_as_down),
 	    CASE(the_last_copies_are_not_reintegrated),
