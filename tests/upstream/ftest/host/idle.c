@@ -27,6 +27,7 @@ int ABT_thread_attr_free(void **attr);
 int ABT_cond_wait(void *cond, void *mutex);
 int ABT_pool_get_total_size(void *pool, size_t *size);
 int crt_progress(void *context, int64_t timeout_us);
+int swim_progress(void *context, int64_t timeout_us);
 
 static _Thread_local bool idle;
 
@@ -73,6 +74,17 @@ crt_progress(void *context, int64_t timeout_us)
 	rc          = next(context, timeout_us);
 	returned_us = now_us();
 	return rc;
+}
+
+/* Shortly before each of its events, it spins for the whole timeout. Its caller waits afterwards. */
+int
+swim_progress(void *context, int64_t timeout_us)
+{
+	static _Thread_local int (*next)(void *, int64_t);
+
+	if (next == NULL)
+		*(void **)&next = dlsym(RTLD_NEXT, "swim_progress");
+	return next(context, timeout_us > 0 ? 1 : timeout_us);
 }
 
 static void
