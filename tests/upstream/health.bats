@@ -174,6 +174,7 @@ is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabl
 	dmg pool exclude tank --force --ranks "$rank"
 	NO_FORMAT=1 start_host ours 3
 	on 3 wait_until 60 logged 'format required'
+	wait_until 180 rank_is "$rank" excluded # until then, the pool's query can go to that rank and time out
 	run dmg storage format --replace -l "$(address 3)"
 	on 3 wait_until 120 logged "rank $rank is still a service replica of pool tank"
 
