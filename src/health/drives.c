@@ -1,7 +1,7 @@
 /*
  * Reports the drives that are faulty or gone, each with the next step to a whole pool. Upstream's
- * engine takes a new NVMe drive while it runs. In all other cases the rank leaves its pools, and is
- * formatted with the new drive.
+ * engine takes a new NVMe drive while it runs, which is safe if it leads no pool. In all other cases
+ * the rank leaves its pools, and is formatted with the new drive.
  */
 #include <stdio.h>
 
@@ -17,6 +17,9 @@
 #define KEEP_DRIVE                                                                                 \
 	"leave the drive in place, because the engine does not start without it, and first bring " \
 	"the rank back: "
+#define DRAIN_FIRST                                                                                \
+	"so first move the data off the host, and stop its "                                       \
+	"ranks: " HARM_MAINTENANCE_ENTER_HOST_DRAIN "; if that is refused, see " BY_FORMAT
 #define REBUILD_RANK   "let the pools rebuild the rank, which loses the data that only it has: "
 #define WAIT_FOR_POOLS "wait until the pools no longer use the rank; " HEALTH_AGAIN
 
@@ -32,7 +35,7 @@ struct drive_check {
 	char                        text[HEALTH_TEXT_SIZE]; /* of the fix's longest step */
 
 	/* What any of the pools does with the rank. */
-	bool is_used, is_rebuilding, has_last_copies;
+	bool is_used, is_rebuilding, has_last_copies, is_leader;
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
 };
 
@@ -59,6 +62,7 @@ examine_pools(struct drive_check *c)
 			continue;
 		}
 		health_pool_loss_init(&loss, c->run, pool, NULL);
+		c->is_leader |= health_reintegration_skips(pool->status, c->device->rank);
 		if (health_pool_uses(c->run, pool->status, &rank)) {
 			c->is_used = true;
 			c->lacks_other_ranks |= health_exceeds_redundancy(pool, &loss) &&
@@ -206,9 +210,10 @@ step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
 		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 	return (struct health_step)STEP(
 	    ENTER_MAINTENANCE,
-	    "the engine takes a new drive only with a format, so first move the data off the host, "
-	    "and stop its ranks: " HARM_MAINTENANCE_ENTER_HOST_DRAIN
-	    "; if that is refused, see " BY_FORMAT);
+	    c->is_leader
+		? "the rank leads a pool, and would lose data if it took or reused a drive "
+		  "while it runs. It needs a format, " DRAIN_FIRST
+		: "the engine takes a new drive only with a format, " DRAIN_FIRST);
 }
 
 /* The engine cannot work, so only a rebuild gets the data off the rank. */
@@ -286,7 +291,7 @@ next_step(struct drive_check *c)
 		    "copy of some data, and any replacement erases it. If the drive works, follow "
 		    "\"Keep the data of a faulty drive\" in docs/repair.md. Otherwise first follow "
 		    "the fix of the pool's error in: " RUN_HEALTH_VERBOSE);
-	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs)
+	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs || c->is_leader)
 		return step_for_format(c);
 	return step_for_hotplug(c);
 }
@@ -324,8 +329,12 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 	if (d->kind != KIND(NVME) && d->kind != KIND(AIO))
 		return FIX(REPLACE_DEVICE, "follow " PROCEDURE);
 	step = next_step(c);
-	if (!d->unplugged || is_replaced(d) || !str_empty(d->spare_uuid) || c->has_last_copies)
+	if (!d->unplugged || is_replaced(d) || c->has_last_copies)
 		return FIXES(step);
+	if (!str_empty(d->spare_uuid))
+		return FIXES(step, STEP(INSPECT,
+					"If a replacement fails with DER_INVAL, see "
+					"\"Replace a drive that was pulled\" in docs/repair.md"));
 	if (c->runs)
 		return FIXES(step, STEP(INSPECT, "If a working drive was pulled by mistake, see "
 						 "\"Return a drive\" in docs/repair.md"));
@@ -415,6 +424,12 @@ health_drive_stops_rank(struct health_run *run, uint32_t rank)
 
 	find_blocked(run, rank, &blocked);
 	return blocked.all && (blocked.device->is_system || blocked.device->prevents_start);
+}
+
+bool
+health_reintegration_skips(const Health__PoolStatus *status, uint32_t rank)
+{
+	return !status->single_copy && status->has_leader && status->leader == rank;
 }
 
 enum health_exclusion_cause

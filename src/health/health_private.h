@@ -227,6 +227,12 @@ void health_check_drives(struct health_run *run, const Health__Host *host);
 /* Whether the rank's engine cannot work until one of its drives is dealt with. */
 bool health_drive_stops_rank(struct health_run *run, uint32_t rank);
 
+/*
+ * Whether a reintegration of the rank's targets may silently leave out objects. Upstream's engine
+ * does that for each container that a target lacks, if the target's rank leads the pool's service.
+ */
+bool health_reintegration_skips(const Health__PoolStatus *status, uint32_t rank);
+
 /* Why all the targets that a pool has out on a rank stay out. */
 enum health_exclusion_cause {
 	HEALTH_EXCLUDED_OTHERWISE, /* some can be reintegrated, as far as is known */

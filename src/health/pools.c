@@ -350,6 +350,27 @@ report_blocked(const struct pool_check *c, const char *summary, struct rank_set 
 				      ?: health_ranks_remove(missed, &unopened));
 }
 
+/* Takes the rank that leads the pool out of *missed. */
+static void
+report_leader(const struct pool_check *c, const char *summary, struct rank_set *missed)
+{
+	uint32_t              rank   = c->pool->status->leader;
+	struct rank_range     range  = {rank, rank};
+	const struct rank_set leader = {&range, 1, 1};
+
+	if (!rank_set_has(missed, rank) || !health_reintegration_skips(c->pool->status, rank))
+		return;
+	report(
+	    c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,
+	    FIXES(STEP(ROLLING_RESTART,
+		       "the rank leads the pool, so its reintegration can lose data. Restart it to "
+		       "move the leadership: " HARM_ROLLING_RESTART_RANKS "; " NAME_HEALTH_REFRESH
+		       " then names the next step"),
+		  STEP(INSPECT, "If that is refused or the rank stays the leader, see \"Skipped "
+				"objects\" in docs/engine-faults.md")));
+	health_note_error(c->run, health_ranks_remove(missed, &leader));
+}
+
 static void
 report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
 {
@@ -369,6 +390,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (!rank_set_empty(&reserved))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &reserved,
 		       fix_for_maintained(c, &reserved));
+	report_leader(c, summary, missed);
 	if (are_not_members(c, missed))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       fix_for_non_members(c, missed));

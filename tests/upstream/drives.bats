@@ -141,6 +141,23 @@ ends_whole() {
 	ends_whole
 }
 
+@test "drives: the pool's leader restarts before its target returns, and skips no container that is new to it" {
+	site
+	rank=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
+	daos container create tank load
+	start_load tank load
+	dmg pool exclude tank --ranks "$rank" --target-idx 1
+	wait_until 240 is_rebuilt tank 1
+	fill tank new RP_2G3
+	follow POOL_DEGRADED "dmg system rolling-restart --ranks $rank"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	wait_until 240 is_rebuilt tank 0
+	stop_load
+	ends_whole
+	is_intact tank/new
+	run ! grep -r 'skip orphan container' "$H"/?/log
+}
+
 @test "drives: one that is exchanged while its host is off is named, and health leads to a whole pool" {
 	LAYOUT='wal,meta:ssd0 data:ssd1,ssd2' site
 	uuid=$(drive_uuid 3 ssd2)

@@ -249,6 +249,35 @@ an_nvme_drive_is_replaced_while_the_engine_runs(void **state)
 	s.drive.spare_slot = s.drive.slot;
 	assert_fix("DEVICE_FAULTY",
 		   "dmg storage replace nvme -l node3:10001 --old-uuid old --new-uuid new");
+	s.drive.unplugged = true; /* the engine may not have marked it as faulty */
+	assert_fix("DEVICE_FAULTY", "\"Replace a drive that was pulled\"");
+}
+
+static void
+the_leader_of_a_pool_takes_no_drive_while_it_runs(void **state)
+{
+	s.drive.spare_uuid  = TEXT("new");
+	s.drive.spare_slot  = s.drive.slot;
+	s.status.has_leader = true;
+	assert_fix("DEVICE_FAULTY", "dmg storage replace nvme");
+	s.status.leader = LAST;
+	assert_fix("DEVICE_FAULTY", "leads a pool");
+	assert_fix("DEVICE_FAULTY", "dmg system maintenance enter node3:10001 --drain");
+	take_rank_out(); /* a drained rank can stay the leader */
+	assert_fix("DEVICE_FAULTY", "dmg storage format --replace -l node3:10001");
+}
+
+static void
+the_leader_of_a_pool_restarts_before_its_reintegration(void **state)
+{
+	s.host_facts[LAST].n_faulty_devices = 0;
+	s.status.has_leader                 = true;
+	assert_fix("POOL_DEGRADED", "dmg pool reintegrate tank --ranks 3");
+	s.status.leader = LAST;
+	assert_fix("POOL_DEGRADED", "dmg system rolling-restart --ranks 3");
+	assert_no_reintegration();
+	s.status.single_copy = true;
+	assert_fix("POOL_DEGRADED", "dmg pool reintegrate tank --ranks 3");
 }
 
 static void
@@ -449,6 +478,8 @@ main(void)
 	    CASE(a_target_on_a_working_drive_is_reintegrated),
 	    CASE(a_drive_of_release_0_5_blocks_its_whole_rank),
 	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
+	    CASE(the_leader_of_a_pool_takes_no_drive_while_it_runs),
+	    CASE(the_leader_of_a_pool_restarts_before_its_reintegration),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
 	    CASE(the_last_copies_are_not_replaced),
 	    CASE(the_engines_own_drive_stops_the_rank),
