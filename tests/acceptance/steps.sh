@@ -182,9 +182,11 @@ drives() { query "[.host_storage_map[]?.storage.smd_info.devices[]?] | $2" stora
 drive_is() { drives "$1" "any(.uuid == \"$2\" and .ctrlr.dev_state == \"$3\")"; }
 
 # Prints the UUID and the number of targets of a data drive, or an empty line. An engine ends when its SysXS drive is faulty.
-# Without MD-on-SSD, drives have no roles.
+# Without MD-on-SSD, drives have no roles. The pool's leader would skip objects when its drive returns.
 data_drive() {
-	drives "$1" 'map(select(.ctrlr.dev_state == "NORMAL" and (.has_sys_xs | not) and (.tgt_ids | length > 0) and
+	local pool_leader
+	pool_leader=$(pool_state .svc_ldr) || return
+	drives "$1" 'map(select(.rank != '"$pool_leader"' and .ctrlr.dev_state == "NORMAL" and (.has_sys_xs | not) and (.tgt_ids | length > 0) and
 		(.role_bits == 0 or (.roles | contains("data")))) | "\(.uuid) \(.tgt_ids | unique | length)") | first // ""'
 }
 
@@ -194,7 +196,7 @@ step_drive() {
 		drive=$(data_drive "$host")
 		[ -z "$drive" ] || break
 	done
-	[ -n "$drive" ] || skip "no engine uses a data drive that is not its SysXS drive"
+	[ -n "$drive" ] || skip "no engine, apart from the pool's leader, uses a data drive that is not its SysXS drive"
 	read -r uuid targets <<<"$drive"
 	before=$(members)
 	dmg storage set nvme-faulty -l "$host" --uuid "$uuid" --force
