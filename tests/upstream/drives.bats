@@ -8,6 +8,7 @@ bats_require_minimum_version 1.5.0
 # Three hosts with the pool tank, which tolerates one failure.
 site() {
 	new_site 3 upstream
+	[ -z "${SYNC_COMMITS:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
 	start_site ours
 	export NO_FORMAT=1
 	create_pool -P rd_fac:1 tank
@@ -142,19 +143,23 @@ ends_whole() {
 }
 
 @test "drives: the pool's leader restarts before its target returns, and skips no container that is new to it" {
-	site
-	rank=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
+	SYNC_COMMITS=1 site # a restart under writes needs them
+	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
 	daos container create tank load
 	start_load tank load
-	dmg pool exclude tank --ranks "$rank" --target-idx 1
+	dmg pool exclude tank --ranks "$leader" --target-idx 1
 	wait_until 240 is_rebuilt tank 1
-	fill tank new RP_2G3
-	follow POOL_DEGRADED "dmg system rolling-restart --ranks $rank"
-	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	for i in 1 2 3 4; do # so that the target has a part of one
+		fill tank new$i RP_2GX
+	done
+	follow POOL_DEGRADED "dmg system rolling-restart --ranks $leader"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $leader"
 	wait_until 240 is_rebuilt tank 0
 	stop_load
 	ends_whole
-	is_intact tank/new
+	for i in 1 2 3 4; do
+		is_intact tank/new$i
+	done
 	run ! grep -r 'skip orphan container' "$H"/?/log
 }
 
