@@ -21,3 +21,10 @@
 	"allow exclusions for a moment: " RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_QUERY          \
 	". When the query has answered, set the former value again, "                              \
 	"usually: " RUN_POOL_SET_PROP_NO_EXCLUDE
+#define FIX_MOVE_LEADER                                                                            \
+	FIXES(STEP(ROLLING_RESTART,                                                                \
+		   "the rank leads the pool, so its reintegration can lose data. Restart it to "   \
+		   "move the leadership: " HARM_ROLLING_RESTART_RANKS "; " NAME_HEALTH_REFRESH     \
+		   " then names the next step"),                                                   \
+	      STEP(INSPECT, "If that is refused or the rank stays the leader, see \"Skipped "      \
+			    "objects\" in docs/engine-faults.md"))

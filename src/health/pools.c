@@ -360,14 +360,7 @@ report_leader(const struct pool_check *c, const char *summary, struct rank_set *
 
 	if (!rank_set_has(missed, rank) || !health_reintegration_skips(c->pool->status, rank))
 		return;
-	report(
-	    c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,
-	    FIXES(STEP(ROLLING_RESTART,
-		       "the rank leads the pool, so its reintegration can lose data. Restart it to "
-		       "move the leadership: " HARM_ROLLING_RESTART_RANKS "; " NAME_HEALTH_REFRESH
-		       " then names the next step"),
-		  STEP(INSPECT, "If that is refused or the rank stays the leader, see \"Skipped "
-				"objects\" in docs/engine-faults.md")));
+	report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader, FIX_MOVE_LEADER);
 	health_note_error(c->run, health_ranks_remove(missed, &leader));
 }
 
