@@ -161,6 +161,7 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	await_ranks 2
 
 	wait_until 20 health_says "^\[ERROR\] POOL_LABEL_MISMATCH (pool tank).* is staging,.*dmg pool import $first"
+	wait_until 20 health_says "POOL_LABEL_MISMATCH (pool staging)" # until then it keeps its listed label
 	dmg pool import "$first"
 	wait_until 20 health_says "POOL_LABEL_MISMATCH.*dmg pool import $second"
 	dmg pool import "$second"
