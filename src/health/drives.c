@@ -36,6 +36,7 @@ struct drive_check {
 
 	/* What any of the pools does with the rank. */
 	bool is_used, is_rebuilding, has_last_copies, is_leader;
+	bool lacks_status;      /* of one that may use it, so its leader is not known */
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
 };
 
@@ -58,7 +59,8 @@ examine_pools(struct drive_check *c)
 		if (str_eq(pool->state, "Destroying"))
 			continue;
 		if (pool->status == NULL) {
-			c->is_used |= !health_pool_avoids(c->run, pool, &rank);
+			c->lacks_status |= !health_pool_avoids(c->run, pool, &rank);
+			c->is_used |= c->lacks_status;
 			continue;
 		}
 		health_pool_loss_init(&loss, c->run, pool, NULL);
@@ -122,6 +124,9 @@ step_for_hotplug(struct drive_check *c)
 
 	if (c->is_rebuilding)
 		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
+	if (c->lacks_status)
+		return (struct health_step)STEP(
+		    WAIT, "replace nothing until all pools of the rank answer; " HEALTH_AGAIN);
 	if (str_empty(d->spare_uuid))
 		health_format_fix(
 		    c->text, sizeof(c->text),

@@ -260,6 +260,9 @@ the_leader_of_a_pool_takes_no_drive_while_it_runs(void **state)
 	s.drive.spare_slot  = s.drive.slot;
 	s.status.has_leader = true;
 	assert_fix("DEVICE_FAULTY", "dmg storage replace nvme");
+	s.pool.status = NULL; /* its leader is not known */
+	assert_fix("DEVICE_FAULTY", "until all pools of the rank answer");
+	s.pool.status   = &s.status;
 	s.status.leader = LAST;
 	assert_fix("DEVICE_FAULTY", "leads a pool");
 	assert_fix("DEVICE_FAULTY", "dmg system maintenance enter node3:10001 --drain");
