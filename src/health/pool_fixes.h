@@ -24,7 +24,8 @@
 #define FIX_MOVE_LEADER                                                                            \
 	FIXES(STEP(ROLLING_RESTART,                                                                \
 		   "the rank leads the pool, so its reintegration can lose data. Restart it to "   \
-		   "move the leadership: " HARM_ROLLING_RESTART_RANKS "; " NAME_HEALTH_REFRESH     \
-		   " then names the next step"),                                                   \
+		   "move the leadership: " HARM_ROLLING_RESTART_RANKS                              \
+		   ". Other pools can change their leaders too, which makes the rest of this "     \
+		   "report unsafe to follow. Get a new one: " RUN_HEALTH_REFRESH),                 \
 	      STEP(INSPECT, "If that is refused or the rank stays the leader, see \"Skipped "      \
 			    "objects\" in docs/engine-faults.md"))

@@ -350,24 +350,11 @@ report_blocked(const struct pool_check *c, const char *summary, struct rank_set 
 				      ?: health_ranks_remove(missed, &unopened));
 }
 
-/* Takes the rank that leads the pool out of *missed. */
-static void
-report_leader(const struct pool_check *c, const char *summary, struct rank_set *missed)
-{
-	uint32_t              rank   = c->pool->status->leader;
-	struct rank_range     range  = {rank, rank};
-	const struct rank_set leader = {&range, 1, 1};
-
-	if (!rank_set_has(missed, rank) || !health_reintegration_skips(c->pool->status, rank))
-		return;
-	report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader, FIX_MOVE_LEADER);
-	health_note_error(c->run, health_ranks_remove(missed, &leader));
-}
-
 static void
 report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
 {
-	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT, leader = RANK_SET_INIT;
+	uint32_t                                 rank = c->pool->status->leader;
 
 	report_blocked(c, summary, missed);
 	if (rank_set_empty(missed))
@@ -383,13 +370,19 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (!rank_set_empty(&reserved))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &reserved,
 		       fix_for_maintained(c, &reserved));
-	report_leader(c, summary, missed);
+	if (rank_set_has(missed, rank) && health_reintegration_skips(c->pool->status, rank))
+		health_note_error(c->run,
+				  rank_set_add(&leader, rank) ?: rank_set_del(missed, rank));
 	if (are_not_members(c, missed))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       fix_for_non_members(c, missed));
 	else if (!rank_set_empty(missed))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       health_fix_for_excluded(c->pool, false));
+	/* This comes last, because the restart can make one of the ranks above the leader. */
+	if (!rank_set_empty(&leader))
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,
+		       FIX_MOVE_LEADER);
 }
 
 static void

@@ -284,6 +284,24 @@ the_leader_of_a_pool_restarts_before_its_reintegration(void **state)
 }
 
 static void
+the_other_ranks_return_before_the_leader_restarts(void **state)
+{
+	const struct health_problem *first;
+
+	s.host_facts[LAST].n_faulty_devices = 0;
+	s.status.enabled_ranks              = TEXT("0-1");
+	s.status.disabled_ranks             = TEXT("2-3");
+	s.status.disabled_targets           = 6;
+	s.status.has_leader                 = true;
+	s.status.leader                     = LAST;
+	first                               = problem("POOL_DEGRADED");
+	assert_non_null(strstr(first->fix, "dmg pool reintegrate tank --ranks 2"));
+	assert_true(first + 1 < report.problems.v + report.problems.n);
+	assert_non_null(strstr(first[1].fix, "dmg system rolling-restart --ranks 3"));
+	assert_non_null(strstr(first[1].fix, "Get a new one: dmg system health --refresh"));
+}
+
+static void
 other_drives_are_replaced_by_a_drain_and_a_format(void **state)
 {
 	s.drive.needs_format = true;
@@ -483,6 +501,7 @@ main(void)
 	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
 	    CASE(the_leader_of_a_pool_takes_no_drive_while_it_runs),
 	    CASE(the_leader_of_a_pool_restarts_before_its_reintegration),
+	    CASE(the_other_ranks_return_before_the_leader_restarts),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
 	    CASE(the_last_copies_are_not_replaced),
 	    CASE(the_engines_own_drive_stops_the_rank),
