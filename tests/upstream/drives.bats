@@ -163,6 +163,32 @@ ends_whole() {
 	run ! grep -r 'skip orphan container' "$H"/?/log
 }
 
+@test "drives: the pool's leader restarts when its drain is cancelled, and skips no container that is new to it" {
+	SYNC_COMMITS=1 site
+	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
+	member() { dmg_json system query --ranks "$leader" | jq -r ".response.members[0].$1"; }
+	is_draining() { dmg_json pool query --health-only tank | jq -e '.response.rebuild.state == "busy"'; }
+	host=$(member addr) incarnation=$(member incarnation)
+	daos container create tank load
+	start_load tank load
+	dmg system maintenance enter "$host" --drain 3>&- &
+	wait_until 240 is_draining
+	dmg system maintenance exit "$host" 3>&- &
+	exiting=$!
+	wait_until 240 has_out 2
+	for i in 1 2 3 4; do
+		fill tank new$i RP_2GX
+	done
+	wait $exiting
+	[ "$(member incarnation)" != "$incarnation" ]
+	stop_load
+	ends_whole
+	for i in 1 2 3 4; do
+		is_intact tank/new$i
+	done
+	run ! grep -r 'skip orphan container' "$H"/?/log
+}
+
 @test "drives: one that is exchanged while its host is off is named, and health leads to a whole pool" {
 	LAYOUT='wal,meta:ssd0 data:ssd1,ssd2' site
 	uuid=$(drive_uuid 3 ssd2)

@@ -431,7 +431,10 @@ avail_request_ranks(struct avail_step *s, struct avail_item *x)
 		request.kind = AVAIL_REMOVE_REPLICA;
 	else if (x->state == AVAIL_STATE(REMOVING))
 		request.kind = AVAIL_REMOVE_HOST;
-	else if (x->state == AVAIL_STATE(RESTARTING) || x->state == AVAIL_STATE(EXPIRED))
+	else if (x->progress->restart == AVAIL_RESTART_STOPPING)
+		request.kind = AVAIL_RANKS_STOP;
+	else if (x->state == AVAIL_STATE(RESTARTING) || x->state == AVAIL_STATE(EXPIRED) ||
+		 x->progress->restart == AVAIL_RESTART_STARTING)
 		request.kind = AVAIL_RANKS_START;
 	else
 		return;

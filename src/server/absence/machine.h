@@ -146,7 +146,9 @@ struct avail_pool_map {
 	uint64_t        rebuilt;     /* objects and records, by the present rebuild */
 	bool            single_copy; /* the embedded engine */
 	bool            degraded;
-	bool            busy; /* a rebuild runs, is delayed or is about to start */
+	bool            has_leader;
+	uint32_t        leader; /* the rank that leads the pool's service */
+	bool            busy;   /* a rebuild runs, is delayed or is about to start */
 
 	/* The targets in use of ranks that are partly out, if the query asked for them. */
 	VEC(struct avail_targets) partial;

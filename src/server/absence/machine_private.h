@@ -12,6 +12,8 @@
 #define AVAIL_KIND(name)  ADMIN__RESERVATION__KIND__##name
 #define AVAIL_RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
 
+enum avail_restart { AVAIL_RESTART_NONE, AVAIL_RESTART_STOPPING, AVAIL_RESTART_STARTING };
+
 /* A reservation's progress in its present state. */
 struct avail_progress {
 	char                     *name;
@@ -34,6 +36,9 @@ struct avail_progress {
 	uint64_t uncommitted_ms; /* when its ranks last had uncommitted writes */
 	uint64_t map_poll;       /* the latest AVAIL_POLL_MAP that was counted */
 	unsigned quiet_polls;    /* see avail_count_quiet_poll() */
+
+	enum avail_restart restart; /* see pool_leaders.c */
+	unsigned           restarts;
 
 	/* spent_ms is the time that has passed since the reservation got this end_ms and left_ms. */
 	uint64_t end_ms, left_ms, spent_ms, counted_ms;
@@ -280,6 +285,13 @@ void avail_in_restoring(struct avail_step *s, struct avail_item *x);
  */
 void avail_count_quiet_poll(const struct avail_step *s, struct avail_progress *p, bool dead);
 bool avail_has_converged(const struct avail_step *s, const struct avail_progress *p);
+
+/* ---- pool_leaders.c ---- */
+
+/* Whether no pool may reintegrate the reservation's ranks yet. */
+bool avail_must_restart_first(struct avail_step *s, const struct avail_item *x);
+/* Begins or continues that restart. Returns whether it is under way. */
+bool avail_restart_pool_leaders(struct avail_step *s, struct avail_item *x);
 
 /* ---- absences.c ---- */
 

@@ -8,6 +8,7 @@ room_sources = files(
   'late_hosts.c',
   'leaving.c',
   'machine.c',
+  'pool_leaders.c',
   'pool_steps.c',
   'recent_writes.c',
   'reservations.c',

@@ -255,7 +255,7 @@ find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set
 		if (p->map.busy && !p->delayed && rank_set_empty(&p->accepted))
 			continue;
 		avail_lacking_ranks(s, x, p, &ranks);
-		if (!rank_set_empty(&ranks)) {
+		if (!rank_set_empty(&ranks) && !avail_must_restart_first(s, x)) {
 			avail_check(s, rank_set_add(out, ranks.v[0].lo));
 			return;
 		}

@@ -97,6 +97,8 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 {
 	const struct avail_pool *slowest = NULL;
 
+	if (avail_restart_pool_leaders(s, x))
+		return;
 	count_quiet_poll(s, x);
 	if (avail_has_converged(s, x->progress))
 		avail_examine_dead(s, x);

@@ -48,6 +48,8 @@ take_map(struct avail_pool_map *map, struct health_pool_probe *probe)
 	map->busy        = details->busy;
 	map->degraded    = pool.status->degraded;
 	map->single_copy = pool.status->single_copy;
+	map->has_leader  = pool.status->has_leader;
+	map->leader      = pool.status->leader;
 	return health_used_ranks(pool.status, &map->used)
 		   ?: rank_set_parse(&map->disabled, pool.status->disabled_ranks, NULL)
 		   ?: take_partial_targets(map, pool.status)

@@ -222,6 +222,10 @@ check_request(struct world *w, const struct request *r)
 			violate(w, EXIT_RETURNED_TOO_MUCH);
 	for (EACH(rank, r->kind == AVAIL_RANKS_START ? r->ranks : 0))
 		w->promises[rank].start_was_due = true;
+	for (EACH_POOL(user))
+		if (r->kind == AVAIL_RANKS_STOP && msg->state == AVAIL_STATE(REINTEGRATING) &&
+		    (user->enabled & ~user->returning & r->ranks) != 0)
+			violate(w, EXIT_STOPPED_USED_RANK);
 	/* The step of a rolling restart is a hold that the leader has made. */
 	if (r->kind == AVAIL_RANKS_STOP && msg->kind == KIND(RESTART) && !msg->degrade &&
 	    w->promises[r->slot].until_ms == 0 && msg->left_ms > SECONDS(3600))

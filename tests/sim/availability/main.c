@@ -32,6 +32,7 @@ static const char *const violations[VIOLATIONS] = {
     [EXIT_LEFT_TARGET_OUT]       = "a maintenance ended without a rank that it had taken out",
     [EXIT_RETURNED_TOO_MUCH] =
 	"the leader reintegrated a target that was out before the maintenance",
+    [EXIT_STOPPED_USED_RANK] = "the leader stopped a returning rank that a pool uses",
 };
 
 struct outcome {

@@ -307,6 +307,8 @@ pool_query(const struct world *w, const struct pool *p, bool lists_targets,
 	    .rebuilt       = p->work_ms,
 	    .rd_fac        = p->rd_fac,
 	    .self_heal     = p->self_heal,
+	    .has_leader    = true,
+	    .leader        = (uint32_t)__builtin_ctz(p->leader),
 	    .degraded      = p->unrebuilt != 0,
 	    .busy          = p->work_ms > 0 || p->delayed};
 	for (EACH(rank, lists_targets ? partial & w->up : 0))
