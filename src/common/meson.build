@@ -8,6 +8,7 @@ room_sources = files(
   'der.c',
   'diagnostic.c',
   'diagnostic_plain.c',
+  'engine_faults.c',
   'escape.c',
   'event_ids.c',
   'fault.c',

@@ -3,6 +3,7 @@ room_sources = files(
   'embedded.c',
   'engine_report.c',
   'engine_version.c',
+  'faults.c',
   'handover.c',
   'harness.c',
   'identity.c',
