@@ -56,6 +56,7 @@ ext = {
 # room, rooms it may include, external libraries. Order: a room comes after everything it uses.
 rooms = [
   ['common', [], ['uuid', 'threads']],
+  ['corrections', ['common'], []],
   ['loop', ['common'], ['uv', 'threads']],
   ['hw', ['common', 'loop'], ['jansson']],
   ['config', ['common', 'hw'], ['yaml', 'jansson']],

@@ -33,3 +33,5 @@ foreach p : [
   bin_targets += custom_target(p[0] + '_bin', output: p[0] + '.linked', build_by_default: true,
     command: ['sh', '-c', 'mkdir -p "$1" && ln -f "$2" "$1/" && touch "$3"', 'sh', bin_dir, program, '@OUTPUT@'])
 endforeach
+bin_targets += custom_target('corrections_bin', output: 'corrections.linked', build_by_default: true,
+  command: ['sh', '-c', 'mkdir -p "$1" && ln -f "$2" "$1/" && touch "$3"', 'sh', bin_dir, corrections_library, '@OUTPUT@'])

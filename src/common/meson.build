@@ -9,6 +9,7 @@ room_sources = files(
   'diagnostic.c',
   'diagnostic_plain.c',
   'engine_faults.c',
+  'engine_program.c',
   'escape.c',
   'event_ids.c',
   'fault.c',

@@ -15,6 +15,7 @@ static const char *const live_keys[] = {
     "control_log_mask",
     "core_dump_filter",
     "disable_engine_auto_restart",
+    "disable_engine_corrections",
     "disable_ms_backup",
     "engine_auto_restart_min_delay",
     "engine_ready_timeout",

@@ -210,6 +210,7 @@ struct cfg_server {
 	} control_metadata;
 	bool    hyperthreads;
 	bool    disable_engine_auto_restart;
+	bool    disable_engine_corrections;    /* our addition */
 	int64_t engine_auto_restart_min_delay; /* seconds; 0 stands for CFG_RESTART_DELAY_SEC */
 	char   *engine_path;                   /* our addition: for engines without their own */
 	int64_t

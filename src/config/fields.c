@@ -276,6 +276,9 @@ static const struct cfg_field server_fields[] = {
 	.range = "0 or more", .implied = "300",
 	.help = "minimum seconds between two automatic restarts; a restart that the leader orders "
 		"begins no delay; 0: the default"),
+    ROW(cfg_server, disable_engine_corrections, "disable_engine_corrections", BOOL,
+	.flags = CFG_FIELD_OURS,
+	.help = "true: start upstream's engine without the library that corrects its faults"),
     ROW(cfg_server, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
 	.unset = "the first on PATH, else the one beside daos_server",
 	.help  = "daos_engine program of all engines"),

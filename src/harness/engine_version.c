@@ -1,78 +1,18 @@
-/*
- * Upstream's engine prints a start-up line from a format string and a separate literal "X.Y.Z".
- * The format identifies the program, and the only literal of that form is its version. If the
- * linker hid that literal or added another, the engine's table of event names still shows whether
- * it is older than 2.8.
- */
+/* Decides by the version of an engine whether it may run. */
 #include "harness/engine_version.h"
 
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/engine_mark.h"
+#include "common/engine_faults.h"
+#include "common/engine_program.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "harness/harness_private.h"
 
-#define START_LINE       "DAOS I/O Engine (v%s)"
-#define EVENT_OF_ALL     "swim_rank_dead"
-#define EVENT_SINCE_2_8  "engine_self_terminated"
 #define SUPPORTED_SERIES "2.8"
-#define VERSION_SIZE     16
-
-struct image {
-	const char *bytes;
-	size_t      size;
-};
-
-static bool
-contains(const struct image *image, const char *text)
-{
-	return memmem(image->bytes, image->size, text, strlen(text)) != NULL;
-}
-
-static bool
-is_version(const char *text)
-{
-	for (int part = 0; part < 3; part++) {
-		size_t digits = strspn(text, "0123456789");
-
-		if (digits == 0 || text[digits] != (part < 2 ? '.' : '\0'))
-			return false;
-		text += digits + 1;
-	}
-	return true;
-}
-
-/* The C string of the form X.Y.Z with a one-digit X; NULL when there is none, or several differ. */
-static const char *
-find_version(const struct image *image)
-{
-	const char *end   = image->bytes + image->size;
-	const char *found = NULL;
-
-	for (const char *dot = image->bytes + 2; dot < end; dot++) {
-		const char *text;
-
-		dot = memchr(dot, '.', (size_t)(end - dot));
-		if (dot == NULL)
-			break;
-		text = dot - 1;
-		if (dot[-2] != '\0' ||
-		    memchr(text, '\0', MIN((size_t)(end - text), (size_t)VERSION_SIZE)) == NULL ||
-		    !is_version(text))
-			continue;
-		if (found != NULL && !str_eq(found, text))
-			return NULL;
-		found = text;
-	}
-	return found;
-}
 
 static enum har_engine_version
 too_old(const char *name, const char *version, struct fault *f)
@@ -97,18 +37,16 @@ unknown(const char *name, struct fault *f)
 }
 
 static enum har_engine_version
-judge_image(const struct image *image, const char *name, struct fault *f)
+judge_file(const char *path, const char *name, struct fault *f)
 {
-	const char *version;
+	struct engine_program program = engine_program_read(path);
+	const char           *version = program.version;
 
-	if (contains(image, ENGINE_MARK))
+	if (str_eq(version, ENGINE_VERSION_EMBEDDED))
 		return HAR_ENGINE_VERSION_SUPPORTED;
-	if (!contains(image, START_LINE))
-		return unknown(name, f);
-	version = find_version(image);
-	if (version == NULL && contains(image, EVENT_OF_ALL) && !contains(image, EVENT_SINCE_2_8))
+	if (program.has_old_events)
 		return too_old(name, "older than " SUPPORTED_SERIES, f);
-	if (version == NULL)
+	if (str_empty(version))
 		return unknown(name, f);
 	if (str_starts(version, SUPPORTED_SERIES "."))
 		return HAR_ENGINE_VERSION_SUPPORTED;
@@ -119,24 +57,6 @@ judge_image(const struct image *image, const char *name, struct fault *f)
 			  " and does not offer later features",
 			  name, version);
 	return HAR_ENGINE_VERSION_NEWER;
-}
-
-static enum har_engine_version
-judge_file(const char *path, const char *name, struct fault *f)
-{
-	_cleanup_(closep) int   fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct stat             st;
-	void                   *map;
-	enum har_engine_version verdict;
-
-	if (fd < 0 || fstat(fd, &st) != 0)
-		return unknown(name, f);
-	map = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
-	if (map == MAP_FAILED)
-		return unknown(name, f);
-	verdict = judge_image(&(struct image){map, (size_t)st.st_size}, name, f);
-	(void)munmap(map, (size_t)st.st_size); /* as mapped */
-	return verdict;
 }
 
 enum har_engine_version

@@ -1,14 +1,145 @@
-/* The faults of an engine follow from its program. */
+/*
+ * An engine has the faults of its version, less those that the library in its process reports as
+ * corrected. Both are read from the running process, so a reexec has nothing to hand over.
+ */
 #include "harness/faults.h"
 
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/corrections_report.h"
 #include "common/engine_faults.h"
+#include "common/engine_program.h"
+#include "common/log.h"
+#include "common/str.h"
+#include "config/config.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
+
+enum report_state {
+	REPORT_NONE,  /* the process was started without the library */
+	REPORT_EMPTY, /* the library has not run */
+	REPORT_VALID,
+};
 
 const struct har_faults *
 har_instance_faults(const struct har_instance *i)
 {
-	static const struct har_faults none, all = {.left = ENGINE_FAULTS_ALL};
+	return &i->faults;
+}
 
-	return i->binary != NULL && !har_launch_uses_spdk(i->binary) ? &none : &all;
+void
+har_faults_init(struct har_instance *i)
+{
+	const struct cfg_server *cfg     = i->h->opts.cfg;
+	struct engine_program    program = {0};
+	_cleanup_(freep) char   *binary  = NULL;
+
+	if (har_launch_find_binary(cfg, &cfg->engines[i->idx], i->h->server_path, getenv("PATH"),
+				   &binary, NULL) == 0)
+		program = engine_program_read(binary);
+	i->faults = (struct har_faults){.left = engine_release_find(program.version)->faults};
+}
+
+/* The child may be a wrapper's shell. The engine's own pid is in the name of its socket. */
+static const struct engine_release *
+running_release(const struct har_instance *i)
+{
+	const char           *number = strrchr(i->notify.drpc_path, '_');
+	char                  exe[48];
+	struct engine_program program;
+
+	(void)snprintf(exe, sizeof(exe), "/proc/%ld/exe",
+		       number != NULL ? strtol(number + 1, NULL, 10) : har_instance_pid(i));
+	program = engine_program_read(exe);
+	if (str_empty(program.version))
+		program = engine_program_read(i->binary);
+	return engine_release_find(program.version);
+}
+
+static enum report_state
+read_report(const struct har_instance *i, char text[CORRECTIONS_REPORT_MAX])
+{
+	_cleanup_(freep) char *path = har_corrections_report_path(i);
+	_cleanup_(closep) int  fd   = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -EBADF;
+	struct flock           lock = {.l_type = F_RDLCK};
+	ssize_t                size = fd >= 0 ? read(fd, text, CORRECTIONS_REPORT_MAX - 1) : -1;
+
+	if (size == 0)
+		return REPORT_EMPTY;
+	if (size < 0 || fcntl(fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+		return REPORT_NONE;
+	text[size] = '\0';
+	return REPORT_VALID;
+}
+
+/* 0 for a name of a later release. */
+static uint32_t
+fault_named(const char *name)
+{
+	for (uint32_t fault = 1; fault <= ENGINE_FAULTS_ALL; fault <<= 1)
+		if (str_eq(engine_fault_name(fault), name))
+			return fault;
+	return 0;
+}
+
+/* Returns the faults that the report has a line for. */
+static uint32_t
+apply_report(struct har_instance *i, char *text, struct strbuf *failure)
+{
+	_cleanup_(strbuf_fini) struct strbuf active = STRBUF_INIT;
+	uint32_t                             named  = 0;
+
+	for (char *name; (name = strsep(&text, "\n")) != NULL;) {
+		char *result = strstr(name, ": ");
+
+		if (result == NULL)
+			continue;
+		*result = '\0';
+		result += 2;
+		named |= fault_named(name);
+		if (str_eq(result, CORRECTIONS_ACTIVE)) {
+			i->faults.left &= ~fault_named(name);
+			strbuf_addf(&active, "%s%s", active.len > 0 ? ", " : "", name);
+		} else {
+			strbuf_addf(failure, "%s%s: %s", failure->len > 0 ? "; " : "", name, result);
+		}
+	}
+	if (active.len > 0)
+		log_info("engine %u runs with corrections for %s", i->idx, strbuf_str(&active));
+	return named;
+}
+
+void
+har_faults_examine(struct har_instance *i)
+{
+	_cleanup_(strbuf_fini) struct strbuf failure = STRBUF_INIT;
+	_cleanup_(freep) char               *library = NULL;
+	const struct engine_release         *release = running_release(i);
+	uint32_t                             untried = release->correctable;
+	struct fault                         f       = FAULT_INIT;
+	char                                 text[CORRECTIONS_REPORT_MAX];
+	enum report_state                    report = read_report(i, text);
+
+	i->faults = (struct har_faults){.left = release->faults};
+	if (report == REPORT_VALID)
+		untried &= ~apply_report(i, text, &failure);
+	if (i->h->opts.cfg->disable_engine_corrections || release->faults == 0)
+		return;
+	if (release->correctable == 0 && report != REPORT_VALID)
+		log_notice("engine %u runs without corrections: this server knows none for its version",
+			   i->idx);
+	else if (report == REPORT_EMPTY)
+		strbuf_add(&failure, CORRECTIONS_LIBRARY
+			   " has not run in the engine: a wrapper script must pass on LD_PRELOAD "
+			   "and " CORRECTIONS_REPORT_VARIABLE
+			   ", and the engine must have no file capabilities");
+	else if (untried != 0 && har_corrections_find_library(&library, &f) < 0)
+		strbuf_add(&failure, f.description);
+	else
+		i->faults.restart_ends = untried;
+	(void)snprintf(i->faults.failure, sizeof(i->faults.failure), "%s", strbuf_str(&failure));
+	if (failure.len > 0)
+		log_error("engine %u lacks corrections: %s", i->idx, i->faults.failure);
 }

@@ -282,6 +282,7 @@ har_instance_restore(struct har_instance *i, const Handover__Engine *saved, stru
 	if (r < 0)
 		return fault_plain(f, r, "engine %u (pid %d) cannot be taken over: %s", i->idx,
 				   saved->process->pid, strerror(-r));
+	har_faults_examine(i);
 	i->was_ready = saved->phase == HANDOVER__ENGINE__PHASE__READY;
 	i->state     = i->was_ready ? HAR_STATE_READY : HAR_STATE_JOINING;
 	return 0;

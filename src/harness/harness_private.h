@@ -5,6 +5,7 @@
 
 #include "common/vec.h"
 #include "harness/embedded.h"
+#include "harness/faults.h"
 #include "harness/harness.h"
 #include "harness/superblock.h"
 #include "loop/adopt.h"
@@ -63,6 +64,7 @@ struct har_instance {
 	uint64_t               last_start; /* see har_embedded_set_last_start() */
 	struct start_history   starts;
 	struct har_join_result joined;
+	struct har_faults      faults;
 	char                   last_error[1024];
 
 	har_done_cb reset_cb;
@@ -99,6 +101,19 @@ struct har_harness {
 	struct db_ref        followed; /* counts while the superblocks name followed_system */
 	uint64_t             followed_system;
 };
+
+/* corrections.c */
+/* The library for this host's engines. -ENOENT or -EINVAL, with a fault. */
+int   har_corrections_find_library(char **ret, struct fault *f);
+char *har_corrections_report_path(const struct har_instance *i);
+/* Before the launch of i->binary. Leaves both results NULL if it is to run without the library. */
+void har_corrections_prepare(const struct har_instance *i, char **ret_library, char **ret_report);
+
+/* faults.c */
+/* Sets i->faults to those of the configured program, without corrections. */
+void har_faults_init(struct har_instance *i);
+/* Sets i->faults to those of the process that sent i->notify, and logs them. */
+void har_faults_examine(struct har_instance *i);
 
 /* identity.c */
 /* Writes what the host follows into the superblock of a ready engine, unless it has that. */

@@ -273,7 +273,9 @@ launch(struct har_instance *i, struct fault *f)
 		      .hugepage_mib = e->hugepage_size_mib,
 		      .check_mode   = i->check_mode,
         };
-	int r;
+	_cleanup_(freep) char *library = NULL;
+	_cleanup_(freep) char *report  = NULL;
+	int                    r;
 
 	free(i->binary);
 	i->binary = NULL;
@@ -284,8 +286,11 @@ launch(struct har_instance *i, struct fault *f)
 		r = har_engine_version_refuse_old(i->binary, f);
 	if (r < 0)
 		return r;
-	l.binary = i->binary;
-	r        = har_launch_args(&l, &args);
+	har_corrections_prepare(i, &library, &report);
+	l.binary             = i->binary;
+	l.corrections        = library;
+	l.corrections_report = report;
+	r                    = har_launch_args(&l, &args);
 	if (r == 0)
 		r = har_launch_env(&l, (const char *const *)environ, &env, f);
 	if (r == 0) {
@@ -423,6 +428,7 @@ har_instance_notify_ready(struct har_instance *i, const struct har_notify *n, st
 	r = har_notify_copy(n, &i->notify);
 	if (r < 0)
 		return r;
+	har_faults_examine(i);
 	i->sb.incarnation = n->incarnation;
 	(void)snprintf(i->sb.fault_domain, sizeof(i->sb.fault_domain), "%s", i->h->fault_domain);
 	r = har_work_start(i, har_embedded_owns_storage(i) ? WORK_SUPERBLOCK : WORK_START, notified_done);
@@ -655,6 +661,7 @@ har_instance_init(struct har_harness *h, unsigned idx, struct har_instance *i)
 	i->superblock_path = strdup(stor_superblock_path(h->opts.storage, idx));
 	if (i->superblock_path == NULL)
 		return -ENOMEM;
+	har_faults_init(i);
 	return loop_timer_new(h->loop, limit_passed, i, &i->limit);
 }
 

@@ -13,6 +13,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "common/corrections_report.h"
 #include "common/engine_mark.h"
 #include "common/logmask.h"
 #include "common/str.h"
@@ -268,6 +269,17 @@ merge_log_subsystems(struct har_list *env, struct fault *f)
 	return env_set(env, "D_LOG_MASK", "%s", merged);
 }
 
+/* The site's libraries stay first: some, such as a sanitizer's, insist on that. */
+static int
+add_corrections(const struct har_launch *l, struct har_list *env)
+{
+	const char *site = env_get(env, "LD_PRELOAD");
+	int         r    = site != NULL ? env_set(env, "LD_PRELOAD", "%s:%s", site, l->corrections)
+					: env_set(env, "LD_PRELOAD", "%s", l->corrections);
+
+	return r < 0 ? r : env_set(env, CORRECTIONS_REPORT_VARIABLE, "%s", l->corrections_report);
+}
+
 int
 har_launch_env(const struct har_launch *l, const char *const *inherited, struct har_list *ret,
 	       struct fault *f)
@@ -283,6 +295,8 @@ har_launch_env(const struct har_launch *l, const char *const *inherited, struct 
 		r = env_assign(&env, l->engine->tuned_env.v[i]);
 	if (r == 0)
 		r = add_derived(l->engine, &env);
+	if (r == 0 && l->corrections != NULL)
+		r = add_corrections(l, &env);
 	if (r == 0)
 		r = merge_log_subsystems(&env, f);
 	if (r == 0 && har_list_terminate(&env) == NULL)

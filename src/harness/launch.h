@@ -29,6 +29,8 @@ struct har_launch {
 	uint64_t                 mem_size_mib;
 	uint64_t                 hugepage_mib;
 	bool                     check_mode;
+	const char              *corrections; /* the library to preload, or NULL */
+	const char              *corrections_report;
 };
 
 /* argv with argv[0] the binary. */

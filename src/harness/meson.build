@@ -1,5 +1,6 @@
 room_sources = files(
   'call.c',
+  'corrections.c',
   'embedded.c',
   'engine_report.c',
   'engine_version.c',
@@ -15,3 +16,4 @@ room_sources = files(
   'state.c',
   'superblock.c',
 )
+room_args += '-DCORRECTIONS_DIR="' + corrections_dir + '"'

@@ -414,6 +414,17 @@ script_text(void)
 	return text;
 }
 
+#ifdef __SANITIZE_ADDRESS__
+/* Behind a wrapper script, the server preloads its corrections. They replace no symbol. */
+const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "verify_asan_link_order=0";
+}
+#endif
+
 int
 main(int argc, char **argv)
 {

@@ -6,6 +6,17 @@
 
 static const char mark[] __attribute__((used)) = ENGINE_MARK;
 
+#ifdef __SANITIZE_ADDRESS__
+/* Behind a wrapper script, the server preloads its corrections. They replace no symbol. */
+const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "verify_asan_link_order=0";
+}
+#endif
+
 int
 main(int argc, char **argv)
 {

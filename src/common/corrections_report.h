@@ -1,0 +1,14 @@
+/*
+ * How src/corrections tells the server what it has corrected. The server creates an empty file and
+ * names it in the environment. Before the engine reports ready, the library writes a line
+ * "FAULT: active" or "FAULT: REASON" for each correction, with the names of engine_fault_name().
+ * It then holds a POSIX lock on the file, so the report is void once that process has ended.
+ *
+ * Engines outlive an upgrade of the server, so later releases must read this format.
+ */
+#pragma once
+
+#define CORRECTIONS_LIBRARY         "daos_server_corrections.so"
+#define CORRECTIONS_REPORT_VARIABLE "DAOS_CORRECTIONS_REPORT"
+#define CORRECTIONS_ACTIVE          "active"
+#define CORRECTIONS_REPORT_MAX      4096

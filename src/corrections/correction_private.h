@@ -1,0 +1,24 @@
+/* The wrappers that together correct one fault. All of them are installed, or none. */
+#pragma once
+
+#include "common/engine_faults.h"
+#include "corrections/import_private.h"
+
+#define OBJECT_MODULE "libobj.so"
+
+/* The function that a wrapper stands in for. */
+#define ORIGINAL(import, wrapper) ((__typeof__(&(wrapper)))(import).original)
+
+struct correction {
+	enum engine_fault     fault;
+	struct import *const *imports; /* ends with NULL */
+	/*
+	 * Optional. Runs with the wrappers installed, before the engine has pools and so calls them.
+	 * Returns NULL, or what is not as the wrappers expect.
+	 */
+	const char *(*check)(void);
+};
+
+extern const struct correction correction_skipped_objects;
+extern const struct correction correction_wrong_blocks;
+extern const struct correction correction_wrong_parity;

@@ -1,0 +1,32 @@
+/*
+ * Redirects the calls that one loaded ELF object makes to a function of another. Each such call
+ * goes through a slot of the caller's global offset table, which this rewrites. Unlike a preloaded
+ * symbol, that also works for a function of the main program, and affects no other caller.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define IMPORT_SLOTS_MAX 2 /* one for calls, and one if the caller takes the address */
+
+struct import_slot {
+	void **address;
+	bool   read_only; /* after the loader's relocations (RELRO) */
+};
+
+struct import {
+	const char *caller; /* the name of a file, without its directory; "" for the program */
+	const char *function;
+	void       *wrapper;
+
+	/* Set by import_find(). */
+	void              *original;
+	struct import_slot slots[IMPORT_SLOTS_MAX];
+	size_t             n_slots;
+};
+
+/* Changes nothing in the caller. Returns NULL, or why its calls cannot be redirected. */
+const char *import_find(struct import *import);
+/* No thread may make the caller's first call meanwhile. Returns NULL, or why it failed. */
+const char *import_redirect(const struct import *import, void *target);

@@ -1,0 +1,104 @@
+/*
+ * Installs the corrections and reports them. The engine opens its dRPC socket after it has loaded
+ * its modules and before it starts a pool, so that call is the moment. In a process that does not
+ * make it, such as the shell of a wrapper script, the library does nothing.
+ */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/engine_program.h"
+#include "common/util.h"
+#include "corrections/correction_private.h"
+#include "common/corrections_report.h"
+
+#define REASON_SIZE 256
+
+static const struct correction *const corrections[] = {
+    &correction_wrong_parity,
+    &correction_wrong_blocks,
+    &correction_skipped_objects,
+};
+
+static void *install_and_listen(char *path, void *handler);
+
+static struct import listen_import = {"", "drpc_listen", install_and_listen};
+
+static const char *
+about(const struct import *import, const char *why, char text[REASON_SIZE])
+{
+	if (why == NULL)
+		return NULL;
+	(void)snprintf(text, REASON_SIZE, "%s() in %s: %s", import->function, import->caller, why);
+	return text;
+}
+
+/* Returns NULL, or why the engine runs without this correction. */
+static const char *
+install(const struct correction *c, char text[REASON_SIZE])
+{
+	const char *why = NULL;
+
+	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
+		why = about(*i, import_find(*i), text);
+	if (why != NULL)
+		return why;
+	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
+		why = about(*i, import_redirect(*i, (*i)->wrapper), text);
+	if (why == NULL && c->check != NULL)
+		why = c->check();
+	for (struct import *const *i = c->imports; why != NULL && *i != NULL; i++)
+		(void)import_redirect(*i, (*i)->original); /* fails where the first change did */
+	return why;
+}
+
+/* The file stays open, for its lock. */
+static int
+open_report(void)
+{
+	const char  *path = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
+	struct flock lock = {.l_type = F_WRLCK};
+	int          fd   = path != NULL ? open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
+
+	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0 && ftruncate(fd, 0) == 0)
+		return fd;
+	perror(CORRECTIONS_LIBRARY " is off: it cannot write to $" CORRECTIONS_REPORT_VARIABLE);
+	closep(&fd);
+	return -1;
+}
+
+static void
+install_all(void)
+{
+	struct engine_program program = engine_program_read("/proc/self/exe");
+	uint32_t              due     = engine_release_find(program.version)->correctable;
+	int                   report  = due != 0 ? open_report() : -1;
+
+	for (size_t i = 0; report >= 0 && i < ARRAY_SIZE(corrections); i++) {
+		char        text[REASON_SIZE];
+		const char *why;
+
+		if ((corrections[i]->fault & due) == 0)
+			continue;
+		why = install(corrections[i], text);
+		/* Without its line, the server assumes that the engine has the fault. */
+		(void)dprintf(report, "%s: %s\n", engine_fault_name(corrections[i]->fault),
+			      why != NULL ? why : CORRECTIONS_ACTIVE);
+	}
+}
+
+static void *
+install_and_listen(char *path, void *handler)
+{
+	(void)import_redirect(&listen_import, listen_import.original); /* it worked before */
+	install_all();
+	return ORIGINAL(listen_import, install_and_listen)(path, handler);
+}
+
+__attribute__((constructor)) static void
+on_load(void)
+{
+	if (import_find(&listen_import) == NULL)
+		(void)import_redirect(&listen_import, listen_import.wrapper); /* or no report */
+}

@@ -1,0 +1,12 @@
+room_sources = files(
+  'import.c',
+  'library.c',
+  'skipped_objects.c',
+  'wrong_blocks.c',
+  'wrong_parity.c',
+)
+# It runs inside other programs, so it exports nothing and needs only libc, also in a build with sanitizers.
+corrections_dir = get_option('prefix') / get_option('libdir') / meson.project_name()
+corrections_library = shared_module('daos_server_corrections', room_sources, '../common/engine_faults.c',
+  '../common/engine_program.c', name_prefix: '', dependencies: headers, implicit_include_directories: false,
+  gnu_symbol_visibility: 'hidden', override_options: ['b_sanitize=none'], install: true, install_dir: corrections_dir)
