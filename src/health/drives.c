@@ -80,12 +80,25 @@ examine_pools(struct drive_check *c)
 
 /* ---- while the engine runs ---- */
 
+static struct health_step
+step_if_pulled(const struct drive_check *c)
+{
+	if (!c->device->unplugged)
+		return (struct health_step){0};
+	if (!str_empty(c->device->spare_uuid))
+		return (struct health_step)STEP(
+		    INSPECT, "If a replacement fails with DER_INVAL, see "
+			     "\"Replace a drive that was pulled\" in docs/repair.md");
+	return (struct health_step)STEP(INSPECT, "If a working drive was pulled by mistake, see "
+						 "\"Return a drive\" in docs/repair.md");
+}
+
 /*
  * The engine excludes a drive's targets once, when it fails. A crash can prevent that, and an earlier
  * release or upstream's server can have reintegrated them. Writes the fix for the first such pool.
  */
 static bool
-find_pool_on_drive(struct drive_check *c)
+find_pool_on_drive(struct drive_check *c, struct health_fix *ret)
 {
 	for (size_t i = 0; i < c->run->facts->n_pools; i++) {
 		_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT, out = RANK_SET_INIT;
@@ -105,13 +118,14 @@ find_pool_on_drive(struct drive_check *c)
 		if (list.len == 0)
 			continue;
 		health_format_fix(c->text, sizeof(c->text),
-				  "a pool still uses the drive's targets, and opens no container "
-				  "meanwhile; wait for the engine to exclude them. " MARK_OR
 				  "If it has not within two minutes: " CMD_HARM(
 				      EXCLUDE_RANKS,
 				      "dmg pool exclude " ARG
 				      " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
 				  health_pool_name(pool), strbuf_str(&list));
+		*ret = FIXES(STEP(WAIT, "a pool still uses the drive's targets, and opens no "
+					"container meanwhile; wait for the engine to exclude them"),
+			     STEP(EXCLUDE_RANKS, c->text), step_if_pulled(c));
 		return true;
 	}
 	return false;
@@ -286,8 +300,6 @@ next_step(struct drive_check *c)
 		return (struct health_step)STEP(
 		    EDIT_CONFIG, "the engine no longer uses the drive: remove it, and correct "
 				 "the engine's addresses, as in " PROCEDURE);
-	if (c->runs && !is_fatal(c) && find_pool_on_drive(c))
-		return (struct health_step)STEP(REPLACE_DEVICE, c->text);
 	examine_pools(c);
 	if (c->has_last_copies)
 		return (struct health_step)STEP(
@@ -324,6 +336,7 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 {
 	const Health__FaultyDevice *d = c->device;
 	struct health_step          step;
+	struct health_fix           fix;
 	char                        rest[HEALTH_TEXT_SIZE];
 
 	if (d->kind == KIND(EMBEDDED))
@@ -333,16 +346,13 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 					: "follow \"Replace a device\" in docs/embedded-engine.md");
 	if (d->kind != KIND(NVME) && d->kind != KIND(AIO))
 		return FIX(REPLACE_DEVICE, "follow " PROCEDURE);
+	if (!is_replaced(d) && c->runs && !is_fatal(c) && find_pool_on_drive(c, &fix))
+		return fix;
 	step = next_step(c);
 	if (!d->unplugged || is_replaced(d) || c->has_last_copies)
 		return FIXES(step);
-	if (!str_empty(d->spare_uuid))
-		return FIXES(step, STEP(INSPECT,
-					"If a replacement fails with DER_INVAL, see "
-					"\"Replace a drive that was pulled\" in docs/repair.md"));
-	if (c->runs)
-		return FIXES(step, STEP(INSPECT, "If a working drive was pulled by mistake, see "
-						 "\"Return a drive\" in docs/repair.md"));
+	if (!str_empty(d->spare_uuid) || c->runs)
+		return FIXES(step, step_if_pulled(c));
 	health_format_fix(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
 	memcpy(c->text, rest, sizeof(c->text));
 	step.text = c->text;
