@@ -24,6 +24,7 @@ struct sys_engine_view {
 	bool            has_writes; /* the next two were asked for, and its metrics could be read */
 	uint64_t        uncommitted;
 	VEC(struct sys_partial_updates) partial_updates; /* only pools that had some */
+	uint32_t absent_faults;                          /* a mask of enum engine_fault */
 };
 
 enum sys_host_reply {

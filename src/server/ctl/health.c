@@ -2,6 +2,8 @@
  * HealthSvc.HostStatus. The management service answers "unavailable" whatever the reason, because
  * DAOS clients match that text. This method gives the reason; the caller decides whether to wait.
  */
+#include "common/engine_faults.h"
+#include "harness/faults.h"
 #include "health/health.pb-c.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
@@ -32,6 +34,14 @@ engine_state(const struct srv_ctl *s, unsigned index)
 	default:
 		return HEALTH__ENGINE__STATE__STARTING;
 	}
+}
+
+static void
+describe_faults(const struct har_faults *faults, Health__Engine *engine)
+{
+	engine->absent_faults      = ENGINE_FAULTS_ALL & ~faults->left;
+	engine->restart_ends       = faults->restart_ends;
+	engine->correction_failure = TEXT(faults->failure);
 }
 
 static void
@@ -100,6 +110,7 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 		engines[i].crashes = srv_engines_crashes(s->engines, i);
 		engines[i].erased  = engines[i].state == HEALTH__ENGINE__STATE__UNFORMATTED &&
 				    stor_superblock_is_erased(s->storage, i);
+		describe_faults(har_instance_faults(har_harness_get(s->harness, i)), &engines[i]);
 		engine_list[resp.n_engines++] = &engines[i];
 		if (engines[i].rank != DAOS_RANK_NIL &&
 		    engines[i].state != HEALTH__ENGINE__STATE__READY)

@@ -4,8 +4,10 @@
  */
 #include "admin/liveness.pb-c.h"
 #include "common/der.h"
+#include "common/engine_faults.h"
 #include "common/log.h"
 #include "harness/embedded.h"
+#include "harness/faults.h"
 #include "mgmt/svc.pb-c.h"
 #include "server/engines/engines.h"
 #include "server/mgmt/mgmt_private.h"
@@ -139,6 +141,7 @@ srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 		q->n++;
 		*e           = (struct engine_query){.host = q, .view = ADMIN__ENGINE_VIEW__INIT};
 		e->view.rank = har_instance_rank(i);
+		e->view.absent_faults = ENGINE_FAULTS_ALL & ~har_instance_faults(i)->left;
 		if (har_instance_state(i) == HAR_STATE_READY &&
 		    har_instance_call(i, DRPC_MGMT_GROUP_STATUS_GET, &ask.base, SRV_POLL_ENGINE_MS,
 				      engine_answered, e, NULL) == 0)
