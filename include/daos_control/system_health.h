@@ -66,7 +66,8 @@ int daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts,
 			      struct daosctl_health_report *ret, struct daosctl_error *e);
 
 /*
- * Clears POOL_RD_FAC_EXCEEDED and CONTAINERS_UNCHECKED of a pool, given by label or UUID, until it
+ * Clears POOL_RD_FAC_EXCEEDED, CONTAINERS_UNCHECKED and DATA_UNCHECKED of a pool,
+ * given by label or UUID, until it
  * loses another rank, and the POOL_UNCHECKED that follows a restore. It repairs nothing. *ret_any
  * (may be NULL) tells whether any was reported.
  */

@@ -38,9 +38,5 @@ ctl_reintegration_warning(struct daosctl *c, const char *pool, struct daosctl_ra
 	if (r == 0)
 		r = select_ranks(&x, facts, filter, &ranks)
 			?: health_reintegration_losses(facts, pool, &ranks, out);
-	if (r == 0 && !str_empty(strbuf_str(out)))
-		strbuf_add(
-		    out, "This reintegration destroys that data. To keep it, " HEALTH_FOLLOW_REOPEN
-			 ".\n");
 	return r;
 }

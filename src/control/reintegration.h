@@ -6,8 +6,8 @@
 #include "common/str.h"
 
 /*
- * Appends a warning to `out` if the reintegration of the ranks would erase what may be the only copy of
- * data. `pool` is a label or a UUID, or NULL for all pools. It asks every pool, for up to 30 s.
+ * Writes a warning to the empty `out` if the reintegration of the ranks can lose data.
+ * `pool` is a label or a UUID, or NULL for all pools. It asks every pool, for up to 30 s.
  * A system that does not answer yields no warning. Fails for a bad filter, and for lack of memory.
  */
 int ctl_reintegration_warning(struct daosctl *c, const char *pool,

@@ -113,21 +113,35 @@ fix_for_failure(enum health_check check, bool still_excluded)
 	return FIXES(STEP_REOPEN_IF_CLOSED, STEP(ACKNOWLEDGE_POOL, "Otherwise: " ACKNOWLEDGE));
 }
 
-static void
-report_failure(struct health_run *run, const Health__Pool *pool, enum health_check check,
-	       const Health__PoolFailure *failure, const char *what)
+void
+health_add_pool_failure(struct health_run *run, enum health_check check,
+			const Health__PoolFailure *failure, struct health_finding finding)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	time_t                                   time  = (time_t)(failure->time_ms / 1000);
 	char                                     summary[2 * HEALTH_TEXT_SIZE], when[32] = "";
 	struct tm                                utc;
-	struct health_fix                        fix;
 
 	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
 		health_note_error(run, -EBADMSG);
 	if (gmtime_r(&time, &utc) != NULL)
 		(void)strftime(when, sizeof(when), "%FT%TZ", &utc);
-	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
+	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", finding.summary, when);
+	finding.summary = summary;
+	finding.ranks   = &ranks;
+	finding.object  = when;
+	health_add(run, check, finding);
+}
+
+static void
+report_failure(struct health_run *run, const Health__Pool *pool, enum health_check check,
+	       const Health__PoolFailure *failure, const char *what)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	struct health_fix                        fix;
+
+	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
+		health_note_error(run, -EBADMSG);
 	fix = fix_for_failure(check, health_ranks_overlap(run, excluded_ranks(pool), &ranks));
 	if (is_due_to_drives(run, pool, &ranks))
 		fix =
@@ -135,10 +149,8 @@ report_failure(struct health_run *run, const Health__Pool *pool, enum health_che
 			  STEP(ACKNOWLEDGE_POOL,
 			       "If one is UNCLEAN and the drive is lost for good, restore or "
 			       "destroy that container. Afterwards, or if none is: " ACKNOWLEDGE));
-	health_add(
-	    run, check,
-	    (struct health_finding){
-		.summary = summary, .fix = fix, .ranks = &ranks, .pool = pool, .object = when});
+	health_add_pool_failure(run, check, failure,
+				(struct health_finding){.summary = what, .fix = fix, .pool = pool});
 }
 
 void
@@ -202,6 +214,31 @@ add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set
 			    health_pool_name(pool), text);
 }
 
+static void
+add_skips(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	  struct strbuf *why)
+{
+	uint32_t          leader = pool->status != NULL ? pool->status->leader : 0;
+	struct rank_range range  = {leader, leader};
+
+	if (pool->status != NULL && rank_set_has(ranks, leader) &&
+	    health_ranks_overlap(run, pool->status->disabled_ranks,
+				 &(struct rank_set){&range, 1, 1}) &&
+	    health_exclusion_cause(run, pool->status, leader) == HEALTH_EXCLUDED_OTHERWISE &&
+	    health_return_verdict(run->facts, pool, leader) != HEALTH_GATE_GO)
+		escape_addf(why,
+			    "Rank %u leads pool %s, and its uncorrected engine can lose data in "
+			    "this reintegration. To avoid that, see \"Skipped objects\" in "
+			    "docs/engine-faults.md.\n",
+			    leader, health_pool_name(pool));
+}
+
+static bool
+is_named(const Health__Pool *pool, const char *name)
+{
+	return name == NULL || str_eq(name, pool->label) || str_eq(name, pool->uuid);
+}
+
 int
 health_reintegration_losses(const Health__SystemFacts *facts, const char *pool,
 			    const struct rank_set *ranks, struct strbuf *why)
@@ -213,8 +250,14 @@ health_reintegration_losses(const Health__SystemFacts *facts, const char *pool,
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < facts->n_pools; i++)
-		if (pool == NULL || str_eq(pool, facts->pools[i]->label) ||
-		    str_eq(pool, facts->pools[i]->uuid))
+		if (is_named(facts->pools[i], pool))
 			add_loss(&run, facts->pools[i], ranks, why);
+	if (why->len > 0)
+		strbuf_add(
+		    why, "This reintegration destroys that data. To keep it, " HEALTH_FOLLOW_REOPEN
+			 ".\n");
+	for (size_t i = 0; i < facts->n_pools; i++)
+		if (is_named(facts->pools[i], pool))
+			add_skips(&run, facts->pools[i], ranks, why);
 	return health_run_finish(&run, &unused);
 }

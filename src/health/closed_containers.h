@@ -7,8 +7,8 @@
 #define HEALTH_FOLLOW_REOPEN "follow \"Reopen closed containers\" in docs/repair.md"
 
 /*
- * Appends a line to `why` for each pool that has excluded some of `ranks` beyond its rd_fac, and would
- * erase their data when it takes them back. `pool` is a label or a UUID, or NULL for all pools.
+ * Writes a warning to the empty `why` for each pool that would erase the last copies on `ranks` when
+ * it takes them back, or skip objects. `pool` is a label or a UUID, or NULL for all pools.
  * Errors as for health_evaluate().
  */
 int health_reintegration_losses(const Health__SystemFacts *facts, const char *pool,

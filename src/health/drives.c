@@ -1,6 +1,6 @@
 /*
  * Reports the drives that are faulty or gone, each with the next step to a whole pool. Upstream's
- * engine takes a new NVMe drive while it runs, which is safe if it leads no pool. In all other cases
+ * engine takes a new NVMe drive while it runs, if fault_gate.h allows that. In all other cases
  * the rank leaves its pools, and is formatted with the new drive.
  */
 #include <stdio.h>
@@ -35,9 +35,11 @@ struct drive_check {
 	char                        text[HEALTH_TEXT_SIZE]; /* of the fix's longest step */
 
 	/* What any of the pools does with the rank. */
-	bool is_used, is_rebuilding, has_last_copies, is_leader;
+	bool is_used, is_rebuilding, has_last_copies;
 	bool lacks_status;      /* of one that may use it, so its leader is not known */
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
+
+	enum health_gate_verdict hotplug; /* the strictest of the pools */
 };
 
 static bool
@@ -54,7 +56,8 @@ examine_pools(struct drive_check *c)
 
 	for (size_t i = 0; i < c->run->facts->n_pools; i++) {
 		_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
-		const Health__Pool *pool = c->run->facts->pools[i];
+		const Health__Pool      *pool = c->run->facts->pools[i];
+		enum health_gate_verdict verdict;
 
 		if (str_eq(pool->state, "Destroying"))
 			continue;
@@ -64,7 +67,8 @@ examine_pools(struct drive_check *c)
 			continue;
 		}
 		health_pool_loss_init(&loss, c->run, pool, NULL);
-		c->is_leader |= health_reintegration_skips(pool->status, c->device->rank);
+		verdict    = health_return_verdict(c->run->facts, pool, c->device->rank);
+		c->hotplug = MAX(c->hotplug, verdict);
 		if (health_pool_uses(c->run, pool->status, &rank)) {
 			c->is_used = true;
 			c->lacks_other_ranks |= health_exceeds_redundancy(pool, &loss) &&
@@ -229,7 +233,7 @@ step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
 		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 	return (struct health_step)STEP(
 	    ENTER_MAINTENANCE,
-	    c->is_leader
+	    c->hotplug != HEALTH_GATE_GO
 		? "the rank leads a pool, and would lose data if it took or reused a drive "
 		  "while it runs. It needs a format, " DRAIN_FIRST
 		: "the engine takes a new drive only with a format, " DRAIN_FIRST);
@@ -308,7 +312,13 @@ next_step(struct drive_check *c)
 		    "copy of some data, and any replacement erases it. If the drive works, follow "
 		    "\"Keep the data of a faulty drive\" in docs/repair.md. Otherwise first follow "
 		    "the fix of the pool's error in: " RUN_HEALTH_VERBOSE);
-	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs || c->is_leader)
+	if (c->hotplug == HEALTH_GATE_REFUSE && !is_fatal(c) && !d->needs_format)
+		return (struct health_step)STEP(
+		    INSPECT,
+		    "the rank is a pool's only service replica, and its uncorrected engine would "
+		    "lose data if it took or reused a drive: " HEALTH_FOLLOW_ONLY_REPLICA);
+	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs ||
+	    c->hotplug != HEALTH_GATE_GO)
 		return step_for_format(c);
 	return step_for_hotplug(c);
 }
@@ -442,9 +452,12 @@ health_drive_stops_rank(struct health_run *run, uint32_t rank)
 }
 
 bool
-health_reintegration_skips(const Health__PoolStatus *status, uint32_t rank)
+health_has_faulty_drive(struct health_run *run, uint32_t rank)
 {
-	return !status->single_copy && status->has_leader && status->leader == rank;
+	_cleanup_(health_blocked_targets_fini) struct health_blocked_targets blocked = {0};
+
+	find_blocked(run, rank, &blocked);
+	return blocked.device != NULL;
 }
 
 enum health_exclusion_cause

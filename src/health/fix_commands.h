@@ -11,6 +11,7 @@
 #define RUN_CONTAINER_GET_PROP_STATUS                                                              \
 	CMD("daos container get-prop {pool} CONTAINER --properties status")
 #define RUN_CONTAINER_GET_PROP          CMD("daos container get-prop {pool} CONTAINER")
+#define RUN_CONTAINER_CHECK             CMD("daos container check {pool} CONTAINER")
 #define RUN_CERT_ISSUE_AGENT            CMD("daos_server cert issue CA_DIR --role agent --name NAME")
 #define RUN_CERT_RENEW                  CMD("daos_server cert renew CA_DIR")
 #define RUN_CERT_SHOW                   CMD("daos_server cert show")
@@ -112,7 +113,8 @@
 #define HARM_REPLICA_REMOVE_ADDRESS CMD_HARM(REMOVE_REPLICA, "dmg system replica remove {address}")
 #define HARM_ROLLING_RESTART_RANKS                                                                 \
 	CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart --ranks {ranks}")
-#define HARM_ROLLING_RESTART CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
+#define HARM_ROLLING_RESTART_FORCE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart --force")
+#define HARM_ROLLING_RESTART       CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
 #define HARM_SET_PROP_SELF_HEAL                                                                    \
 	CMD_HARM(EXCLUDE_RANKS, "dmg system set-prop "                                             \
 				"'self_heal:exclude;pool_exclude;pool_rebuild'")

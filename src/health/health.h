@@ -70,6 +70,8 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(RANK_ADMIN_EXCLUDED, WARN)                                                               \
 	X(ENGINE_WITHOUT_RANK, WARN)                                                               \
 	X(DEVICE_FAULTY, WARN)                                                                     \
+	X(ENGINE_UNCORRECTED, WARN)                                                                \
+	X(CORRECTION_FAILED, WARN)                                                                 \
 	X(POOL_HELD, WARN)                                                                         \
 	X(POOL_DEGRADED, WARN)                                                                     \
 	X(POOL_REBUILDING, WARN)                                                                   \
@@ -85,6 +87,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(SYSTEM_UNCHECKED, WARN)                                                                  \
 	X(POOL_UNCHECKED, WARN)                                                                    \
 	X(CONTAINERS_UNCHECKED, WARN)                                                              \
+	X(DATA_UNCHECKED, WARN)                                                                    \
 	X(DEVICE_UNCHECKED, WARN)                                                                  \
 	X(CERT_UNCHECKED, WARN)
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/str.h"
+#include "health/fault_gate.h"
 #include "health/fix_commands.h"
 #include "health/health.h"
 #include "health/planned.h"
@@ -219,6 +220,15 @@ bool health_may_have_last_copies(struct health_run *run, const Health__Pool *poo
 struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies);
 /* Reports the failures in the pool's history. */
 void health_check_closed_containers(struct health_run *run, const Health__Pool *pool);
+/* Adds the finding with the ranks and the time of such a failure. */
+void health_add_pool_failure(struct health_run *run, enum health_check check,
+			     const Health__PoolFailure *failure, struct health_finding finding);
+
+/* ---- corrections.c ---- */
+
+void health_check_corrections(struct health_run *run, const Health__Host *host,
+			      const Health__Engine *engine);
+void health_check_data_risks(struct health_run *run, const Health__Pool *pool);
 
 /* ---- drives.c ---- */
 
@@ -226,12 +236,7 @@ void health_check_closed_containers(struct health_run *run, const Health__Pool *
 void health_check_drives(struct health_run *run, const Health__Host *host);
 /* Whether the rank's engine cannot work until one of its drives is dealt with. */
 bool health_drive_stops_rank(struct health_run *run, uint32_t rank);
-
-/*
- * Whether a reintegration of the rank's targets may silently leave out objects. Upstream's engine
- * does that for each container that a target lacks, if the target's rank leads the pool's service.
- */
-bool health_reintegration_skips(const Health__PoolStatus *status, uint32_t rank);
+bool health_has_faulty_drive(struct health_run *run, uint32_t rank);
 
 /* Why all the targets that a pool has out on a rank stay out. */
 enum health_exclusion_cause {

@@ -197,6 +197,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 		for (size_t i = 0; i < facts->n_engines; i++) {
 			check_engine_without_rank(run, host, facts->engines[i], lacks_rank);
 			check_engine_crashes(run, host, facts->engines[i]);
+			health_check_corrections(run, host, facts->engines[i]);
 		}
 		check_devices(run, host, facts);
 		check_storage(run, host, facts);

@@ -29,3 +29,6 @@
 		   "report unsafe to follow. Get a new one: " RUN_HEALTH_REFRESH),                 \
 	      STEP(INSPECT, "If that is refused or the rank stays the leader, see \"Skipped "      \
 			    "objects\" in docs/engine-faults.md"))
+#define FIX_ONLY_LEADER                                                                            \
+	FIX(INSPECT, "the rank is the pool's only service replica, so its reintegration can lose " \
+		     "data while its engine is uncorrected: " HEALTH_FOLLOW_ONLY_REPLICA)

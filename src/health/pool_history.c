@@ -143,10 +143,22 @@ health_history_set_drained(Health__PoolHistory *history, uint32_t rank, bool dra
 	return r < 0 ? r : store(&history->drained_ranks, &ranks);
 }
 
+int
+health_history_add_risk(Health__PoolHistory *history, enum engine_fault fault,
+			const struct rank_set *ranks, uint64_t time_ms)
+{
+	static const Health__PoolStatus unknown = HEALTH__POOL_STATUS__INIT;
+
+	return note(fault == ENGINE_FAULT_SKIPPED_OBJECTS ? &history->skipped_objects
+							  : &history->wrong_blocks,
+		    ranks, 0, &(struct health_observation){.status = &unknown, .time_ms = time_ms});
+}
+
 bool
 health_history_acknowledge(Health__PoolHistory *history)
 {
-	Health__PoolFailure **slots[] = {&history->exceeded, &history->tolerated, &history->unseen};
+	Health__PoolFailure **slots[] = {&history->exceeded, &history->tolerated, &history->unseen,
+					 &history->skipped_objects, &history->wrong_blocks};
 	bool                  any     = history->restored;
 
 	history->restored = false;

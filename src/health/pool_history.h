@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include "common/engine_faults.h"
 #include "common/ranks.h"
 #include "health/facts.pb-c.h"
 #include "health/rank_sets.h"
@@ -24,6 +25,9 @@ struct health_observation {
 int health_history_observe(Health__PoolHistory *history, const struct health_observation *o);
 /* The pool has accepted a drain of the rank, or else its exclusion or reintegration. */
 int health_history_set_drained(Health__PoolHistory *history, uint32_t rank, bool drained);
+/* A command may have triggered wrong blocks, or skipped objects on these ranks. */
+int health_history_add_risk(Health__PoolHistory *history, enum engine_fault fault,
+			    const struct rank_set *ranks, uint64_t time_ms);
 /* Forgets the failures so far. Returns whether there were any. */
 bool health_history_acknowledge(Health__PoolHistory *history);
 

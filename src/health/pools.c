@@ -355,10 +355,12 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT, leader = RANK_SET_INIT;
 	uint32_t                                 rank = c->pool->status->leader;
+	enum health_gate_verdict                 verdict;
 
 	report_blocked(c, summary, missed);
 	if (rank_set_empty(missed))
 		return;
+	verdict = health_return_verdict(c->run->facts, c->pool, rank);
 	if (health_may_have_last_copies(c->run, c->pool, &c->loss, missed)) {
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       waits_for_ranks(c) ? FIX_WAIT : FIX_KEEP);
@@ -370,7 +372,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (!rank_set_empty(&reserved))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &reserved,
 		       fix_for_maintained(c, &reserved));
-	if (rank_set_has(missed, rank) && health_reintegration_skips(c->pool->status, rank))
+	if (rank_set_has(missed, rank) && verdict != HEALTH_GATE_GO)
 		health_note_error(c->run,
 				  rank_set_add(&leader, rank) ?: rank_set_del(missed, rank));
 	if (are_not_members(c, missed))
@@ -382,7 +384,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	/* This comes last, because the restart can make one of the ranks above the leader. */
 	if (!rank_set_empty(&leader))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,
-		       FIX_MOVE_LEADER);
+		       verdict == HEALTH_GATE_MOVE_LEADER ? FIX_MOVE_LEADER : FIX_ONLY_LEADER);
 }
 
 static void
@@ -738,6 +740,7 @@ check_pool(struct pool_check *c)
 	}
 	check_restored(c);
 	health_check_closed_containers(c->run, c->pool);
+	health_check_data_risks(c->run, c->pool);
 	health_check_pool_storage(c->run, c->pool, &c->loss);
 	health_check_awaited(c->run, c->pool, &c->loss);
 	if (!check_service(c))

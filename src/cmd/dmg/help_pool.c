@@ -140,9 +140,9 @@ const struct cli_page dmg_pool_help[] = {
      .examples = "dmg pool rebuild stop tank"},
     {.path = "pool acknowledge",
      .description =
-	 "After a pool has lost ranks, or after a restore or an import, `dmg system health` "
-	 "asks you to check the pool. Run this command when you have done so. It only clears "
-	 "the report, and changes nothing in the pool.",
+	 "After a pool has lost ranks or risked its data, or after a restore or an import, "
+	 "`dmg system health` asks you to check the pool. Run this command when you have done "
+	 "so. It only clears the report, and changes nothing in the pool.",
      .examples = "dmg pool acknowledge tank"},
     {.path = "pool import",
      .description =

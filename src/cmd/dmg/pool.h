@@ -102,7 +102,7 @@ void dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p);
 
 /* ---- commands ---- */
 
-/* On a terminal, asks before a reintegration beyond a pool's rd_fac. A NULL pool stands for all. */
+/* On a terminal, asks before a reintegration that can lose data. A NULL pool stands for all. */
 int dmg_confirm_reintegration(struct cli_call *call, const char *pool,
 			      struct daosctl_rank_filter filter, struct cli_error *e);
 

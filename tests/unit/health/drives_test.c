@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "common/engine_faults.h"
 #include "common/str.h"
 #include "health/planned.h"
 
@@ -284,6 +285,43 @@ the_leader_of_a_pool_restarts_before_its_reintegration(void **state)
 }
 
 static void
+a_corrected_leader_needs_no_detour(void **state)
+{
+	s.status.has_leader           = true;
+	s.status.leader               = LAST;
+	s.engines[LAST].absent_faults = ENGINE_FAULTS_ALL & ~ENGINE_FAULT_SKIPPED_OBJECTS;
+	assert_fix("DEVICE_FAULTY", "leads a pool");
+	s.engines[LAST].absent_faults = ENGINE_FAULT_SKIPPED_OBJECTS;
+	assert_fix("DEVICE_FAULTY", "dmg storage nvme-rebind");
+	s.host_facts[LAST].n_faulty_devices = 0;
+	assert_fix("POOL_DEGRADED", "dmg pool reintegrate tank --ranks 3");
+}
+
+static void
+the_only_service_replica_is_neither_formatted_nor_restarted_in_vain(void **state)
+{
+	s.status.has_leader = true;
+	s.status.leader = s.service_ranks[0] = LAST;
+	s.pool.n_service_ranks               = 1;
+	assert_fix("DEVICE_FAULTY", "A pool with one service replica");
+	s.host_facts[LAST].n_faulty_devices = 0;
+	assert_fix("POOL_DEGRADED", "A pool with one service replica");
+}
+
+static void
+ranks_without_a_faulty_drive_restart_for_their_corrections(void **state)
+{
+	for (unsigned i = 1; i < HOSTS; i++)
+		s.engines[i].restart_ends = ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS;
+	s.engines[0].correction_failure = TEXT("no library");
+	assert_fix("ENGINE_UNCORRECTED", "dmg system rolling-restart --ranks 1-2");
+	assert_non_null(
+	    strstr(problem("ENGINE_UNCORRECTED")->summary, ": wrong parity, wrong blocks"));
+	assert_non_null(strstr(problem("CORRECTION_FAILED")->summary, "no library"));
+	assert_int_equal(report.status, HEALTH_WARN); /* an error would stop a rolling restart */
+}
+
+static void
 the_other_ranks_return_before_the_leader_restarts(void **state)
 {
 	const struct health_problem *first;
@@ -504,6 +542,9 @@ main(void)
 	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
 	    CASE(the_leader_of_a_pool_takes_no_drive_while_it_runs),
 	    CASE(the_leader_of_a_pool_restarts_before_its_reintegration),
+	    CASE(a_corrected_leader_needs_no_detour),
+	    CASE(the_only_service_replica_is_neither_formatted_nor_restarted_in_vain),
+	    CASE(ranks_without_a_faulty_drive_restart_for_their_corrections),
 	    CASE(the_other_ranks_return_before_the_leader_restarts),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
 	    CASE(the_last_copies_are_not_replaced),

@@ -138,6 +138,19 @@ the_stored_form_is_read(void **state)
 }
 
 static void
+the_stored_risks_are_read_and_acknowledged(void **state)
+{
+	static const char stored[] = "\x4a\x05\x08\x07\x12\x01\x35\x52\x02\x08\x09";
+
+	health_history_freep(&history);
+	history = health__pool_history__unpack(NULL, sizeof(stored) - 1, (const uint8_t *)stored);
+	assert_string_equal(history->skipped_objects->ranks, "5");
+	assert_int_equal(history->wrong_blocks->time_ms, 9);
+	assert_true(health_history_acknowledge(history));
+	assert_int_equal(health__pool_history__get_packed_size(history), 0);
+}
+
+static void
 ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy(void **state)
 {
 	assert_int_equal(rank_set_add_range(&vouched, 0, 1), 0);
@@ -160,6 +173,7 @@ main(void)
 	    CASE(what_happened_between_two_views_is_not_forgotten),
 	    CASE(ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy),
 	    CASE(the_stored_form_is_read),
+	    CASE(the_stored_risks_are_read_and_acknowledged),
 	    CASE(an_empty_pool_has_no_containers_to_check),
 	};
 

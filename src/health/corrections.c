@@ -1,0 +1,92 @@
+/* Reports engines that lack corrections, and the pools that such engines may have damaged. */
+#include "health/health_private.h"
+
+#define CHECK_CONTAINERS "check each container on a client: " RUN_CONTAINER_CHECK
+
+static void
+report_uncorrected(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	_cleanup_(strbuf_fini) struct strbuf summary   = STRBUF_INIT;
+	const char                          *separator = ": ";
+
+	strbuf_add(&summary, "a restart corrects these faults of the engine");
+	for (uint32_t fault = 1; fault <= ENGINE_FAULTS_ALL; fault <<= 1) {
+		if ((engine->restart_ends & fault) == 0)
+			continue;
+		strbuf_addf(&summary, "%s%s", separator, engine_fault_name(fault));
+		separator = ", ";
+	}
+	health_note_error(run, strbuf_error(&summary));
+	health_add(
+	    run, HEALTH_ENGINE_UNCORRECTED,
+	    (struct health_finding){
+		.summary = strbuf_str(&summary),
+		.host    = host,
+		.rank    = &engine->rank,
+		.fix     = FIXES(
+                    STEP(ROLLING_RESTART, "stop and start the ranks, one fault domain at a "
+						  "time: " HARM_ROLLING_RESTART_RANKS),
+                    STEP(ROLLING_RESTART,
+			     "Only if that stops because of writers that cannot pause, accept the risk "
+				 "to their recent writes: " HARM_ROLLING_RESTART_FORCE
+			     "; some minutes later, " CHECK_CONTAINERS))});
+}
+
+void
+health_check_corrections(struct health_run *run, const Health__Host *host,
+			 const Health__Engine *engine)
+{
+	const Health__Rank *rank = health_find_rank(run, engine->rank);
+	char                summary[HEALTH_TEXT_SIZE];
+
+	if (engine->state != HEALTH__ENGINE__STATE__READY || rank == NULL ||
+	    !health_rank_is_up(run, rank))
+		return;
+	/* DEVICE_FAULTY comes first: a restart would fail, or rule out a hotplug. */
+	if (engine->restart_ends != 0 && !health_has_faulty_drive(run, engine->rank))
+		report_uncorrected(run, host, engine);
+	if (str_empty(engine->correction_failure))
+		return;
+	(void)marks_snprintf(summary, sizeof(summary), "corrections of the engine are off: %s",
+			     engine->correction_failure);
+	health_add(
+	    run, HEALTH_CORRECTION_FAILED,
+	    (struct health_finding){
+		.summary = summary,
+		.host    = host,
+		.rank    = &engine->rank,
+		.fix     = FIX(INSPECT, "fix the cause; the engine's next start tries again. "
+					    "Until then, keep the precautions in docs/engine-faults.md")});
+}
+
+static void
+report_risk(struct health_run *run, const Health__Pool *pool, const Health__PoolFailure *risk,
+	    enum health_kind kind, const char *what)
+{
+	if (risk == NULL)
+		return;
+	health_add_pool_failure(
+	    run, HEALTH_DATA_UNCHECKED, risk,
+	    (struct health_finding){
+		.summary = what,
+		.pool    = pool,
+		.kind    = kind,
+		.fix     = FIXES(STEP(INSPECT, "some minutes after the rebuild, " CHECK_CONTAINERS),
+				 STEP(ACKNOWLEDGE_POOL,
+				      "If it counts inconsistent objects, repair them as in "
+					  "docs/engine-faults.md. Afterwards, or if it counts "
+					  "none: " RUN_POOL_ACKNOWLEDGE))});
+}
+
+void
+health_check_data_risks(struct health_run *run, const Health__Pool *pool)
+{
+	if (pool->history == NULL)
+		return;
+	report_risk(run, pool, pool->history->skipped_objects, HEALTH_KIND_SKIPPED_OBJECTS,
+		    "an uncorrected engine was reintegrated while it led the pool, and may have "
+		    "skipped objects");
+	report_risk(run, pool, pool->history->wrong_blocks, HEALTH_KIND_WRONG_BLOCKS,
+		    "uncorrected engines moved erasure-coded data that clients overwrite, and may "
+		    "have written wrong blocks");
+}
