@@ -102,7 +102,7 @@ rooms = [
   ['server/backup', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'replica', 'system', 'migrate',
     'storage', 'harness', 'server/host', 'server/request', 'server/events', 'server/db', 'server/eventlog'], []],
   ['server/ctl', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'pbin', 'system',
-    'storage', 'harness', 'control', 'support', 'server/host', 'server/request', 'server/events', 'server/engines',
+    'storage', 'harness', 'health', 'control', 'support', 'server/host', 'server/request', 'server/events', 'server/engines',
     'server/db', 'server/backup'], []],
   ['server/mgmt', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'storage', 'telemetry',
     'harness', 'control', 'server/host', 'server/request', 'server/events', 'server/engines', 'server/db', 'server/discovery', 'server/eventlog', 'server/group',

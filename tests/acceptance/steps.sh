@@ -182,28 +182,40 @@ drives() { query "[.host_storage_map[]?.storage.smd_info.devices[]?] | $2" stora
 drive_is() { drives "$1" "any(.uuid == \"$2\" and .ctrlr.dev_state == \"$3\")"; }
 
 # Prints the UUID and the number of targets of a data drive, or an empty line. An engine ends when its SysXS drive is faulty.
-# Without MD-on-SSD, drives have no roles. The pool's leader would skip objects when its drive returns.
+# Without MD-on-SSD, drives have no roles.
 data_drive() {
-	local pool_leader
-	pool_leader=$(pool_state .svc_ldr) || return
-	drives "$1" 'map(select(.rank != '"$pool_leader"' and .ctrlr.dev_state == "NORMAL" and (.has_sys_xs | not) and (.tgt_ids | length > 0) and
+	drives "$1" 'map(select(.ctrlr.dev_state == "NORMAL" and (.has_sys_xs | not) and (.tgt_ids | length > 0) and
 		(.role_bits == 0 or (.roles | contains("data")))) | "\(.uuid) \(.tgt_ids | unique | length)") | first // ""'
 }
 
+return_drive() { dmg storage replace nvme -l "$1" --old-uuid "$2" --new-uuid "$2"; }
+# return_drive_by_restarts HOST UUID RANK: for an uncorrected engine that leads the pool.
+return_drive_by_restarts() {
+	dmg system rolling-restart --ranks "$3"
+	return_drive "$1" "$2"
+	dmg system rolling-restart --ranks "$3"
+	dmg system reintegrate --ranks "$3"
+}
+
 step_drive() {
-	local host drive uuid targets before
+	local host drive uuid targets before answer
 	for host in "${hosts[@]}"; do
 		drive=$(data_drive "$host")
 		[ -z "$drive" ] || break
 	done
-	[ -n "$drive" ] || skip "no engine, apart from the pool's leader, uses a data drive that is not its SysXS drive"
+	[ -n "$drive" ] || skip "no engine uses a data drive that is not its SysXS drive"
 	read -r uuid targets <<<"$drive"
 	before=$(members)
 	dmg storage set nvme-faulty -l "$host" --uuid "$uuid" --force
 	survives ".disabled_targets == $targets"
 	drive_is "$host" "$uuid" EVICTED
 	eventually is_reported DEVICE_FAULTY
-	dmg storage replace nvme -l "$host" --old-uuid "$uuid" --new-uuid "$uuid"
+	if ! answer=$(return_drive "$host" "$uuid" 2>&1); then
+		echo "$answer"
+		[[ $answer =~ rank\ ([0-9]+)\ leads\ pool ]]
+		return_drive_by_restarts "$host" "$uuid" "${BASH_REMATCH[1]}"
+		before=$(members)
+	fi
 	becomes_whole
 	drive_is "$host" "$uuid" NORMAL
 	[ "$(members)" = "$before" ]

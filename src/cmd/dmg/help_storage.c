@@ -79,9 +79,9 @@ const struct cli_page dmg_storage_help[] = {
      .description =
 	 "The engine moves the old device's targets to the new one and reintegrates them. "
 	 "Whatever was on the new device is lost. To reuse a device that was marked as faulty "
-	 "by mistake, give its UUID twice. An engine that leads a pool loses data by this: see "
-	 "\"Skipped objects\" in docs/engine-faults.md. The embedded engine does not support this "
-	 "command.",
+	 "by mistake, give its UUID twice. The server refuses if the engine is uncorrected and "
+	 "leads a pool: see \"Skipped objects\" in docs/engine-faults.md. The embedded engine "
+	 "does not support this command.",
      .examples = "dmg storage replace nvme --host node3 \\\n"
 		 "    --old-uuid 9b2d6a0e-51c4-4f7a-8e13-6c0d2f5a7b41 \\\n"
 		 "    --new-uuid e4a1c7d2-0b38-4c96-a5f0-72d9e3b8164c"},

@@ -13,6 +13,7 @@
 #include "control/retry.h"
 #include "ctl/smd.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/leader_check.h"
 #include "server/ctl/smd.h"
 #include "server/engines/drives.h"
 
@@ -387,16 +388,43 @@ check_replacement(struct manage_op *op, const struct target *t)
 }
 
 static void
-mapped(void *arg)
+ask_all(int err, const struct fault *f, void *arg)
 {
 	struct manage_op *op = arg;
 
-	op->err = find_targets(op) ?: check_replacement(op, op->targets.v[0]);
+	op->err = err;
+	if (f != NULL)
+		op->f = *f;
 	op->pending++; /* no end while calls are being made */
 	for (size_t i = 0; op->err == 0 && i < op->targets.n; i++)
 		op->err = ask(op->targets.v[i]);
 	op->pending--;
 	finish(op);
+}
+
+/* As srv_leader_check(). An engine that started while the drive was faulty reintegrates nothing. */
+static int
+check_leaders(struct manage_op *op, const struct target *t)
+{
+	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE ||
+	    t->device->ctrlr->dev_state == CTL__NVME_DEV_STATE__NORMAL ||
+	    t->device->n_tgt_ids == 0 ||
+	    srv_drive_was_faulty_at_start(op->s->engines, t->engine, t->device))
+		return 0;
+	return srv_leader_check(har_harness_get(op->s->harness, t->engine),
+				srv_smd_engine(op->smd, t->engine)->pools, ask_all, op);
+}
+
+static void
+mapped(void *arg)
+{
+	struct manage_op *op = arg;
+	int               r  = find_targets(op) ?: check_replacement(op, op->targets.v[0]);
+
+	if (r == 0)
+		r = check_leaders(op, op->targets.v[0]);
+	if (r <= 0)
+		ask_all(r, NULL, op);
 }
 
 /* The request belongs to the call, which lives no longer than its handler. */

@@ -13,6 +13,7 @@ room_sources = files(
   'ctl_support.c',
   'health.c',
   'hw_scan.c',
+  'leader_check.c',
   'link_watch.c',
   'module.c',
   'release.c',
