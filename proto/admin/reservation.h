@@ -143,6 +143,18 @@ reservation_is_requested(const Admin__Reservation *r)
 	return r->drive || r->state == ADMIN__RESERVATION__STATE__CHECKING;
 }
 
+/*
+ * The leader waits until recent writes are safe. A drain does not use FLUSHING for that, from which
+ * a leader of release 0.6.0 would go on to the stop.
+ */
+static inline bool
+reservation_awaits_writes(const Admin__Reservation *r)
+{
+	return r->state == ADMIN__RESERVATION__STATE__FLUSHING ||
+	       (r->state == ADMIN__RESERVATION__STATE__RESERVED && r->drive &&
+		reservation_is_draining(r));
+}
+
 static inline bool
 reservation_is_reintegrating(const Admin__Reservation *r)
 {

@@ -3,6 +3,7 @@
 
 #include "common/marks.h"
 #include "control/planned_work.h"
+#include "health/fault_gate.h"
 #include "health/pool_usage.h"
 
 struct exit_work {
@@ -276,6 +277,15 @@ add_lost_ranks(const struct exit_work *x, const Health__Pool *pool, struct rank_
 	return r;
 }
 
+static const char *
+why_left_out(const struct ctl_work *w, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	if (pool->status == NULL || !rank_set_has(ranks, pool->status->leader) ||
+	    health_return_verdict(w->facts, pool, pool->status->leader) == HEALTH_GATE_GO)
+		return "";
+	return ", and cannot take its leader back, whose uncorrected engine would skip objects";
+}
+
 /* A pool that has excluded a rank and rebuilt looks whole, but data with one copy is gone. */
 static int
 check_still_in_pools(struct exit_work *x)
@@ -308,10 +318,11 @@ check_still_in_pools(struct exit_work *x)
 						   add_departed_ranks(x, *reserved, pool, &ranks));
 		if (r == 0 && !rank_set_empty(&ranks))
 			r = ctl_error_set(w->e, -EREMOTEIO,
-					  "pool %s has excluded ranks %s; " MARK_FIX
+					  "pool %s has excluded ranks %s%s; " MARK_FIX
 					  "find the cause: " CMD("dmg system health"),
 					  str_empty(pool->label) ? pool->uuid : pool->label,
-					  ctl_work_ranks_text(w, &ranks));
+					  ctl_work_ranks_text(w, &ranks),
+					  why_left_out(w, pool, &ranks));
 	}
 	return r;
 }

@@ -297,7 +297,6 @@ ctl_reservation_activity(const Admin__Reservation *r)
 {
 	static const char *const texts[] = {
 	    [ADMIN__RESERVATION__STATE__DRAINING_POOLS] = "the pools are being drained",
-	    [ADMIN__RESERVATION__STATE__FLUSHING]       = "waiting until recent writes are safe",
 	    [ADMIN__RESERVATION__STATE__EXCLUDING]      = "the pools are excluding the ranks",
 	    [ADMIN__RESERVATION__STATE__STOPPING]       = "waiting until the ranks are down",
 	    [ADMIN__RESERVATION__STATE__EVICTING]       = "the pools are evicting the ranks",
@@ -305,6 +304,8 @@ ctl_reservation_activity(const Admin__Reservation *r)
 	    [ADMIN__RESERVATION__STATE__CONVERGING]     = "waiting until all engines see the ranks",
 	    [ADMIN__RESERVATION__STATE__REINTEGRATING]  = "the pools are reintegrating the ranks"};
 
+	if (reservation_awaits_writes(r))
+		return "waiting until recent writes are safe";
 	return health_reservation_stall(r)
 		   ?: ((size_t)r->state < ARRAY_SIZE(texts) ? texts[r->state] : NULL)
 		   ?: "the leader is checking the system";

@@ -10,6 +10,13 @@ script_engine() {
 	config_set 's/^  log_mask: INFO/&\n  env_vars: ["FAKE_ENGINE=listen;notify;pools"]/'
 }
 
+# use_uncorrected_engine: without the embedded engine's mark, the scripted one has an unknown version, and so all faults.
+use_uncorrected_engine() {
+	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" | install /dev/stdin "$H/engine"
+	config_set '/^engine_path:/d'
+	config_line "engine_path: $H/engine"
+}
+
 # mgmt METHOD JSON [SECONDS]: one request, repeated as dmg does.
 mgmt() { "$LIB/mgmt_call" "$H/conf/control.yml" "$@"; }
 # answer METHOD JSON: what the engine says from now on; without JSON what it says by itself.

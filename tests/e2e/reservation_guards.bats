@@ -87,7 +87,7 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 @test "a stop warns of the recent writes of its ranks" {
 	unshare --ipc true || skip "needs a namespace for shared memory"
 	new_host 3
-	config_line "engine_path: $LIB/fake_engine"
+	use_uncorrected_engine
 	mkdir "$H/bin"
 	printf '#!/bin/sh\nexec unshare --ipc %s "$@"\n' "$BIN/daos_server" | install /dev/stdin "$H/bin/daos_server"
 	BIN=$H/bin start_formatted 3

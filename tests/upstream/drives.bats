@@ -9,6 +9,7 @@ bats_require_minimum_version 1.5.0
 site() {
 	new_site 3 upstream
 	[ -z "${SYNC_COMMITS:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
+	[ -z "${UNCORRECTED:-}" ] || each_host config_line 'disable_engine_corrections: true'
 	start_site ours
 	export NO_FORMAT=1
 	create_pool -P rd_fac:1 tank
@@ -143,7 +144,7 @@ ends_whole() {
 }
 
 @test "drives: the pool's leader restarts before its target returns, and skips no container that is new to it" {
-	SYNC_COMMITS=1 site # a restart under writes needs them
+	UNCORRECTED=1 SYNC_COMMITS=1 site # a restart under writes needs them
 	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
 	daos container create tank load
 	start_load tank load
@@ -164,7 +165,7 @@ ends_whole() {
 }
 
 @test "drives: the pool's leader restarts when its drain is cancelled, and skips no container that is new to it" {
-	SYNC_COMMITS=1 site
+	UNCORRECTED=1 SYNC_COMMITS=1 site
 	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
 	member() { dmg_json system query --ranks "$leader" | jq -r ".response.members[0].$1"; }
 	is_draining() { dmg_json pool query --health-only tank | jq -e '.response.rebuild.state == "busy"'; }
@@ -187,6 +188,51 @@ ends_whole() {
 		is_intact tank/new$i
 	done
 	run ! grep -r 'skip orphan container' "$H"/?/log
+}
+
+# Sets $leader to the rank that leads tank, and $leading and $following to its host and another.
+find_leader() {
+	local host
+	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
+	for host in 1 2 3; do
+		if [ "$(rank_of $host)" = "$leader" ]; then leading=$host; else following=$host; fi
+	done
+}
+reuse_drive() {
+	local uuid
+	uuid=$(drive_uuid "$1" ssd1)
+	dmg storage replace nvme -l "$(address "$1")" --old-uuid "$uuid" --new-uuid "$uuid" </dev/null
+}
+
+@test "drives: an uncorrected engine gets its drive back at once, unless it leads the pool" {
+	UNCORRECTED=1 site
+	find_leader
+	set_faulty "$following" ssd1
+	wait_until 240 is_rebuilt tank 1
+	reuse_drive "$following"
+	wait_until 240 is_rebuilt tank 0
+
+	find_leader
+	set_faulty "$leading" ssd1
+	wait_until 240 is_rebuilt tank 1
+	run -1 reuse_drive "$leading"
+	[[ $output == *"rank $leader leads pool"* ]]
+	dmg system rolling-restart --ranks "$leader"
+	reuse_drive "$leading"
+	follow POOL_DEGRADED "dmg system rolling-restart --ranks $leader"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $leader"
+	ends_whole
+}
+
+@test "drives: a command reintegrates an uncorrected leader with a warning, and health names the check" {
+	UNCORRECTED=1 site
+	find_leader
+	dmg pool exclude tank --ranks "$leader" --target-idx 1
+	wait_until 240 is_rebuilt tank 1
+	run -0 dmg pool reintegrate tank --ranks "$leader"
+	[[ $output == *'skips objects'* ]]
+	advises DATA_UNCHECKED 'daos container check tank CONTAINER'
+	ends_whole
 }
 
 @test "drives: one that is exchanged while its host is off is named, and health leads to a whole pool" {
@@ -268,5 +314,7 @@ ends_whole() {
 	format_with_new_drive ssd1
 	dmg system maintenance exit "$(address 3)"
 	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	wait_until 240 is_rebuilt tank 0
+	follow ENGINE_UNCORRECTED 'dmg system rolling-restart'
 	ends_whole
 }

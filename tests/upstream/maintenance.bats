@@ -10,6 +10,7 @@ bats_require_minimum_version 1.5.0
 new_site_with_data() {
 	new_site "$1" upstream
 	[ -z "${2:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
+	[ -z "${UNCORRECTED:-}" ] || each_host config_line 'disable_engine_corrections: true'
 	start_site ours
 	META_SIZE=512M create_pool -P rd_fac:1,svc_rf:1 tank
 	start_agent
@@ -78,7 +79,7 @@ new_site_with_data() {
 }
 
 @test "with default commits, a hold and a rolling restart wait for a pause in the writes" {
-	new_site_with_data 3
+	UNCORRECTED=1 new_site_with_data 3
 	daos container create tank load
 	start_load tank load
 	run -1 dmg system rolling-restart

@@ -59,6 +59,40 @@ add_engine(struct view *v, const struct sys_members *ms, const struct sys_engine
 }
 
 static int
+record_faults(struct avail_hosts *h, const struct sys_engine_view *engine)
+{
+	struct avail_engine_kind added = {.absent_faults =
+					      engine->absent_faults & ENGINE_FAULTS_ALL};
+
+	vec_foreach (&h->kinds, kind)
+		if (kind->absent_faults == added.absent_faults)
+			return rank_set_add(&kind->ranks, engine->rank);
+	return vec_push(&h->kinds, added)
+		   ?: rank_set_add(&h->kinds.v[h->kinds.n - 1].ranks, engine->rank);
+}
+
+void
+avail_forget_faults(struct avail_hosts *h)
+{
+	vec_foreach (&h->kinds, kind)
+		rank_set_fini(&kind->ranks);
+	vec_fini(&h->kinds);
+}
+
+uint32_t
+avail_faults_of(const struct avail_step *s, const struct rank_set *ranks)
+{
+	uint32_t faults = 0;
+
+	if (!health_ranks_within(ranks, &s->a->hosts.listed))
+		return ENGINE_FAULTS_ALL;
+	vec_foreach (&s->a->hosts.kinds, kind)
+		if (avail_overlap(ranks, &kind->ranks))
+			faults |= ENGINE_FAULTS_ALL & ~kind->absent_faults;
+	return faults;
+}
+
+static int
 find_unpolled(struct rank_set *ret, const struct sys_members *ms, const struct sys_host_view *hosts,
 	      size_t n)
 {
@@ -97,11 +131,14 @@ avail_hosts_polled(struct avail *a, const struct sys_members *ms, const struct s
 	if (h->request != AVAIL_POLL_MAP) {
 		rank_set_fini(&h->measured);
 		rank_set_fini(&h->uncommitted);
+		avail_forget_faults(h);
 	}
 	for (size_t i = 0; i < n; i++)
 		vec_foreach (&hosts[i].engines, engine) {
 			if (r == 0)
 				r = add_engine(&v, ms, engine);
+			if (r == 0 && h->request != AVAIL_POLL_MAP)
+				r = record_faults(h, engine);
 			if (r == 0 && h->request == AVAIL_POLL_WRITES)
 				r = avail_record_writes(a, engine, now_ms);
 		}
@@ -195,13 +232,15 @@ avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, 
 }
 
 void
-avail_pool_declined(struct avail *a, const struct uuid *pool, uint64_t now_ms)
+avail_pool_declined(struct avail *a, const struct uuid *pool, bool leads, uint64_t now_ms)
 {
 	struct avail_pool *p = avail_find_pool(a, pool);
 
 	avail_pool_changed(a, pool, NULL, now_ms);
 	if (p != NULL)
 		(void)rank_set_add(&p->declined, p->offered_rank);
+	if (p != NULL && leads)
+		(void)rank_set_add(&p->withheld, p->offered_rank);
 }
 
 /* ---- ranks ---- */

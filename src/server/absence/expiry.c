@@ -127,13 +127,15 @@ has_restarted(const struct avail_step *s, const struct avail_item *x)
 
 /* Begins the drain or the stop that `drive` asks for. */
 static void
-begin_work(const struct avail_step *s, struct avail_item *x)
+begin_work(struct avail_step *s, struct avail_item *x)
 {
 	/* Only a current poll shows whether the ranks of a repeated step have restarted already. */
 	if (x->msg->kind == AVAIL_KIND(RESTART) && !avail_hosts_are_current(s->a))
 		return;
-	avail_move(x, reservation_is_draining(x->msg) ? AVAIL_STATE(DRAINING_POOLS)
-						      : AVAIL_STATE(CHECKING));
+	if (reservation_is_draining(x->msg))
+		avail_begin_drain(s, x);
+	else
+		avail_move(x, AVAIL_STATE(CHECKING));
 }
 
 void

@@ -8,6 +8,11 @@
 #define SPREAD_MS   5000  /* active clients fetch the new map while the ranks still answer */
 #define DRAIN_TRIES 3
 
+#define OR_FORCE ", and --force accepts the damage"
+#define OR_FORCED_DRAIN                                                                            \
+	", and a drain by " CMD_NAME(                                                              \
+	    "dmg system maintenance enter --drain --force") " accepts the damage"
+
 /* Refuses the stop. A host that was running returns to service, and a held one stays held. */
 static void
 refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *advice)
@@ -21,6 +26,26 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 		avail_move(x, AVAIL_STATE(RESERVED));
 	else
 		avail_begin_return(x);
+}
+
+/* As after any failure of a drain the host stays reserved, since an earlier try may have moved data. */
+void
+avail_begin_drain(struct avail_step *s, struct avail_item *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf why    = STRBUF_INIT;
+	enum avail_writes                    writes = avail_judge_writes(s, x, &why);
+
+	if (writes == AVAIL_WRITES_AT_RISK) {
+		avail_append(s, x, &x->msg->error, "the drain has not begun: %s%s",
+			     strbuf_str(&why),
+			     reservation_is_removal(x->msg) ? OR_FORCED_DRAIN : OR_FORCE);
+		x->msg->drive = false;
+	} else if (writes == AVAIL_WRITES_FORCED) {
+		avail_move_because(x, AVAIL_STATE(DRAINING_POOLS),
+				   "--force accepts the damage to recent writes");
+	} else if (writes == AVAIL_WRITES_SAFE) {
+		avail_move(x, AVAIL_STATE(DRAINING_POOLS));
+	}
 }
 
 /* An exclusion from the system does not take a rank out of a pool that is draining it. */
@@ -151,13 +176,13 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 	writes = avail_judge_writes(s, x, &why);
 	if (writes == AVAIL_WRITES_WAIT)
 		return;
-	if (writes == AVAIL_WRITES_AT_RISK && !x->msg->force) {
-		refuse(s, x, strbuf_str(&why), ", and --force accepts the damage");
+	if (writes == AVAIL_WRITES_AT_RISK) {
+		refuse(s, x, strbuf_str(&why), OR_FORCE);
 		return;
 	}
 	if (why.len > 0)
 		avail_append(s, x, &x->msg->note, "%s%s",
-			     writes == AVAIL_WRITES_AT_RISK ? "overridden by --force: " : "",
+			     writes == AVAIL_WRITES_FORCED ? "overridden by --force: " : "",
 			     strbuf_str(&why));
 	if (silent != NULL && avail_elapsed_ms(s, x) >= SECURE_MS)
 		avail_append(s, x, &x->msg->note,

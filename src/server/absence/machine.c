@@ -101,6 +101,7 @@ pool_fini(struct avail_pool *p)
 	avail_pool_map_fini(&p->map);
 	rank_set_fini(&p->accepted);
 	rank_set_fini(&p->declined);
+	rank_set_fini(&p->withheld);
 	vec_fini(&p->updates);
 	free(p->error);
 }
@@ -243,6 +244,7 @@ forget_hosts(struct avail *a, bool known)
 	rank_set_fini(&h->running);
 	rank_set_fini(&h->dead);
 	rank_set_fini(&h->unpolled);
+	avail_forget_faults(h);
 	h->known      = known;
 	h->epoch      = a->epoch;
 	h->has_writes = false;
@@ -257,7 +259,7 @@ request_poll(struct avail_step *s)
 	bool                    converging = s->a->absences.is_settling;
 
 	vec_foreach (&s->items, x) {
-		if (x->state == AVAIL_STATE(FLUSHING))
+		if (reservation_awaits_writes(x->msg))
 			kind = AVAIL_POLL_WRITES;
 		converging |= (x->state == AVAIL_STATE(CONVERGING) ||
 			       x->state == AVAIL_STATE(REINTEGRATING)) &&

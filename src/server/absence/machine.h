@@ -171,8 +171,11 @@ void avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_p
 /* error is NULL for a success. */
 void avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error,
 			uint64_t now_ms);
-/* Instead of that, for a reintegration: no target of the rank can return, because of its drives. */
-void avail_pool_declined(struct avail *a, const struct uuid *pool, uint64_t now_ms);
+/*
+ * Instead of that, for a reintegration: no target of the rank can return, because it leads the pool,
+ * or else because of its drives.
+ */
+void avail_pool_declined(struct avail *a, const struct uuid *pool, bool leads, uint64_t now_ms);
 /* `silent` are the ranks whose hosts did not answer. They are no error. */
 void avail_ranks_changed(struct avail *a, uint64_t id, const char *error,
 			 const struct rank_set *silent);

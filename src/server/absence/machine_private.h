@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/str.h"
+#include "health/fault_gate.h"
 #include "health/health.h"
 #include "health/rank_sets.h"
 #include "server/absence/machine.h"
@@ -75,6 +76,7 @@ struct avail_pool {
 	/* Returning ranks: that of the latest request, and those whose request has had its answer. */
 	uint32_t        offered_rank;
 	struct rank_set accepted, declined;
+	struct rank_set withheld;    /* declined because they led the pool */
 	uint64_t        progress_ms; /* when its map or its rebuild last changed */
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
@@ -98,6 +100,12 @@ struct avail_pool {
 	const char *reason;       /* for `wanted` */
 };
 
+/* The ranks whose engines are known to lack the same faults. */
+struct avail_engine_kind {
+	uint32_t        absent_faults;
+	struct rank_set ranks;
+};
+
 /* The latest poll of the hosts. */
 struct avail_hosts {
 	bool                    known, in_flight;
@@ -107,6 +115,7 @@ struct avail_hosts {
 	struct rank_set         running;  /* their engines answer, and have joined */
 	struct rank_set         dead;     /* at least one engine considers them dead */
 	struct rank_set         unpolled; /* their servers are too old to be polled */
+	VEC(struct avail_engine_kind) kinds;
 
 	bool            has_writes; /* it was an AVAIL_POLL_WRITES, which sets the next two */
 	struct rank_set measured, uncommitted;
@@ -205,6 +214,9 @@ bool avail_pool_is_current(const struct avail *a, const struct avail_pool *p);
 /* ---- events.c ---- */
 
 struct avail_pool *avail_find_pool(const struct avail *a, const struct uuid *uuid);
+/* The faults that any of the ranks has, by the latest poll. A rank that it missed has all. */
+uint32_t avail_faults_of(const struct avail_step *s, const struct rank_set *ranks);
+void     avail_forget_faults(struct avail_hosts *h);
 
 /* ---- states.c ---- */
 
@@ -260,6 +272,8 @@ void avail_await_late_hosts(struct avail_step *s);
 
 /* ---- leaving.c ---- */
 
+/* Moves to DRAINING_POOLS once the recent writes allow that, or refuses the drain. */
+void avail_begin_drain(struct avail_step *s, struct avail_item *x);
 void avail_in_draining(struct avail_step *s, struct avail_item *x);
 void avail_in_checking(struct avail_step *s, struct avail_item *x);
 void avail_in_flushing(struct avail_step *s, struct avail_item *x);
@@ -292,6 +306,8 @@ bool avail_has_converged(const struct avail_step *s, const struct avail_progress
 bool avail_must_restart_first(struct avail_step *s, const struct avail_item *x);
 /* Begins or continues that restart. Returns whether it is under way. */
 bool avail_restart_pool_leaders(struct avail_step *s, struct avail_item *x);
+/* Sets the error of a return that ends without a rank, because that rank leads a pool. */
+void avail_report_withheld(struct avail_step *s, struct avail_item *x);
 
 /* ---- absences.c ---- */
 
@@ -335,7 +351,12 @@ void avail_request_pools(struct avail_step *s);
 
 /* ---- recent_writes.c ---- */
 
-enum avail_writes { AVAIL_WRITES_WAIT, AVAIL_WRITES_SAFE, AVAIL_WRITES_AT_RISK };
+enum avail_writes {
+	AVAIL_WRITES_WAIT,
+	AVAIL_WRITES_SAFE,
+	AVAIL_WRITES_FORCED,
+	AVAIL_WRITES_AT_RISK
+};
 
 int avail_record_writes(struct avail *a, const struct sys_engine_view *engine, uint64_t now_ms);
 /* Writes the risk to `why`. For AVAIL_WRITES_SAFE, it writes what could not be checked. */

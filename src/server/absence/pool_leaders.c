@@ -1,11 +1,12 @@
 /*
- * Upstream's engine skips objects when it reintegrates the rank that leads the pool's service, and
- * only a restart moves that leadership. Maintenance normally stops its ranks. If it ends before
- * that stop, the ranks restart before their reintegration.
+ * An uncorrected engine skips objects when it is reintegrated while it leads the pool's service, and
+ * only a restart moves that leadership. So such ranks restart first, if no pool needs them.
+ * Otherwise server/pools declines the reintegration, and the return ends with an error.
  */
 #include "server/absence/machine_private.h"
 
 #define RESTARTS_MAX 3 /* a rank that has restarted can win the election */
+#define QUERY_TRIES  3
 
 static bool
 can_elect_other(const struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
@@ -18,23 +19,36 @@ can_elect_other(const struct avail_step *s, const struct avail_item *x, const st
 	return others > p->stored->n_service_ranks / 2;
 }
 
+/* Until a pool has answered, any of the ranks may lead it. */
 static bool
 needs_other_leader(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
 {
+	struct rank_range        leader = {p->map.leader, p->map.leader};
+	struct health_gate_input in     = {.work            = HEALTH_WORK_RETURN,
+					   .can_elect_other = can_elect_other(s, x, p)};
 	AVAIL_RANKS(ranks);
 
-	if (!p->known || p->map.single_copy || !p->map.has_leader)
+	if (p->known && p->map.single_copy)
 		return false;
-	avail_own_ranks(s, x, p, &ranks);
-	return rank_set_has(&ranks, p->map.leader) && can_elect_other(s, x, p);
+	if (!avail_pool_is_current(s->a, p) && p->query_failures < QUERY_TRIES) {
+		in.leads_pool  = avail_may_use(p, x);
+		in.rank_faults = avail_faults_of(s, &x->ranks);
+	} else if (p->known && p->map.has_leader) {
+		avail_own_ranks(s, x, p, &ranks);
+		in.leads_pool  = rank_set_has(&ranks, p->map.leader);
+		in.rank_faults = avail_faults_of(s, &(struct rank_set){&leader, 1, 1});
+	}
+	return health_gate_decide(in).verdict == HEALTH_GATE_MOVE_LEADER;
 }
 
-/* Whether the pool has data on the ranks, and no drain is about to change that. */
+/* Whether the pool may have data on the ranks, and no drain is about to change that. */
 static bool
 keeps_using(const struct avail_item *x, const struct avail_pool *p)
 {
 	if (avail_overlap(&x->ranks, &p->accepted))
 		return true;
+	if (!p->has_quorum || p->query_failures >= QUERY_TRIES)
+		return avail_may_use(p, x);
 	return p->known && !p->stale && avail_overlap(&x->ranks, &p->map.used) &&
 	       (!p->map.busy || p->delayed);
 }
@@ -46,8 +60,7 @@ avail_must_restart_first(struct avail_step *s, const struct avail_item *x)
 
 	if (x->progress->restart != AVAIL_RESTART_NONE)
 		return true;
-	if (x->msg->stopped || x->msg->kind == AVAIL_KIND(RESTART) ||
-	    x->progress->restarts >= RESTARTS_MAX)
+	if (x->progress->restarts >= RESTARTS_MAX)
 		return false;
 	vec_foreach (&s->a->pools, p) {
 		/* Nothing protects the ranks now, so a stop would endanger that data. */
@@ -106,4 +119,18 @@ avail_restart_pool_leaders(struct avail_step *s, struct avail_item *x)
 		break;
 	}
 	return p->restart != AVAIL_RESTART_NONE;
+}
+
+void
+avail_report_withheld(struct avail_step *s, struct avail_item *x)
+{
+	vec_foreach (&s->a->pools, p) {
+		if (!avail_overlap(&x->ranks, &p->withheld))
+			continue;
+		avail_append(s, x, &x->msg->error,
+			     "a rank of %s stays out of pool %s: it led the pool, and its "
+			     "uncorrected engine would have skipped objects",
+			     x->msg->name, p->stored->name);
+		return;
+	}
 }

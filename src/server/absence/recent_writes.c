@@ -1,7 +1,6 @@
 /*
- * Whether a kill or an exclusion would damage recent writes. After a kill, upstream's engine hides
- * transactions that it had not committed. Both can damage partial erasure-coded updates that it had
- * not aggregated. See docs/engine-faults.md.
+ * Observes the recent writes that a stop or a movement of data could damage, and gives the writers
+ * time to pause. health/fault_gate.h says which writes matter for which engines.
  */
 #include "server/absence/machine_private.h"
 
@@ -61,42 +60,94 @@ add_ranks(struct strbuf *why, const char *before, const struct rank_set *ranks, 
 	strbuf_addf(why, "%s%s%s", before, text != NULL ? text : "?", after);
 }
 
+/* What the reservation would risk if there were writes of every kind. */
+static struct health_gate
+ask_gate(struct avail_step *s, const struct avail_item *x, const struct rank_set *pool_ranks)
+{
+	bool moves = x->msg->degrade || reservation_is_drain(x->msg);
+	AVAIL_RANKS(running);
+
+	avail_intersect(s, &x->ranks, &s->joined, &running);
+	return health_gate_decide(
+	    (struct health_gate_input){.work      = moves ? HEALTH_WORK_MOVE : HEALTH_WORK_RESTART,
+				       .is_forced = x->msg->force,
+				       .rank_faults         = avail_faults_of(s, &running),
+				       .pool_faults         = avail_faults_of(s, pool_ranks),
+				       .has_uncommitted     = true,
+				       .has_partial_updates = true});
+}
+
+/* The writes that matter for a reservation. */
+struct exposure {
+	const struct avail_pool *written; /* the pool with the latest partial updates */
+	bool                     needs_commits;
+	enum avail_writes        outcome; /* if they do not cease */
+};
+
+/* Adds the ranks whose metrics show those writes to *sources. */
+static struct exposure
+find_exposure(struct avail_step *s, const struct avail_item *x, struct rank_set *sources)
+{
+	struct exposure e = {0};
+
+	vec_foreach (&s->a->pools, p) {
+		struct health_gate gate;
+		AVAIL_RANKS(ranks);
+
+		if (p->known && (p->map.single_copy || !avail_overlap(&x->ranks, &p->map.used)))
+			continue;
+		avail_intersect(s, p->known ? &p->map.used : &s->joined, &s->joined, &ranks);
+		gate = ask_gate(s, x, &ranks);
+		if (gate.verdict == HEALTH_GATE_GO)
+			continue;
+		e.outcome =
+		    gate.verdict == HEALTH_GATE_WARN ? AVAIL_WRITES_FORCED : AVAIL_WRITES_AT_RISK;
+		e.needs_commits |= (gate.faults & ENGINE_FAULT_STALE_READS) != 0;
+		avail_intersect(s, &x->ranks, &ranks, sources);
+		if (gate.faults == ENGINE_FAULT_STALE_READS)
+			continue;
+		if (p->known)
+			avail_check(s, rank_set_merge(sources, &ranks));
+		if (p->updates.n > 0 && s->in->now_ms - p->updated_ms < AGGREGATION_MS &&
+		    (e.written == NULL || p->updated_ms > e.written->updated_ms))
+			e.written = p;
+	}
+	return e;
+}
+
 enum avail_writes
 avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strbuf *why)
 {
-	const struct avail_hosts *h       = &s->a->hosts;
-	const struct avail_pool  *written = NULL; /* the latest */
+	const struct avail_hosts *h     = &s->a->hosts;
 	uint64_t                  since = x->progress->since_ms, now = s->in->now_ms;
+	bool                      drains = reservation_is_drain(x->msg), uncommitted;
+	struct exposure           e;
 	AVAIL_RANKS(unchecked);
-	bool uncommitted;
 
 	if (!avail_overlap(&x->ranks, &s->joined))
 		return AVAIL_WRITES_SAFE;
 	if (!h->has_writes || !avail_hosts_are_current(s->a))
 		return AVAIL_WRITES_WAIT;
-	vec_foreach (&s->a->pools, p) {
-		if (p->known && (p->map.single_copy || !avail_overlap(&x->ranks, &p->map.used)))
-			continue;
-		avail_intersect(s, p->known ? &p->map.used : &x->ranks, &s->joined, &unchecked);
-		if (p->updates.n > 0 && now - p->updated_ms < AGGREGATION_MS &&
-		    (written == NULL || p->updated_ms > written->updated_ms))
-			written = p;
-	}
+	e = find_exposure(s, x, &unchecked);
 	avail_subtract(s, &unchecked, &h->measured);
-	if (!x->msg->degrade && avail_overlap(&x->ranks, &h->uncommitted))
+	if (avail_overlap(&x->ranks, &h->uncommitted))
 		x->progress->uncommitted_ms = now;
-	uncommitted =
-	    x->progress->uncommitted_ms != 0 && now - x->progress->uncommitted_ms < LULL_MS;
-	if (written != NULL && written->updated_ms <= since + CEASE_MS + SILENCE_MS)
+	uncommitted = e.needs_commits && x->progress->uncommitted_ms != 0 &&
+		      now - x->progress->uncommitted_ms < LULL_MS;
+	if (e.written != NULL && e.written->updated_ms <= since + CEASE_MS + SILENCE_MS)
 		return AVAIL_WRITES_WAIT;
-	if (written != NULL) {
+	if (e.written != NULL) {
 		strbuf_addf(
 		    why,
-		    "clients keep updating parts of erasure-coded stripes in pool %s, which a "
-		    "restart can damage, with or without --degrade; the remedy is a pause in "
-		    "those writes, from %d s before until the ranks are back",
-		    written->stored->name, AGGREGATION_MS / 1000);
-		return AVAIL_WRITES_AT_RISK;
+		    "clients keep updating parts of erasure-coded stripes in pool %s, which "
+		    "uncorrected engines can damage in a %s (" CMD_NAME(
+			"daos container check") " finds that); the remedy is a pause in "
+						"those writes, from %d s before until the ranks "
+						"are %s",
+		    e.written->stored->name,
+		    drains ? "drain" : "restart, with or without --degrade", AGGREGATION_MS / 1000,
+		    drains ? "drained" : "back");
+		return e.outcome;
 	}
 	if ((uncommitted && now - since < CEASE_MS) ||
 	    (!rank_set_empty(&unchecked) && now - since < SILENCE_MS))
@@ -106,7 +157,7 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 			  " keep having uncommitted writes, and reads after a restart could miss "
 			  "them; the remedy is a pause in the writes, --degrade, or "
 			  "DAOS_DTX_BATCHED_ULT_MAX=0 for the engines");
-		return AVAIL_WRITES_AT_RISK;
+		return e.outcome;
 	}
 	if (!rank_set_empty(&unchecked))
 		add_ranks(why, "the recent writes of ranks ", &unchecked, " could not be checked");
@@ -135,9 +186,18 @@ avail_stop_warning(const struct sys_host_view *hosts, size_t n, const struct ran
 
 	for (size_t i = 0; i < n; i++)
 		vec_foreach (&hosts[i].engines, t) {
-			if (r == 0 && t->uncommitted > 0 && rank_set_has(ranks, t->rank))
+			struct health_gate gate = health_gate_decide((struct health_gate_input){
+			    .work                = HEALTH_WORK_RESTART,
+			    .is_forced           = true,
+			    .rank_faults         = ENGINE_FAULTS_ALL & ~t->absent_faults,
+			    .has_uncommitted     = t->uncommitted > 0,
+			    .has_partial_updates = t->partial_updates.n > 0});
+
+			if (!rank_set_has(ranks, t->rank))
+				continue;
+			if (r == 0 && (gate.faults & ENGINE_FAULT_STALE_READS) != 0)
 				r = rank_set_add(&uncommitted, t->rank);
-			if (r == 0 && t->partial_updates.n > 0 && rank_set_has(ranks, t->rank))
+			if (r == 0 && (gate.faults & ENGINE_FAULT_WRONG_PARITY) != 0)
 				r = rank_set_add(&partial, t->rank);
 		}
 	add_risk(&out, &uncommitted,

@@ -112,11 +112,13 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 		if ((slowest == NULL || p->progress_ms < slowest->progress_ms) &&
 		    is_behind(s, x, p))
 			slowest = p;
-	if (slowest != NULL)
+	if (slowest != NULL) {
 		avail_note_stall(s, x, slowest);
-	else
-		avail_move_because(x, AVAIL_STATE(RESTORING),
-				   "all pools have its ranks and their data again");
+		return;
+	}
+	avail_report_withheld(s, x);
+	avail_move_because(x, AVAIL_STATE(RESTORING),
+			   "all pools have the targets that can return, and their data");
 }
 
 /* Whether the pool is about to get its own self_heal back. */

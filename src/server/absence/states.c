@@ -144,9 +144,10 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 		avail_check(s, rank_set_merge(&s->reserved, &x->ranks));
 	/* After an outage the pools cannot be asked, so none may exclude. */
 	s->pausing |= avail_protects_ranks(x) && (power_on || x->state == AVAIL_STATE(NEW));
-	s->watching |=
-	    power_on ? x->state == AVAIL_STATE(OVERDUE)
-		     : !reservation_is_drain(x->msg) || x->state == AVAIL_STATE(DRAINING_POOLS);
+	s->watching |= power_on ? x->state == AVAIL_STATE(OVERDUE)
+				: !reservation_is_drain(x->msg) ||
+				      x->state == AVAIL_STATE(DRAINING_POOLS) ||
+				      reservation_awaits_writes(x->msg);
 	if (avail_protects_ranks(x) && !power_on)
 		avail_check(s, rank_set_merge(&s->protected_ranks, &x->ranks));
 	else if (x->state == AVAIL_STATE(OVERDUE))

@@ -257,7 +257,7 @@ note_exclusion(struct avail_step *s, const struct avail_item *x, struct avail_po
 	p->had_queued_death = rank_set_empty(ranks);
 }
 
-/* Whether a drive has failed during a degraded stop, so that only a rebuild restores its data. */
+/* Whether targets of a degraded stop cannot return, so that only a rebuild restores their data. */
 static bool
 has_stranded_targets(struct avail_step *s, const struct avail_pool *p)
 {
@@ -392,6 +392,7 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		p->resumed = false;
 	forget_returned(s, &p->accepted);
 	forget_returned(s, &p->declined);
+	forget_returned(s, &p->withheld);
 	p->lacked_quorum |= !p->has_quorum;
 	p->involved = p->must_wait = p->data_at_risk = p->degraded = p->delayed = false;
 	if (saved == NULL || !saved->delayed || !p->map.degraded)

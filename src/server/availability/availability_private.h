@@ -95,6 +95,8 @@ typedef void (*srv_rank_poll_cb)(const struct avail_poll *poll, void *arg);
 /* kind is one of AVAIL_POLL*. cb may be NULL. -EDESTADDRREQ: there is no host to ask. */
 int srv_rank_poll(struct srv_availability *s, enum avail_request_kind kind, srv_rank_poll_cb cb,
 		  void *arg);
+/* A srv_writes_poll_fn on the module. */
+int srv_poll_writes(srv_writes_cb cb, void *cb_arg, void *arg);
 /* The polls with this callback go on without it. */
 void srv_rank_polls_forget(struct srv_availability *s, srv_rank_poll_cb cb);
 void srv_rank_polls_cancel(struct srv_availability *s);

@@ -146,6 +146,7 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 						  .pools_may_exclude = srv_pools_may_exclude,
 						  .arg               = s});
 	srv_pools_set_admission(deps->pools, srv_admit_pool_move, s);
+	srv_pools_set_writes_poller(deps->pools, srv_poll_writes, s);
 	r = loop_background_timer_new(s->loop, srv_availability_step, s, &s->timer);
 	if (r == 0)
 		r = loop_timer_new(s->loop, srv_rank_polls_deliver, s, &s->poller.timer);

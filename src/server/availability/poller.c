@@ -55,7 +55,9 @@ take_answer(struct sys_host_view *w, const Admin__GetDeadRanksResp *resp)
 		const Admin__EngineView *view = resp->engines[i];
 		struct sys_engine_view  *t    = &w->engines.v[w->engines.n++];
 
-		*t = (struct sys_engine_view){.rank = view->rank, .answered = view->answered};
+		*t = (struct sys_engine_view){.rank          = view->rank,
+					      .answered      = view->answered,
+					      .absent_faults = view->absent_faults};
 		for (size_t k = 0; r == 0 && k < view->n_dead_ranks; k++)
 			r = rank_set_add(&t->dead, view->dead_ranks[k]);
 		if (r == 0 && view->writes != NULL)
@@ -168,6 +170,35 @@ srv_rank_poll(struct srv_availability *s, enum avail_request_kind kind, srv_rank
 		free(p);
 	else
 		s->poller.polls.v[s->poller.polls.n++] = p;
+	return r;
+}
+
+struct writes_request {
+	srv_writes_cb cb;
+	void         *arg;
+};
+
+static void
+on_writes(const struct avail_poll *poll, void *arg)
+{
+	_cleanup_(freep) struct writes_request *request = arg;
+
+	request->cb(poll != NULL ? poll->hosts : NULL, poll != NULL ? poll->n_hosts : 0,
+		    request->arg);
+}
+
+int
+srv_poll_writes(srv_writes_cb cb, void *cb_arg, void *arg)
+{
+	struct writes_request *request = malloc(sizeof(*request));
+	int                    r;
+
+	if (request == NULL)
+		return -ENOMEM;
+	*request = (struct writes_request){cb, cb_arg};
+	r        = srv_rank_poll(arg, AVAIL_POLL_WRITES, on_writes, request);
+	if (r < 0)
+		free(request);
 	return r;
 }
 

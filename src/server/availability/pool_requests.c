@@ -116,12 +116,13 @@ struct job {
 	const char              *reason;
 };
 
-/* No repetition helps: the rank's drives keep its targets out. */
+/* No repetition helps: the rank's drives keep its targets out, or it leads the pool. */
 static bool
 is_declined(const struct job *j, const struct rpc_status *failed)
 {
 	return j->kind == AVAIL_POOL_REINTEGRATE && failed != NULL &&
-	       failed->detail == RPC_DETAIL_DAOS_STATUS && failed->daos_status == -DER_NVME_IO;
+	       failed->detail == RPC_DETAIL_DAOS_STATUS &&
+	       (failed->daos_status == -DER_NVME_IO || failed->daos_status == SRV_POOL_RANK_LEADS);
 }
 
 static int
@@ -157,7 +158,8 @@ on_done(const struct rpc_status *failed, void *arg)
 	char                         text[300];
 
 	if (a != NULL && is_declined(j, failed))
-		avail_pool_declined(a, &j->pool, loop_now_ms(j->s->loop));
+		avail_pool_declined(a, &j->pool, failed->daos_status == SRV_POOL_RANK_LEADS,
+				    loop_now_ms(j->s->loop));
 	else if (a != NULL)
 		avail_pool_changed(a, &j->pool,
 				   failed != NULL ? rpc_status_format(failed, text, sizeof(text))

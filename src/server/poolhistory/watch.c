@@ -1,4 +1,4 @@
-/* Records the failures that the maps of the pools show, and the drains that commands ask for. */
+/* Records the failures that the maps of the pools show, and the drains and risks of commands. */
 #include "common/log.h"
 #include "common/marks.h"
 #include "server/poolhistory/poolhistory_private.h"
@@ -98,11 +98,26 @@ on_map_request(const struct uuid *pool, uint32_t rank, bool is_drain, void *arg)
 	srv_poolquery_poll(s->deps.poolquery, pool);
 }
 
+static void
+on_risk(const struct uuid *pool, enum engine_fault fault, const struct rank_set *ranks, void *arg)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	struct srv_poolhistory                              *s       = arg;
+
+	if (!may_record(s) || sys_db_pool(srv_poolhistory_db(s), pool) == NULL)
+		return;
+	history = srv_poolhistory_read(s, pool);
+	if (history != NULL &&
+	    health_history_add_risk(history, fault, ranks, loop_wall_ms(s->deps.host->loop)) == 0)
+		(void)srv_poolhistory_write(s, pool, history); /* the log has the warning too */
+}
+
 int
 srv_watch_init(struct srv_poolhistory *s)
 {
 	srv_poolquery_subscribe(s->deps.poolquery, on_map, s);
 	srv_pools_on_map_request(s->deps.pools, on_map_request, s);
+	srv_pools_on_risk(s->deps.pools, on_risk, s);
 	return srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s)
 		   ?: srv_db_subscribe(s->deps.database, SRV_DB_LEADING, on_changed, s);
 }

@@ -17,6 +17,7 @@ room_sources = files(
   'pool_prop.c',
   'pool_ranks.c',
   'pool_reintegrate.c',
+  'pool_risks.c',
   'pool_size.c',
   'pool_walk.c',
   'upcall_pools.c',

@@ -620,7 +620,7 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .arg     = call};
 
 	if (check_acl(req, &failed) < 0 || check_ranks(arg, call, req, &failed) < 0 ||
-	    srv_pool_call(arg, &o, &failed) < 0)
+	    srv_pool_command(arg, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);
 }

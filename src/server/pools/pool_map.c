@@ -81,8 +81,8 @@ srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms, srv_p
 	*q = (struct map_query){.s = s, .time_ms = time_ms, .cb = cb, .arg = arg};
 	r  = health_pool_probe_new(s->cfg->name, pool, NULL, 0, &q->probe);
 	if (r == 0) {
-		health_pool_probe_want(q->probe,
-				       HEALTH_POOL_ALL_TARGETS | HEALTH_POOL_TARGET_INDEXES);
+		health_pool_probe_want(q->probe, HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS |
+						     HEALTH_POOL_TARGET_INDEXES);
 		health_pool_probe_ranks_run(q->probe, rank_runs, s);
 		r = loop_post(s->loop, send_next, q);
 	}

@@ -67,6 +67,10 @@ struct srv_pools {
 	struct ctl_ms_call *props_request;
 	srv_pool_map_fn     on_map_request;
 	void               *on_map_request_arg;
+	srv_pool_risk_fn    on_risk;
+	void               *on_risk_arg;
+	srv_writes_poll_fn  poll_writes;
+	void               *poll_writes_arg;
 	srv_pool_admit_fn   admit;
 	void               *admit_arg;
 	srv_pool_locate_fn  locate;
@@ -141,7 +145,7 @@ int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc
  * label stays. 0 or -ENOMEM.
  */
 int srv_pool_name_by_uuid(const struct srv_pools *s, ProtobufCMessage *req);
-/* srv_pool_call() without the check of a reintegration's drives. */
+/* srv_pool_call() without the checks of a reintegration. */
 int srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
 /* Whether the method can only time out unless the rank that it names runs. */
 bool srv_pool_method_needs_running_rank(const char *name);
@@ -160,9 +164,17 @@ void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 /*
  * PoolReintegrate without the targets that the rank's drives rule out. It ends with DER_NVME_IO if
- * that leaves none. If this fails cb never runs.
+ * that leaves none. Without a caller it can end with SRV_POOL_RANK_LEADS. If this fails cb never runs.
  */
 int srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o);
+
+/* ---- pool_risks.c ---- */
+
+/* Logs and records that the rank may skip objects, and warns in resp, which may be NULL. */
+void srv_pool_warn_of_skips(struct srv_pools *s, const struct uuid *pool, uint32_t rank,
+			    ProtobufCMessage *resp);
+/* srv_pool_call() for an administrator. It warns if the request moves data that is at risk. */
+int srv_pool_command(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
 
 /* ---- pool_map.c ---- */
 

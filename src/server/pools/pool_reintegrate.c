@@ -1,6 +1,6 @@
 /*
- * PoolReintegrate, limited to targets with working storage. The leader asks the rank's host about its
- * drives first. If they rule out any target, it reads the pool's map and names the others.
+ * PoolReintegrate, as far as health/fault_gate.h allows it. The leader asks the rank's host about its
+ * drives and its engine's faults first. If either matters, it reads the pool's map and leader.
  *
  * Upstream's engine accepts a target without storage, and no query of the pool shows a drive. So only
  * the host can tell, and it gets as much time as the request has.
@@ -13,6 +13,7 @@
 #include "embedded/pool_ext.h"
 #include "harness/embedded.h"
 #include "health/drive_targets.h"
+#include "health/fault_gate.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 #include "server/pools/pool_private.h"
@@ -26,10 +27,12 @@ struct reintegration {
 	struct srv_pool_opts o;
 	Mgmt__PoolReintReq  *req;
 	uint64_t             start_ms;
-	bool                 is_embedded; /* no drive rules out a target of that engine */
+	bool                 is_embedded; /* it has no faults, even if its host does not say so */
 	Health__HostFactsReq facts_req;
 	struct loop_timer   *retry;
 
+	struct health_gate_input      state;
+	bool                          may_skip; /* it was sent with a warning */
 	struct health_blocked_targets blocked;
 	char                          drive[UUID_TEXT_LEN + 1];
 	struct strbuf                 left_out; /* why targets stay out; empty: none do */
@@ -53,7 +56,12 @@ finish(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 	struct reintegration   *x       = arg;
 	char                   *warning = TEXT(strbuf_str(&x->left_out));
 	Embedded__PoolExtension ext     = EMBEDDED__POOL_EXTENSION__INIT;
+	struct uuid             pool;
 
+	/* A request that has timed out can still take effect. */
+	if (x->may_skip && (failed == NULL || failed->cause == RPC_CAUSE_SILENT_POOL) &&
+	    uuid_read(x->req->id, &pool) == 0)
+		srv_pool_warn_of_skips(x->s, &pool, x->req->rank, resp);
 	ext.warnings   = &warning;
 	ext.n_warnings = 1;
 	if (failed == NULL && x->left_out.len > 0) {
@@ -117,6 +125,8 @@ send_to_pool(struct reintegration *x)
 		refuse(x, -DER_CANCELED, "the caller has given up");
 	else if (srv_pool_send(x->s, &o, &failed) < 0)
 		finish(&failed, NULL, x);
+	else
+		x->may_skip = health_gate_decide(x->state).verdict == HEALTH_GATE_WARN;
 }
 
 /* ---- choosing the targets ---- */
@@ -170,6 +180,50 @@ set_targets(Mgmt__PoolReintReq *req, const struct rank_set *targets)
 	return rank_set_array(targets, &req->target_idx, &req->n_target_idx);
 }
 
+/* ---- the verdict on the map ---- */
+
+/* True when in doubt. */
+static bool
+returns_any_target(const Mgmt__PoolReintReq *req, const Health__PoolStatus *status)
+{
+	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT;
+
+	if (health_out_targets(status, req->rank, &out) < 0)
+		return true;
+	for (size_t i = 0; i < req->n_target_idx; i++)
+		if (rank_set_has(&out, req->target_idx[i]))
+			return true;
+	return req->n_target_idx == 0 && !rank_set_empty(&out);
+}
+
+/* The rank is no longer drained on purpose, so health must report it, with the way on. */
+static void
+refuse_leader(struct reintegration *x)
+{
+	struct uuid pool;
+
+	if (is_leading(x) && x->s->on_map_request != NULL && uuid_read(x->req->id, &pool) == 0)
+		x->s->on_map_request(&pool, x->req->rank, false, x->s->on_map_request_arg);
+	refuse(x, SRV_POOL_RANK_LEADS,
+	       "the rank leads the pool, and its uncorrected engine would skip objects");
+}
+
+static void
+check_leader(const Health__PoolStatus *status, void *arg)
+{
+	struct reintegration *x = arg;
+
+	if (status != NULL)
+		x->state.leads_pool =
+		    health_leads_refill(status, x->req->rank) && returns_any_target(x->req, status);
+	if (health_gate_decide(x->state).verdict <= HEALTH_GATE_WARN)
+		send_to_pool(x);
+	else if (status == NULL)
+		refuse(x, -DER_UNREACH, "the pool does not say which rank leads it");
+	else
+		refuse_leader(x);
+}
+
 static void
 on_map(const Health__PoolStatus *status, void *arg)
 {
@@ -184,7 +238,7 @@ on_map(const Health__PoolStatus *status, void *arg)
 	else if (x->left_out.len > 0 && rank_set_empty(&targets))
 		refuse(x, -DER_NVME_IO, strbuf_str(&x->left_out));
 	else
-		send_to_pool(x);
+		check_leader(status, x);
 }
 
 /* ---- asking the host ---- */
@@ -233,31 +287,44 @@ wait_or_refuse(struct reintegration *x, const Health__HostFacts *facts)
 	refuse(x, -DER_UNREACH, reason);
 }
 
+/* Until the map shows otherwise, the rank counts as the pool's leader. `facts` may be NULL. */
+static void
+check_faults(struct reintegration *x, const Health__HostFacts *facts)
+{
+	int                r = health_find_blocked_targets(facts, x->req->rank, &x->blocked);
+	struct health_gate gate;
+
+	x->state = (struct health_gate_input){
+	    .work                = HEALTH_WORK_RETURN,
+	    .is_forced           = x->o.caller != NULL,
+	    .rank_faults         = x->is_embedded ? 0 : health_engine_faults(facts, x->req->rank),
+	    .has_blocked_targets = r < 0 || health_blocks_any(&x->blocked),
+	    .leads_pool          = true};
+	gate = health_gate_decide(x->state);
+	if (x->blocked.device != NULL)
+		(void)snprintf(x->drive, sizeof(x->drive), "%s", TAKE_PTR(x->blocked.device)->uuid);
+	if (gate.omits_blocked) {
+		if (r < 0 || srv_pool_read_map(x->s, x->req->id, time_left_ms(x), on_map, x) < 0)
+			on_map(NULL, x);
+	} else if (gate.verdict == HEALTH_GATE_GO ||
+		   srv_pool_read_map(x->s, x->req->id, time_left_ms(x) / 2 + 1, check_leader, x) <
+		       0) {
+		check_leader(NULL, x);
+	}
+}
+
 static void
 on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
 	const Health__HostFacts *facts = (const Health__HostFacts *)resp;
 	struct reintegration    *x     = arg;
-	int                      r;
 
 	/* Upstream's server tells only administrators. */
-	if (status->code == RPC_UNIMPLEMENTED || (facts == NULL && x->is_embedded)) {
-		send_to_pool(x);
-		return;
-	}
-	if (facts == NULL || !has_listed_drives(facts, x->req->rank)) {
+	if (facts != NULL ? has_listed_drives(facts, x->req->rank)
+			  : status->code == RPC_UNIMPLEMENTED || x->is_embedded)
+		check_faults(x, facts);
+	else
 		wait_or_refuse(x, facts);
-		return;
-	}
-	r = health_find_blocked_targets(facts, x->req->rank, &x->blocked);
-	if (r == 0 && !health_blocks_any(&x->blocked)) {
-		send_to_pool(x);
-		return;
-	}
-	if (x->blocked.device != NULL)
-		(void)snprintf(x->drive, sizeof(x->drive), "%s", TAKE_PTR(x->blocked.device)->uuid);
-	if (r < 0 || srv_pool_read_map(x->s, x->req->id, time_left_ms(x), on_map, x) < 0)
-		on_map(NULL, x);
 }
 
 static void

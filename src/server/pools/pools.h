@@ -1,6 +1,7 @@
 /* Pool requests (ms-pools.md), and what system commands and the checker need of pools. */
 #pragma once
 
+#include "common/engine_faults.h"
 #include "common/pool_prop.h"
 #include "common/ranks.h"
 #include "common/uuid.h"
@@ -21,6 +22,7 @@ struct srv_group;
 struct srv_host;
 struct srv_names;
 struct srv_pools;
+struct sys_host_view;
 
 /* All borrowed. */
 struct srv_pools_deps {
@@ -48,6 +50,17 @@ int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uui
 /* fn runs when a pool has accepted the drain, exclusion or reintegration of a rank. One subscriber. */
 typedef void (*srv_pool_map_fn)(const struct uuid *pool, uint32_t rank, bool is_drain, void *arg);
 void srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg);
+/* fn runs when a command may have triggered a fault of the engine. One subscriber. */
+typedef void (*srv_pool_risk_fn)(const struct uuid *pool, enum engine_fault fault,
+				 const struct rank_set *ranks, void *arg);
+void srv_pools_on_risk(struct srv_pools *s, srv_pool_risk_fn fn, void *arg);
+/* Asks all hosts for their recent writes. cb runs once, later; if this fails, never. */
+typedef void (*srv_writes_cb)(const struct sys_host_view *hosts, size_t n, void *arg);
+typedef int (*srv_writes_poll_fn)(srv_writes_cb cb, void *cb_arg, void *arg);
+/* server/availability does that. Call it before a request can arrive. */
+void srv_pools_set_writes_poller(struct srv_pools *s, srv_writes_poll_fn fn, void *arg);
+/* The DAOS status of the leader's own reintegration of a rank that would skip objects. */
+#define SRV_POOL_RANK_LEADS (-DER_NOTAPPLICABLE)
 /* What an administrator's request does with its ranks. */
 enum srv_pool_move {
 	SRV_POOL_PLACE,

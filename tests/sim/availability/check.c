@@ -151,7 +151,8 @@ check_targets(struct world *w, unsigned rank, const Admin__Reservation *msg)
 		if (w->db.members[rank].state != SYS_MEMBER_ADMIN_EXCLUDED &&
 		    old->state == AVAIL_STATE(REINTEGRATING) &&
 		    msg->state == AVAIL_STATE(RESTORING) && is_steady(w, rank) &&
-		    (p->taken_out & ~p->enabled & BIT(rank)) != 0)
+		    (p->taken_out & ~p->enabled & BIT(rank)) != 0 &&
+		    ((p->withheld & BIT(rank)) == 0 || strstr(msg->error, "stays out") == NULL))
 			violate(w, EXIT_LEFT_TARGET_OUT);
 		/* It has given up what is still out, also if another one replaces it at once. */
 		if (msg->state == AVAIL_STATE(RESTORING))
@@ -166,6 +167,7 @@ check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 	if (slot < HOSTS) {
 		check_hold(w, slot, msg);
 		check_targets(w, slot, msg);
+		check_writes(w, slot, msg);
 		follow_displaced(w, slot, msg);
 		/* The time without progress counts for each state anew. */
 		if (w->db.reservations[slot] != NULL &&
@@ -226,6 +228,9 @@ check_request(struct world *w, const struct request *r)
 		if (r->kind == AVAIL_RANKS_STOP && msg->state == AVAIL_STATE(REINTEGRATING) &&
 		    (user->enabled & ~user->returning & r->ranks) != 0)
 			violate(w, EXIT_STOPPED_USED_RANK);
+	if (r->kind == AVAIL_RANKS_STOP && msg->state == AVAIL_STATE(REINTEGRATING) &&
+	    (w->hosts[r->slot].faults & ENGINE_FAULT_SKIPPED_OBJECTS) == 0)
+		violate(w, NEEDLESS_PRECAUTION);
 	/* The step of a rolling restart is a hold that the leader has made. */
 	if (r->kind == AVAIL_RANKS_STOP && msg->kind == KIND(RESTART) && !msg->degrade &&
 	    w->promises[r->slot].until_ms == 0 && msg->left_ms > SECONDS(3600))

@@ -33,6 +33,12 @@ static const char *const violations[VIOLATIONS] = {
     [EXIT_RETURNED_TOO_MUCH] =
 	"the leader reintegrated a target that was out before the maintenance",
     [EXIT_STOPPED_USED_RANK] = "the leader stopped a returning rank that a pool uses",
+    [STALE_READS]            = "a hold hid uncommitted writes",
+    [WRONG_PARITY]           = "a hold left wrong parity",
+    [WRONG_BLOCKS]           = "a drain or a degraded stop wrote wrong blocks",
+    [SKIPPED_OBJECTS]        = "the reintegration of a pool's leader skipped objects",
+    [FAULTY_TARGET_RETURNED] = "a target on a faulty drive was reintegrated",
+    [NEEDLESS_PRECAUTION]    = "an engine was protected from a fault that it does not have",
 };
 
 struct outcome {
@@ -132,6 +138,7 @@ run_seed(uint64_t seed, enum old_rule old_rule, FILE *trace)
 	w.has_new_clients                                 = seed % 4 == 3;
 	w.has_drive_faults                                = seed % 3 == 2;
 	w.leader_admits                                   = seed % 5 < 2;
+	engines_choose_faults(&w, seed);
 	db_create(&w);
 	pools_create(&w);
 	run_for(&w, SECONDS(10));
@@ -223,6 +230,8 @@ main(int argc, char **argv)
 		       NEEDLESS_PAUSE);
 		search(OLD_DISABLED_RANK_IS_EMPTY, "if a rank with a target out counts as empty, ",
 		       DRAIN_LEFT_DATA);
+		for (enum violation v = STALE_READS; v <= SKIPPED_OBJECTS; v++)
+			search(OLD_ENGINES_ARE_TRUSTED, "if all engines count as corrected, ", v);
 	}
 	printf("1..%u\n", n_tests);
 	return n_failed > 0;

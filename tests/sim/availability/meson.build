@@ -3,8 +3,8 @@ foreach room : ['proto', 'common', 'loop', 'system', 'health', 'server/request',
   availability_sim_deps += room_headers[room]
 endforeach
 availability_sim = executable('availability_sim',
-  files('admin.c', 'check.c', 'database.c', 'drives.c', 'facts.c', 'hosts.c', 'leader.c', 'main.c', 'pools.c', 'requests.c',
-    'reserve.c'),
+  files('admin.c', 'check.c', 'database.c', 'drives.c', 'engine_faults.c', 'facts.c', 'hosts.c', 'leader.c', 'main.c',
+    'pools.c', 'requests.c', 'reserve.c'),
   dependencies: availability_sim_deps)
 # The sanitizers get other seeds, so that the two runs of CI add up.
 test('model/availability', availability_sim, suite: 'model', protocol: 'tap', timeout: 600, priority: 1,

@@ -272,6 +272,8 @@ pools_tick(struct world *w)
 {
 	for (EACH_POOL(p)) {
 		elect(w, p);
+		if (p->leader == 0 || (w->writers & BIT(number(w, p))) == 0)
+			p->idle_ms = w->now_ms;
 		if (p->leader == 0)
 			continue;
 		handle_events(w, p);
@@ -318,8 +320,10 @@ pool_query(const struct world *w, const struct pool *p, bool lists_targets,
 const char *
 pool_reintegrate(struct world *w, struct pool *p, unsigned ranks, bool first_target_only)
 {
-	unsigned first  = ranks & ~p->enabled;
-	unsigned second = first_target_only ? 0 : ranks & p->second_out & ~w->faulty;
+	struct health_gate gate  = health_gate_decide((struct health_gate_input){
+	     .work = HEALTH_WORK_RETURN, .has_blocked_targets = (ranks & w->faulty) != 0});
+	unsigned           first = ranks & ~p->enabled;
+	unsigned second = first_target_only || gate.omits_blocked ? 0 : ranks & p->second_out;
 
 	note(w, "pool %u reintegrates: first=%#x second=%#x", number(w, p), first, second);
 	rank_set_fini(&p->whole_map);
@@ -329,6 +333,8 @@ pool_reintegrate(struct world *w, struct pool *p, unsigned ranks, bool first_tar
 		return (ranks & w->faulty) != 0 && !first_target_only ? POOL_DECLINES : NULL;
 	if ((ranks & p->draining) != 0)
 		return "the rank is being drained";
+	if ((second & w->faulty) != 0)
+		violate(w, FAULTY_TARGET_RETURNED);
 	p->returning |= first | second;
 	p->enabled |= ranks;
 	p->group |= ranks;

@@ -74,6 +74,8 @@ poll_hosts(struct world *w, struct request *r)
 						 .answered = (w->up & BIT(rank)) != 0 && is_current,
 						 .has_writes = r->kind == AVAIL_POLL_WRITES};
 
+		engine.absent_faults = engine_absent_faults(w, rank);
+		engine.uncommitted   = engine.has_writes && engine_has_uncommitted(w, rank);
 		if (engine.answered)
 			engine.dead = set_of(w->dead & ~BIT(rank));
 		for (EACH_POOL(p)) {
@@ -144,7 +146,7 @@ deliver(struct world *w, struct request *r)
 	else if (r->kind == AVAIL_POOL_QUERY)
 		pool_query(w, p, r->lists_targets, &r->map);
 	else if (r->kind == AVAIL_POOL_REINTEGRATE)
-		r->error = pool_reintegrate(w, p, r->ranks, r->first_target_only);
+		r->error = server_reintegrate(w, p, next_rank(r->ranks, 0), r->first_target_only);
 	else if (is_for_pool(r))
 		r->error = pool_change(w, p, r->kind, r->ranks, r->self_heal);
 	else
@@ -178,8 +180,8 @@ answer(struct world *w, struct request *r)
 		avail_hosts_polled(a, &ms, r->hosts, HOSTS, w->now_ms);
 	else if (r->kind == AVAIL_POOL_QUERY)
 		avail_pool_queried(a, pool, r->error == NULL ? &r->map : NULL, w->now_ms);
-	else if (r->error == POOL_DECLINES)
-		avail_pool_declined(a, pool, w->now_ms);
+	else if (r->error == POOL_DECLINES || r->error == POOL_WITHHOLDS)
+		avail_pool_declined(a, pool, r->error == POOL_WITHHOLDS, w->now_ms);
 	else if (is_for_pool(r))
 		avail_pool_changed(a, pool, r->error, w->now_ms);
 	else if (r->kind == AVAIL_JUDGE)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "health/fault_gate.h"
 #include "server/absence/commands.h"
 #include "server/absence/failures.h"
 #include "server/absence/join_rules.h"
@@ -55,6 +56,12 @@ enum violation {
 	EXIT_LEFT_TARGET_OUT,
 	EXIT_RETURNED_TOO_MUCH,
 	EXIT_STOPPED_USED_RANK,
+	STALE_READS,
+	WRONG_PARITY,
+	WRONG_BLOCKS,
+	SKIPPED_OBJECTS,
+	FAULTY_TARGET_RETURNED,
+	NEEDLESS_PRECAUTION,
 	VIOLATIONS
 };
 
@@ -69,6 +76,7 @@ enum old_rule {
 	OLD_FAILURES_IGNORE_REDUNDANCY,
 	OLD_EVERY_POOL_MUST_ANSWER,
 	OLD_DISABLED_RANK_IS_EMPTY,
+	OLD_ENGINES_ARE_TRUSTED,
 };
 
 /* What a client does next for a host. */
@@ -83,6 +91,7 @@ struct host {
 	char           uri[32];  /* of its engine */
 	bool           is_blank; /* it boots once without its storage, and is formatted */
 	enum follow_up follow_up;
+	uint32_t       faults;        /* of its engine */
 	uint64_t       dead_ms;       /* for which it could have been excluded from the system */
 	uint64_t       evicted_ms;    /* for which its reservation has waited for nothing */
 	uint64_t       stalled_ms;    /* for which its drain or reintegration has stood still */
@@ -115,12 +124,14 @@ struct pool {
 	uint64_t    work_ms;    /* that its rebuild still needs */
 	uint64_t    changed_ms; /* its map */
 	uint64_t    partial_updates;
+	uint64_t    idle_ms; /* when it last got none */
 	uint64_t    excluded_ms[HOSTS];
 
 	/* Masks of ranks, by their second target: it is out; its data is not rebuilt. See drives.c. */
 	unsigned second_out, second_down;
 	uint64_t second_out_ms[HOSTS];
 	unsigned taken_out; /* by the leader, for a reservation that has not ended */
+	unsigned withheld;  /* those of them that it was refused as its leader */
 
 	unsigned      leader; /* a mask; 0: the service is down */
 	uint64_t      election_ms;
@@ -201,6 +212,7 @@ struct world {
 	unsigned      max_failed;       /* DAOS_POOL_RF */
 	unsigned      writers;          /* a mask of pools */
 	bool          has_new_clients;
+	bool          commits_late;
 	bool          leader_admits; /* dmg sends EnterMaintenance, and not Reserve */
 
 	struct host hosts[HOSTS];
@@ -277,6 +289,19 @@ const char *pool_change(struct world *w, struct pool *p, enum avail_request_kind
 void     drive_fail(struct world *w, unsigned rank);
 void     drive_replace(struct world *w, unsigned rank);
 unsigned pool_partial_ranks(const struct pool *p);
+
+/* ---- engine_faults.c ---- */
+
+void engines_choose_faults(struct world *w, uint64_t seed);
+/* As its host reports them. */
+uint32_t engine_absent_faults(const struct world *w, unsigned rank);
+bool     engine_has_uncommitted(const struct world *w, unsigned rank);
+/* pool_reintegrate() for the leader's own request, which can also end with POOL_WITHHOLDS. */
+const char       *server_reintegrate(struct world *w, struct pool *p, unsigned rank,
+				     bool first_target_only);
+extern const char POOL_WITHHOLDS[];
+/* Before a reservation of the rank is stored. */
+void check_writes(struct world *w, unsigned rank, const Admin__Reservation *msg);
 
 /* ---- database.c ---- */
 

@@ -1,4 +1,5 @@
-/* The end of a drain whose rank was never stopped and still leads a pool. Virtual time. */
+/* The end of a drain whose rank leads a pool. Virtual time. */
+#include "common/engine_faults.h"
 #include "common/str.h"
 #include "server/absence/machine.h"
 
@@ -15,6 +16,7 @@ struct scenario {
 	unsigned drained_s;   /* pool b is being drained until then */
 	unsigned reelections; /* that rank 0 wins */
 	bool     b_uses_rank, is_sole_replica, is_embedded, was_stopped, leads_none, start_fails;
+	uint32_t absent_faults;
 };
 
 struct fixture {
@@ -34,7 +36,8 @@ answer_poll(struct fixture *f)
 	struct sys_host_view hosts[RANKS] = {0};
 
 	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		struct sys_engine_view engine = {.rank = rank, .answered = true};
+		struct sys_engine_view engine = {
+		    .rank = rank, .answered = true, .absent_faults = f->is.absent_faults};
 
 		if (f->members[rank].state == SYS_MEMBER_JOINED)
 			assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
@@ -45,17 +48,22 @@ answer_poll(struct fixture *f)
 		sys_host_view_fini(&hosts[i]);
 }
 
+static bool
+leads(const struct fixture *f, const struct uuid *pool)
+{
+	return str_eq(pool->s, "a") && !f->is.leads_none && f->stops <= f->is.reelections;
+}
+
 static void
 answer_query(struct fixture *f, const struct uuid *pool)
 {
-	bool                  is_b  = str_eq(pool->s, "b");
-	bool                  leads = !is_b && !f->is.leads_none && f->stops <= f->is.reelections;
-	struct avail_pool_map map   = {.rd_fac      = 1,
-				       .self_heal   = AVAIL_HEAL_EXCLUDE | AVAIL_HEAL_REBUILD,
-				       .single_copy = f->is.is_embedded,
-				       .has_leader  = true,
-				       .leader      = leads ? 0 : 1,
-				       .busy        = is_b && f->now_s < f->is.drained_s};
+	bool                  is_b = str_eq(pool->s, "b");
+	struct avail_pool_map map  = {.rd_fac      = 1,
+				      .self_heal   = AVAIL_HEAL_EXCLUDE | AVAIL_HEAL_REBUILD,
+				      .single_copy = f->is.is_embedded,
+				      .has_leader  = true,
+				      .leader      = leads(f, pool) ? 0 : 1,
+				      .busy        = is_b && f->now_s < f->is.drained_s};
 
 	assert_int_equal(rank_set_parse(&map.used, "1-2", NULL), 0);
 	assert_int_equal(rank_set_add(f->has_rank[is_b] || map.busy ? &map.used : &map.disabled, 0),
@@ -72,6 +80,11 @@ answer(struct fixture *f, const struct avail_request *request)
 		answer_poll(f);
 	} else if (request->kind == AVAIL_POOL_QUERY) {
 		answer_query(f, &request->pool);
+	} else if (request->kind == AVAIL_POOL_REINTEGRATE && leads(f, &request->pool) &&
+		   !f->is.is_embedded &&
+		   (f->is.absent_faults & ENGINE_FAULT_SKIPPED_OBJECTS) == 0) {
+		strbuf_add(&f->changes, "declined ");
+		avail_pool_declined(f->machine, &request->pool, true, f->now_s * 1000ULL);
 	} else if (request->kind == AVAIL_POOL_REINTEGRATE) {
 		strbuf_addf(&f->changes, "%s ", request->pool.s);
 		f->has_rank[str_eq(request->pool.s, "b")] = true;
@@ -136,6 +149,8 @@ assert_changes(struct scenario is, const char *expected)
 		step(&f);
 	assert_string_equal(strbuf_str(&f.changes), expected);
 	assert_int_equal(stored.msg->state, AVAIL_STATE(RESTORING));
+	assert_int_equal(strstr(stored.msg->error, "stays out of pool a") != NULL,
+			 strstr(expected, "declined") != NULL);
 	avail_free(f.machine);
 	sys_reservations_fini(&f.table);
 	strbuf_fini(&f.changes);
@@ -151,9 +166,10 @@ the_rank_restarts_between_the_last_drain_and_the_first_reintegration(void **stat
 static void
 a_reelected_rank_restarts_again_but_not_forever(void **state)
 {
+	assert_changes((struct scenario){.was_stopped = true}, "stop start a b ");
 	assert_changes((struct scenario){.reelections = 1}, "stop start stop start a b ");
 	assert_changes((struct scenario){.reelections = 9},
-		       "stop start stop start stop start a b ");
+		       "stop start stop start stop start declined b ");
 }
 
 static void
@@ -165,16 +181,16 @@ a_failed_start_ends_the_return(void **state)
 static void
 a_rank_with_data_keeps_running(void **state)
 {
-	assert_changes((struct scenario){.b_uses_rank = true}, "a ");
+	assert_changes((struct scenario){.b_uses_rank = true}, "declined ");
 }
 
 static void
 no_rank_restarts_in_vain(void **state)
 {
 	assert_changes((struct scenario){.leads_none = true}, "a b ");
-	assert_changes((struct scenario){.is_sole_replica = true}, "a b ");
+	assert_changes((struct scenario){.is_sole_replica = true}, "declined b ");
 	assert_changes((struct scenario){.is_embedded = true}, "a b ");
-	assert_changes((struct scenario){.was_stopped = true}, "a b ");
+	assert_changes((struct scenario){.absent_faults = ENGINE_FAULT_SKIPPED_OBJECTS}, "a b ");
 }
 
 int

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "common/engine_faults.h"
 #include "server/request/message.h"
 
 #define RANKS    3 /* rank 0 is to stop, and shares its pool with rank 1 */
@@ -18,7 +19,8 @@ static const struct uuid pool_ids[] = {{"shared"}, {"other"}};
 struct load {
 	unsigned shared_pool_s, other_pool_s; /* partial updates */
 	unsigned uncommitted_s;
-	bool     no_metrics, force, degrade, held;
+	bool     no_metrics, force, degrade, held, drain;
+	uint32_t absent_faults[RANKS];
 };
 
 struct fixture {
@@ -44,6 +46,7 @@ answer_poll(struct fixture *f)
 						      .has_writes = !f->load.no_metrics,
 						      .uncommitted = f->now_s < f->load.uncommitted_s};
 
+		engine.absent_faults = f->load.absent_faults[rank];
 		if (rank > 0 && until_s > 0)
 			assert_int_equal(vec_push(&engine.partial_updates, updates), 0);
 		assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
@@ -89,7 +92,7 @@ step(struct fixture *f)
 	}
 }
 
-/* Runs the machine until the reservation leaves the state FLUSHING. */
+/* Runs the machine until the reservation no longer waits for the writes. */
 static struct fixture *
 flush(void **state, struct load load)
 {
@@ -103,8 +106,11 @@ flush(void **state, struct load load)
 		f->members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
 		f->list[rank]    = &f->members[rank];
 	}
-	msg.name        = (char *)"host";
-	msg.state       = AVAIL_STATE(FLUSHING);
+	msg.name  = (char *)"host";
+	msg.state = load.drain ? AVAIL_STATE(RESERVED) : AVAIL_STATE(FLUSHING);
+	msg.phase =
+	    load.drain ? ADMIN__RESERVATION__PHASE__DRAINING : ADMIN__RESERVATION__PHASE__DOWN;
+	msg.drive       = load.drain;
 	msg.force       = load.force;
 	msg.incarnation = UINT64_MAX;
 	msg.stopped     = load.held && !load.degrade;
@@ -115,7 +121,7 @@ flush(void **state, struct load load)
 	assert_int_equal(rank_set_add(&stored.ranks, 0), 0);
 	assert_int_equal(vec_push(&f->table.list, stored), 0);
 	assert_int_equal(avail_new(&f->machine), 0);
-	while (f->msg->state == AVAIL_STATE(FLUSHING) && f->now_s < LIMIT_S)
+	while (reservation_awaits_writes(f->msg) && f->now_s < LIMIT_S)
 		step(f);
 	return f;
 }
@@ -247,6 +253,62 @@ test_says_what_it_could_not_check(void **state)
 	assert_string_equal(f->msg->note, "the recent writes of ranks 0-1 could not be checked");
 }
 
+static void
+test_a_drain_waits_for_aggregation(void **state)
+{
+	const struct fixture *f = flush(
+	    state, (struct load){.shared_pool_s = 20, .uncommitted_s = FOR_EVER, .drain = true});
+
+	assert_int_equal(f->msg->state, AVAIL_STATE(DRAINING_POOLS));
+	assert_in_range(f->now_s, 80, 82);
+}
+
+static void
+test_each_wait_belongs_to_its_fault(void **state)
+{
+	enum {
+		STALE  = ENGINE_FAULT_STALE_READS,
+		PARITY = ENGINE_FAULT_WRONG_PARITY,
+		BLOCKS = ENGINE_FAULT_WRONG_BLOCKS
+	};
+	static const struct {
+		struct load load;
+		const char *refusal;
+	} cases[] = {
+	    {{.absent_faults = {STALE | PARITY}}, NULL},
+	    {{.absent_faults = {PARITY, STALE}}, "uncommitted"},
+	    {{.absent_faults = {STALE | BLOCKS, PARITY | BLOCKS}}, "stripes"},
+	    {{.degrade = true, .absent_faults = {BLOCKS, BLOCKS}}, NULL},
+	    {{.degrade = true, .absent_faults = {PARITY | BLOCKS, PARITY}}, "stripes"},
+	    {{.drain = true, .absent_faults = {BLOCKS, BLOCKS}}, NULL},
+	    {{.drain = true, .absent_faults = {BLOCKS, 0, BLOCKS}}, "the drain has not begun"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct load           load = cases[i].load;
+		const struct fixture *f;
+
+		load.shared_pool_s = load.uncommitted_s = FOR_EVER;
+		f                                       = flush(state, load);
+		if (cases[i].refusal != NULL) {
+			assert_non_null(strstr(f->msg->error, cases[i].refusal));
+		} else {
+			assert_string_equal(f->msg->error, "");
+			assert_in_range(f->now_s, 1, 3);
+		}
+		(void)teardown(state);
+	}
+}
+
+static void
+test_force_begins_a_drain(void **state)
+{
+	const struct fixture *f =
+	    flush(state, (struct load){.shared_pool_s = FOR_EVER, .drain = true, .force = true});
+
+	assert_int_equal(f->msg->state, AVAIL_STATE(DRAINING_POOLS));
+}
+
 int
 main(void)
 {
@@ -263,6 +325,9 @@ main(void)
 	    cmocka_unit_test_teardown(test_degrade_needs_no_commits, teardown),
 	    cmocka_unit_test_teardown(test_force_passes_and_names_the_risk, teardown),
 	    cmocka_unit_test_teardown(test_says_what_it_could_not_check, teardown),
+	    cmocka_unit_test_teardown(test_a_drain_waits_for_aggregation, teardown),
+	    cmocka_unit_test(test_each_wait_belongs_to_its_fault),
+	    cmocka_unit_test_teardown(test_force_begins_a_drain, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
