@@ -31,9 +31,13 @@ leader_is() {
 	answer PoolQuery "{\"_same_uuid\": 1, \"total_targets\": 4, \"disabled_targets\": 2, \"total_engines\": 2,
 		\"enabled_ranks\": \"1\", \"disabled_ranks\": \"0\", \"svc_ldr\": $1, \"rebuild\": {\"state\": \"DONE\"}}"
 }
+drive_is() {
+	answer SmdDevs "{\"devices\": [{\"uuid\": \"$DRIVE\", \"tgt_ids\": [1], \"ctrlr\": {\"dev_state\": \"$1\"}}]}"
+}
 fail_drive() {
-	dmg storage query list-devices # the first list counts as that of the start
-	answer SmdDevs "{\"devices\": [{\"uuid\": \"$DRIVE\", \"tgt_ids\": [1], \"ctrlr\": {\"dev_state\": \"EVICTED\"}}]}"
+	drive_is NORMAL
+	dmg storage set nvme-faulty -l 127.0.0.1 --uuid $DRIVE --force
+	drive_is EVICTED
 	answer SmdPools "{\"pools\": [{\"uuid\": \"$U1\"}, {\"uuid\": \"$U2\"}]}"
 }
 return_drive() { dmg storage replace nvme -l 127.0.0.1 --old-uuid $DRIVE --new-uuid $DRIVE </dev/null; }
