@@ -1,6 +1,6 @@
 /*
  * Reports the drives that are faulty or gone, each with the next step to a whole pool. Upstream's
- * engine takes a new NVMe drive while it runs, which is safe if it leads no pool. In all other cases
+ * engine takes a new NVMe drive while it runs, if fault_gate.h allows that. In all other cases
  * the rank leaves its pools, and is formatted with the new drive.
  */
 #include <stdio.h>
@@ -35,9 +35,11 @@ struct drive_check {
 	char                        text[HEALTH_TEXT_SIZE]; /* of the fix's longest step */
 
 	/* What any of the pools does with the rank. */
-	bool is_used, is_rebuilding, has_last_copies, is_leader;
+	bool is_used, is_rebuilding, has_last_copies;
 	bool lacks_status;      /* of one that may use it, so its leader is not known */
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
+
+	enum health_gate_verdict hotplug; /* the strictest of the pools */
 };
 
 static bool
@@ -54,7 +56,8 @@ examine_pools(struct drive_check *c)
 
 	for (size_t i = 0; i < c->run->facts->n_pools; i++) {
 		_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
-		const Health__Pool *pool = c->run->facts->pools[i];
+		const Health__Pool      *pool = c->run->facts->pools[i];
+		enum health_gate_verdict verdict;
 
 		if (str_eq(pool->state, "Destroying"))
 			continue;
@@ -64,7 +67,8 @@ examine_pools(struct drive_check *c)
 			continue;
 		}
 		health_pool_loss_init(&loss, c->run, pool, NULL);
-		c->is_leader |= health_reintegration_skips(pool->status, c->device->rank);
+		verdict    = health_return_verdict(c->run->facts, pool, c->device->rank);
+		c->hotplug = MAX(c->hotplug, verdict);
 		if (health_pool_uses(c->run, pool->status, &rank)) {
 			c->is_used = true;
 			c->lacks_other_ranks |= health_exceeds_redundancy(pool, &loss) &&
@@ -80,12 +84,25 @@ examine_pools(struct drive_check *c)
 
 /* ---- while the engine runs ---- */
 
+static struct health_step
+step_if_pulled(const struct drive_check *c)
+{
+	if (!c->device->unplugged)
+		return (struct health_step){0};
+	if (!str_empty(c->device->spare_uuid))
+		return (struct health_step)STEP(
+		    INSPECT, "If a replacement fails with DER_INVAL, see "
+			     "\"Replace a drive that was pulled\" in docs/repair.md");
+	return (struct health_step)STEP(INSPECT, "If a working drive was pulled by mistake, see "
+						 "\"Return a drive\" in docs/repair.md");
+}
+
 /*
  * The engine excludes a drive's targets once, when it fails. A crash can prevent that, and an earlier
  * release or upstream's server can have reintegrated them. Writes the fix for the first such pool.
  */
 static bool
-find_pool_on_drive(struct drive_check *c)
+find_pool_on_drive(struct drive_check *c, struct health_fix *ret)
 {
 	for (size_t i = 0; i < c->run->facts->n_pools; i++) {
 		_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT, out = RANK_SET_INIT;
@@ -105,13 +122,14 @@ find_pool_on_drive(struct drive_check *c)
 		if (list.len == 0)
 			continue;
 		health_format_fix(c->text, sizeof(c->text),
-				  "a pool still uses the drive's targets, and opens no container "
-				  "meanwhile; wait for the engine to exclude them. " MARK_OR
 				  "If it has not within two minutes: " CMD_HARM(
 				      EXCLUDE_RANKS,
 				      "dmg pool exclude " ARG
 				      " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
 				  health_pool_name(pool), strbuf_str(&list));
+		*ret = FIXES(STEP(WAIT, "a pool still uses the drive's targets, and opens no "
+					"container meanwhile; wait for the engine to exclude them"),
+			     STEP(EXCLUDE_RANKS, c->text), step_if_pulled(c));
 		return true;
 	}
 	return false;
@@ -215,7 +233,7 @@ step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
 		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 	return (struct health_step)STEP(
 	    ENTER_MAINTENANCE,
-	    c->is_leader
+	    c->hotplug != HEALTH_GATE_GO
 		? "the rank leads a pool, and would lose data if it took or reused a drive "
 		  "while it runs. It needs a format, " DRAIN_FIRST
 		: "the engine takes a new drive only with a format, " DRAIN_FIRST);
@@ -286,8 +304,6 @@ next_step(struct drive_check *c)
 		return (struct health_step)STEP(
 		    EDIT_CONFIG, "the engine no longer uses the drive: remove it, and correct "
 				 "the engine's addresses, as in " PROCEDURE);
-	if (c->runs && !is_fatal(c) && find_pool_on_drive(c))
-		return (struct health_step)STEP(REPLACE_DEVICE, c->text);
 	examine_pools(c);
 	if (c->has_last_copies)
 		return (struct health_step)STEP(
@@ -296,7 +312,13 @@ next_step(struct drive_check *c)
 		    "copy of some data, and any replacement erases it. If the drive works, follow "
 		    "\"Keep the data of a faulty drive\" in docs/repair.md. Otherwise first follow "
 		    "the fix of the pool's error in: " RUN_HEALTH_VERBOSE);
-	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs || c->is_leader)
+	if (c->hotplug == HEALTH_GATE_REFUSE && !is_fatal(c) && !d->needs_format)
+		return (struct health_step)STEP(
+		    INSPECT,
+		    "the rank is a pool's only service replica, and its uncorrected engine would "
+		    "lose data if it took or reused a drive: " HEALTH_FOLLOW_ONLY_REPLICA);
+	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs ||
+	    c->hotplug != HEALTH_GATE_GO)
 		return step_for_format(c);
 	return step_for_hotplug(c);
 }
@@ -324,6 +346,7 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 {
 	const Health__FaultyDevice *d = c->device;
 	struct health_step          step;
+	struct health_fix           fix;
 	char                        rest[HEALTH_TEXT_SIZE];
 
 	if (d->kind == KIND(EMBEDDED))
@@ -333,16 +356,13 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 					: "follow \"Replace a device\" in docs/embedded-engine.md");
 	if (d->kind != KIND(NVME) && d->kind != KIND(AIO))
 		return FIX(REPLACE_DEVICE, "follow " PROCEDURE);
+	if (!is_replaced(d) && c->runs && !is_fatal(c) && find_pool_on_drive(c, &fix))
+		return fix;
 	step = next_step(c);
 	if (!d->unplugged || is_replaced(d) || c->has_last_copies)
 		return FIXES(step);
-	if (!str_empty(d->spare_uuid))
-		return FIXES(step, STEP(INSPECT,
-					"If a replacement fails with DER_INVAL, see "
-					"\"Replace a drive that was pulled\" in docs/repair.md"));
-	if (c->runs)
-		return FIXES(step, STEP(INSPECT, "If a working drive was pulled by mistake, see "
-						 "\"Return a drive\" in docs/repair.md"));
+	if (!str_empty(d->spare_uuid) || c->runs)
+		return FIXES(step, step_if_pulled(c));
 	health_format_fix(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
 	memcpy(c->text, rest, sizeof(c->text));
 	step.text = c->text;
@@ -432,9 +452,12 @@ health_drive_stops_rank(struct health_run *run, uint32_t rank)
 }
 
 bool
-health_reintegration_skips(const Health__PoolStatus *status, uint32_t rank)
+health_has_faulty_drive(struct health_run *run, uint32_t rank)
 {
-	return !status->single_copy && status->has_leader && status->leader == rank;
+	_cleanup_(health_blocked_targets_fini) struct health_blocked_targets blocked = {0};
+
+	find_blocked(run, rank, &blocked);
+	return blocked.device != NULL;
 }
 
 enum health_exclusion_cause
