@@ -140,11 +140,12 @@ sup_file_name(const char *command)
 	return strbuf_take(&out);
 }
 
-/* Debian's list of packages stands in for that of rpm. */
+/* Debian's list of packages stands in for that of rpm, which has no database there. */
 static const char *
 command_here(const char *command)
 {
-	if (str_starts(command, "rpm ") && !fs_exists("/usr/bin/rpm"))
+	if (str_starts(command, "rpm ") &&
+	    (fs_exists("/etc/debian_version") || !fs_exists("/usr/bin/rpm")))
 		return "dpkg-query -W";
 	return command;
 }

@@ -71,6 +71,20 @@ test_list_of_packages(void **state)
 }
 
 static void
+test_list_of_packages_is_not_empty(void **state)
+{
+	char                   dir[] = "/tmp/support-XXXXXX";
+	_cleanup_(freep) char *got = NULL, *file = NULL;
+
+	assert_non_null(mkdtemp(dir));
+	assert_int_equal(sup_run_command("rpm -qa", dir, NULL), 0);
+	file = str_format("%s/rpm_qa", dir);
+	assert_int_equal(fs_read_file(file, 16 * MIB, &got, NULL), 0);
+	assert_non_null(strstr(got, "bash"));
+	assert_int_equal(fs_remove_tree(dir), 0);
+}
+
+static void
 test_quoted_words(void **state)
 {
 	char                   dir[] = "/tmp/support-XXXXXX";
@@ -112,8 +126,11 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_file_names),       cmocka_unit_test(test_run),
-	    cmocka_unit_test(test_list_of_packages), cmocka_unit_test(test_quoted_words),
+	    cmocka_unit_test(test_file_names),
+	    cmocka_unit_test(test_run),
+	    cmocka_unit_test(test_list_of_packages),
+	    cmocka_unit_test(test_quoted_words),
+	    cmocka_unit_test(test_list_of_packages_is_not_empty),
 	    cmocka_unit_test(test_refused),
 	};
 
