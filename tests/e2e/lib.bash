@@ -66,6 +66,10 @@ free_port() {
 }
 # Sixteen at once, because python takes longer to start than to find them.
 find_ports() {
+	if [ $EUID != 0 ]; then # `isolated` needs root, so the tests share one network
+		"$TOP/tests/lib/take_ports" "$BUILD_DIR/next-port" 16
+		return
+	fi
 	python3 -c 'import socket, sys
 given = open(sys.argv[1], "a+")
 given.seek(0)

@@ -40,10 +40,14 @@ format_fails() { # TEXT
 }
 
 @test "ram: without root it is refused with what to do" {
-	[ "$(id -u)" = 0 ] && ! command -v runuser >/dev/null && skip "needs runuser"
+	local as_user=()
 	class_ram
-	chmod 0755 "$H"; chown -R nobody "$H"
-	runuser -u nobody -- env HOME=/ "$BIN/daos_server" start -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
+	if [ "$(id -u)" = 0 ]; then
+		command -v runuser >/dev/null || skip "needs runuser"
+		chmod 0755 "$H"; chown -R nobody "$H"
+		as_user=(runuser -u nobody --)
+	fi
+	"${as_user[@]}" env HOME=/ "$BIN/daos_server" start -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$!
 	wait_until 20 server_listening
 	if server_alive; then

@@ -14,6 +14,8 @@ start_and_compare() {
 	each_host start_server
 	await_ranks 3
 	wait_until 60 replicas_agree
+	# The stored container admits only its owner, who is root.
+	[ $EUID = 0 ] || wait_until 60 dmg container set-owner tank box --user "$(id -un)@"
 	wait_until 60 kv list tank box
 	diff "$BATS_TEST_DIRNAME/$1.txt" <(describe_system)
 }

@@ -2,7 +2,6 @@
 #include "server/engines/connection.h"
 
 #include <errno.h>
-#include <linux/filter.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -41,14 +40,12 @@ tear_down(void **state)
 	return close(own) | close(peer);
 }
 
+/* The peer drops packets with a lower TTL. Unlike a socket filter, this needs no privilege. */
 static void
 silence_peer(void)
 {
-	struct sock_filter drop   = BPF_STMT(BPF_RET | BPF_K, 0);
-	struct sock_fprog  filter = {1, &drop};
-
-	assert_int_equal(setsockopt(peer, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)),
-			 0);
+	assert_int_equal(setsockopt(own, IPPROTO_IP, IP_TTL, &(int){1}, sizeof(int)), 0);
+	assert_int_equal(setsockopt(peer, IPPROTO_IP, IP_MINTTL, &(int){2}, sizeof(int)), 0);
 }
 
 /* Waits for one more round of the caller's polling. */
