@@ -9,6 +9,7 @@ setup() {
 	cp "$SOURCE_DIR/.ci/run" .ci/
 	printf '%s\n' 'install_packages() { echo "$*" >>installed; }' 'use_newer_jq() { :; }' >>scripts/lib.sh
 	install /dev/stdin scripts/test-vm <<<'echo 0 passed, 0 failed, 0 skipped'
+	cp scripts/test-vm scripts/test-as-user
 	install /dev/stdin tests/note <<-'END'
 		#!/bin/sh
 		echo "${PWD##*/}:$1" >>../ran
@@ -29,6 +30,8 @@ setup() {
 	END
 	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' 'everyday-twice quick' >tests/tiers.txt
 }
+
+teardown() { [ -z "${CLOSED:-}" ] || rm -rf "$CLOSED"; }
 
 ran() { LC_ALL=C sort ran | xargs && rm ran; }
 
@@ -59,6 +62,25 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	run -0 scripts/test --all
 	[ "${lines[-1]}" = "7 passed, 0 failed, 0 skipped" ]
 	[ "$(ran)" = "$all" ]
+}
+
+@test "CI repeats the everyday tier as an ordinary user, below a closed directory and without compiling" {
+	unshare --mount --ipc true || skip "needs root and namespaces"
+	cp "$SOURCE_DIR/scripts/test-as-user" scripts/
+	install -D -t tests/e2e "$SOURCE_DIR/tests/e2e/isolated"
+	install /dev/stdin tests/note <<-'END'
+		#!/bin/sh
+		echo 1..1
+		[ "$(id -un)" != root ] || exec echo ok 1
+		[ "$1" = quick ] && [ tests/quick -ot ../build/meson-logs/testlog-root ] && touch ../mine && echo ok 1 || echo not ok 1
+	END
+	sed -i '/test-as-user/i touch build/meson-logs/testlog-root' .ci/run
+	CLOSED=$(mktemp -d /var/tmp/daos-closed.XXXXXX)
+	cp -a . "$CLOSED/tree"
+	cd "$CLOSED/tree"
+	run -1 .ci/run
+	[[ ${lines[-1]} = "8 passed, 1 failed, 0 skipped" && $output == *FAILED*once* ]]
+	[[ ! -e mine && -e build-user/meson-logs/testlog.txt ]]
 }
 
 @test "the linters run once, beside the tests of both builds, and their failure counts" {
