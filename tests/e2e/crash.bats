@@ -71,6 +71,17 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	[ "$(each_host engine_pids)" = "$engines" ]
 }
 
+@test "a client connects although the server crashes at its pool's lookup, or at its credential" {
+	AGENT_KEY=rsa:2048 new_host
+	start_with_injector --auto-format
+	await_ranks 1
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	dmg pool create --scm-size=64MB tank
+	inject_and_connect() { inject "$1" && daos_kv -o "$H/conf/kv.yml" cont list tank; }
+	survives inject_and_connect upcall.fault
+	survives inject_and_connect upcall2.fault
+}
+
 @test "a fault on any thread, an overflowed stack and a destroyed heap are survived" {
 	local failure
 	new_host

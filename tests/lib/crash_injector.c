@@ -3,7 +3,8 @@
  * $CRASH_TRIGGER.PLACE.FAILURE. The file is removed first.
  *
  * PLACE is "loop" (the state loop), "io" (an I/O thread), "sync" (any thread in fsync), "exec"
- * (just before the server executes itself) or "teardown" (after its loop has ended).
+ * (just before the server executes itself), "teardown" (after its loop has ended) or "upcall"
+ * (after it has accepted an engine's call; "upcall2" is the call after the next).
  * FAILURE is a name in the table below.
  *
  * While $CRASH_TRIGGER.dns exists, no host name resolves.
@@ -18,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -124,6 +126,25 @@ int
 epoll_wait(int fd, struct epoll_event *events, int n, int timeout_ms)
 {
 	return epoll_pwait(fd, events, n, timeout_ms, NULL);
+}
+
+int
+accept4(int fd, __SOCKADDR_ARG address, socklen_t *restrict address_len, int flags)
+{
+	int accepted    = (int)syscall(SYS_accept4, fd, address.__sockaddr__, address_len, flags);
+	int type        = 0;
+	socklen_t   len = sizeof(type);
+	const char *trigger = getenv("CRASH_TRIGGER");
+	char        later[PATH_MAX], next[PATH_MAX];
+
+	if (accepted < 0 || trigger == NULL ||
+	    getsockopt(accepted, SOL_SOCKET, SO_TYPE, &type, &len) != 0 || type != SOCK_SEQPACKET)
+		return accepted;
+	maybe_fail("upcall");
+	(void)snprintf(later, sizeof(later), "%s.upcall2.fault", trigger);
+	(void)snprintf(next, sizeof(next), "%s.upcall.fault", trigger);
+	(void)rename(later, next);
+	return accepted;
 }
 
 int

@@ -6,6 +6,7 @@
 #include "common/der.h"
 #include "engine/elog.h"
 #include "engine/pools.h"
+#include "engine/server_query.h"
 
 #define VALIDATE_MS 5000
 
@@ -63,14 +64,14 @@ eng_validate_credential(struct engine *e, const void *credential, size_t len, en
 	if (cred != NULL && v != NULL) {
 		*v       = (struct validation){.cb = cb, .arg = arg};
 		req.cred = cred;
-		r        = drpc_call_start(
+		r        = eng_query_server(
                     e->loop,
                     &(struct drpc_call_opts){.path   = e->server_path,
 						    .module = DRPC_MODULE_SECURITY_SERVER,
 						    .method = DRPC_SECURITY_SERVER_VALIDATE_CREDENTIALS,
 						    .body   = &req.base,
 						    .timeout_ms = VALIDATE_MS},
-                    validated, v, NULL);
+                    validated, v);
 	}
 	if (cred != NULL)
 		auth__credential__free_unpacked(cred, NULL);

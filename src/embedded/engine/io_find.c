@@ -10,6 +10,7 @@
 #include "engine/io.pb-c.h"
 #include "engine/opcodes.h"
 #include "engine/pools.h"
+#include "engine/server_query.h"
 #include "srv/srv.pb-c.h"
 
 #define FIND_MS 10000
@@ -108,7 +109,7 @@ ask_server(struct engine *e, char *id, struct find *f)
 	by_uuid.uuid   = f->pool.s;
 	opts.method    = f->by_label ? DRPC_SRV_POOL_FIND_BY_LABEL : DRPC_SRV_GET_POOL_SVC;
 	opts.body      = f->by_label ? &by_label.base : &by_uuid.base;
-	return drpc_call_start(e->loop, &opts, found, f, NULL);
+	return eng_query_server(e->loop, &opts, found, f);
 }
 
 static void

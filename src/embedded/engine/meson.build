@@ -36,6 +36,7 @@ room_sources = files(
   'rank_auth.c',
   'ranks.c',
   'rollback.c',
+  'server_query.c',
   'space_watch.c',
   'spread.c',
   'storage.c',

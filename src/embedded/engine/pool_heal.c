@@ -8,6 +8,7 @@
 #include "common/sysprop.h"
 #include "engine/elog.h"
 #include "engine/pools.h"
+#include "engine/server_query.h"
 #include "mgmt/system.pb-c.h"
 
 #define POLICY_MS 10000
@@ -153,7 +154,7 @@ eng_replica_heal_now(struct loop_timer *t, void *replica)
 	req.keys   = keys;
 	req.n_keys = 1;
 	h          = healing_new(r, 0);
-	if (h != NULL && drpc_call_start(r->e->loop, &opts, policy_known, h, NULL) == 0)
+	if (h != NULL && eng_query_server(r->e->loop, &opts, policy_known, h) == 0)
 		return;
 	free(h);
 	loop_timer_start(t, AGAIN_MS, 0);
