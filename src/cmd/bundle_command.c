@@ -11,6 +11,7 @@
 #include "common/fs.h"
 #include "common/user_file.h"
 #include "config/agent.h"
+#include "config/control_file.h"
 
 const struct cli_word bundle_command_words[] = {
     {.name     = "FILE",
@@ -157,12 +158,15 @@ find_config(enum bundle_role role)
 {
 	struct cfg_problems problems = CFG_PROBLEMS_INIT;
 	struct cfg_control *control  = NULL;
+	const char         *variable = getenv(CFG_CONTROL_VARIABLE);
 	char               *path     = NULL;
 
 	if (role == BUNDLE_SERVER)
 		(void)cfg_server_find(NULL, &path, NULL);
 	else if (role == BUNDLE_CLIENT)
 		(void)cfg_agent_find(NULL, &path, NULL);
+	else if (!str_empty(variable))
+		path = strdup(variable);
 	else if (cfg_control_load(NULL, getenv("HOME"), &control, &problems) == 0)
 		path = TAKE_PTR(control->path);
 	(void)cfg_control_free(control);

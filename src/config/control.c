@@ -8,6 +8,7 @@
 #include "common/names.h"
 #include "common/version.h"
 #include "config/config_private.h"
+#include "config/control_file.h"
 
 int
 cfg_control_new(struct cfg_control **ret)
@@ -142,37 +143,56 @@ warn_of_hidden_hosts(const struct cfg_control *cfg, const char *hidden, struct c
 	return cfg_problems_add_at(problems, cfg->source, "", CFG_NOTICE, &f);
 }
 
+#define OWN_FILE    ".daos_control.yml"
+#define BUILD_FILE  CFG_CONF_DIR "/daos_control.yml"
+#define SYSTEM_FILE "/etc/daos/daos_control.yml"
+
+static const char *
+find_site_file(void)
+{
+	return fs_exists(BUILD_FILE) ? BUILD_FILE : fs_exists(SYSTEM_FILE) ? SYSTEM_FILE : NULL;
+}
+
+int
+cfg_control_find(const char *home, char **ret)
+{
+	_cleanup_(freep) char *own = str_format("%s/" OWN_FILE, home ?: "");
+	const char            *found;
+
+	if (own == NULL)
+		return -ENOMEM;
+	found = !str_empty(home) && fs_exists(own) ? own : find_site_file();
+	if (found == NULL)
+		return -ENOENT;
+	*ret = strdup(found);
+	return *ret != NULL ? 0 : -ENOMEM;
+}
+
+void
+cfg_control_add_places(struct strbuf *out, const char *home)
+{
+	if (!str_empty(home))
+		strbuf_addf(out, "%s/" OWN_FILE ", ", home);
+	strbuf_add(out,
+		   str_eq(BUILD_FILE, SYSTEM_FILE) ? SYSTEM_FILE : BUILD_FILE ", " SYSTEM_FILE);
+}
+
 int
 cfg_control_load(const char *option, const char *home, struct cfg_control **ret,
 		 struct cfg_problems *problems)
 {
-	_cleanup_(freep) char *own = NULL;
-	const char            *candidates[3];
-	size_t                 n = 0;
+	_cleanup_(freep) char *path = NULL;
+	const char            *site;
+	int                    r;
 
 	if (option != NULL)
 		return load_file(option, ret, problems);
-	if (!str_empty(home)) {
-		own = str_format("%s/.daos_control.yml", home);
-		if (own == NULL)
-			return -ENOMEM;
-		candidates[n++] = own;
-	}
-	candidates[n++] = CFG_CONF_DIR "/daos_control.yml";
-	candidates[n++] = "/etc/daos/daos_control.yml";
-	for (size_t i = 0; i < n; i++) {
-		int r;
-
-		if (!fs_exists(candidates[i]))
-			continue;
-		r = load_file(candidates[i], ret, problems);
-		for (size_t k = 1; r == 0 && candidates[i] == own && k < n; k++) {
-			if (fs_exists(candidates[k])) {
-				(void)warn_of_hidden_hosts(*ret, candidates[k], problems); /* a notice */
-				break;
-			}
-		}
-		return r;
-	}
-	return cfg_control_new(ret);
+	r = cfg_control_find(home, &path);
+	if (r != 0)
+		return r == -ENOENT ? cfg_control_new(ret) : r;
+	r    = load_file(path, ret, problems);
+	site = find_site_file();
+	if (r == 0 && site != NULL && !str_eq(site, path))
+		(void)warn_of_hidden_hosts(*ret, site, problems); /* a notice */
+	return r;
 }

@@ -34,6 +34,11 @@ as_nobody() { setpriv --reuid nobody --inh-caps +dac_override --ambient-caps +da
 	[[ $output == *"big: larger than 1 GiB, the limit of a value"* ]]
 }
 
+@test "a value in the place of the file is answered with -v" {
+	run daos_kv -a "$BATS_TEST_TMPDIR" put tank box key hello
+	[[ $status = 1 && $output == *"hello: No such file"*"-v TEXT"* ]]
+}
+
 @test "an error in the configuration names file and line" {
 	printf 'name: a\nprot: 1\n' >"$BATS_TEST_TMPDIR/kv.yml"
 	run daos_kv -o "$BATS_TEST_TMPDIR/kv.yml" cont list tank

@@ -11,6 +11,7 @@ BIN=${BUILD_DIR:?}/bin
 TOP=${SOURCE_DIR:?}
 LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
+unset DAOS_CONTROL_CONFIG DAOS_KV_CONFIG
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.
 DMG=${DMG:-$BIN/dmg}
 # Set-ups and polls repeat a few commands thousands of times, and other tests check those under the sanitizers. In a run with

@@ -7,7 +7,7 @@ static const struct cli_page pages[] = {
 	 "A pool holds containers, and a container holds values under keys. Each value has "
 	 "one copy. An administrator creates pools with `dmg pool create`.\n"
 	 "daos_kv gets your identity from the daos_agent of this host, unless you give "
-	 "--config-path. It does not work with upstream's engine.",
+	 "--config-path or set DAOS_KV_CONFIG. It does not work with upstream's engine.",
      .examples = "daos_kv cont create tank notes\n"
 		 "daos_kv put tank notes greeting --value hello\n"
 		 "daos_kv get tank notes greeting"},

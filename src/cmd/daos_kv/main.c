@@ -17,6 +17,8 @@
 #include "show/program.h"
 #include "show/show.h"
 
+#define CONFIG_VARIABLE "DAOS_KV_CONFIG"
+
 struct globals {
 	const char *config;
 	const char *agent;
@@ -25,7 +27,8 @@ struct globals {
 
 static const struct cli_option globals[] = {
     {'o', "config-path", CLI_STRING, offsetof(struct globals, config), .value_name = "FILE",
-     .help = "Ask the servers, with the agent's certificate that this file names"},
+     .help = "Ask the servers, with the agent's certificate that this file names (default "
+	     "without -a: " CONFIG_VARIABLE ")"},
     {'a', "agent-dir", CLI_STRING, offsetof(struct globals, agent), .value_name = "DIR",
      .help = "Directory of the agent's socket (default: DAOS_AGENT_DRPC_DIR, or else "
 	     "/var/run/daos_agent)"},
@@ -78,6 +81,12 @@ open_session(const struct cli_call *call, const struct args *a, bool writes, boo
 	struct daos_kv_error         error;
 	int                          r = daos_kv_system_open(&opts, &s->system, &error);
 
+	if ((r == -ENOENT || r == -ECONNREFUSED) && g->config == NULL && g->agent == NULL) {
+		(void)fail(e, r, &error);
+		e->resolution = strdup("name a file with -o FILE or in " CONFIG_VARIABLE
+				       ", or the agent's directory with -a DIR");
+		return r;
+	}
 	if (r == 0) {
 		dae_on_slow_rank(s->system, report_slow_rank);
 		r = daos_kv_pool_connect(s->system, a->pool, writes, &s->pool, &error);
@@ -211,6 +220,8 @@ put(struct cli_call *call, void *args, struct cli_error *e)
 		r = read_value(a->file, &data, &len, e);
 	else
 		len = strlen(a->value);
+	if (r == -ENOENT || r == -ENOTDIR || r == -ENAMETOOLONG)
+		e->resolution = strdup("the last argument is a file; to store a text, use -v TEXT");
 	if (r == 0)
 		r = open_session(call, a, true, true, &s, e);
 	if (r < 0)
@@ -409,8 +420,10 @@ static const struct cli_command commands[] = {
 static int
 set_up(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct globals *g = call->globals;
+	struct globals *g = call->globals;
 
+	if (g->config == NULL && g->agent == NULL && !str_empty(getenv(CONFIG_VARIABLE)))
+		g->config = getenv(CONFIG_VARIABLE);
 	if (call->extra.n > 0)
 		return cli_refuse_extra(call, e);
 	if (g->config != NULL && g->agent != NULL)

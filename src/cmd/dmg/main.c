@@ -12,6 +12,7 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/ranks.h"
+#include "config_file.h"
 #include "control/hostlist_names.h"
 #include "dmg.h"
 #include "explain.h"
@@ -35,7 +36,7 @@ static const struct cli_option globals[] = {
     {'J', "json-logging", CLI_BOOL, offsetof(struct dmg_globals, json_logging),
      .help = "Log as JSON"},
     {'o', "config-path", CLI_STRING, offsetof(struct dmg_globals, config_path), .value_name = "FILE",
-     .help = "Configuration file (default: ~/.daos_control.yml, or else "
+     .help = "Configuration file (default: DAOS_CONTROL_CONFIG, ~/.daos_control.yml, or else "
 	     "/etc/daos/daos_control.yml)"},
     CLI_OPTIONS_END,
 };
@@ -54,6 +55,8 @@ dmg_error(struct cli_error *e, int r, const struct daosctl_error *from)
 	if (from->resolution[0] != '\0')
 		e->resolution = strdup(from->resolution);
 	e->advice = strdup(daosctl_error_advice(from));
+	if (from->fault_code == FAULT_CLIENT_CONNECTION_REFUSED)
+		dmg_note_missing_config(e);
 	return r;
 }
 
@@ -187,11 +190,15 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 		r = set_up_log(call, e);
 	if (r != 0 || (traits != NULL && traits->local))
 		return r;
+	dmg_choose_config(call);
 	r = daosctl_new_cached(
 	    &(struct daosctl_options){.config_path = g->config_path, .insecure = g->insecure},
 	    session_cache_dir(), &c, &error);
-	if (r != 0)
-		return dmg_error(e, r, &error);
+	if (r != 0) {
+		(void)dmg_error(e, r, &error);
+		dmg_explain_config(e);
+		return r;
+	}
 	call->context = c;
 	if (!g->json)
 		ctl_use_host_names(c);
