@@ -14,6 +14,7 @@
 #include "common/der.h"
 #include "common/escape.h"
 #include "common/host_names.h"
+#include "common/pasted.h"
 
 void
 cli_json_init(struct cli_json *j, struct strbuf *out)
@@ -97,8 +98,12 @@ static void
 add_quoted(const struct cli_json *j, const char *text)
 {
 	_cleanup_(freep) char *named = j->names_hosts ? host_names_text(text) : NULL;
+	_cleanup_(strbuf_fini) struct strbuf shown = STRBUF_INIT;
 
-	escape_add_json(j->out, named ?: text, "<>&");
+	if (named != NULL)
+		pasted_add_text(&shown, named, strlen(named));
+	j->out->error = j->out->error ?: shown.error;
+	escape_add_json(j->out, shown.s ?: text, "<>&");
 }
 
 void

@@ -7,6 +7,7 @@ room_sources = files(
   'manual.c',
   'pages.c',
   'parse.c',
+  'repeat.c',
   'report.c',
   'suggest.c',
   'table.c',

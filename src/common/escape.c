@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/marks.h"
+#include "common/pasted.h"
 
 #define NOT_UTF8 UINT32_MAX
 
@@ -74,7 +75,7 @@ add_unmarked(struct strbuf *b, const char *text, size_t len, bool keep_layout)
 	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT;
 
 	if (memmem(text, len, MARK_PREFIX, strlen(MARK_PREFIX)) != NULL) {
-		marks_add_stripped_len(&plain, text, len);
+		pasted_add_text(&plain, text, len);
 		b->error = b->error ?: plain.error;
 		text     = strbuf_str(&plain);
 		len      = plain.len;

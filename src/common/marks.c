@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/escape.h"
+#include "common/pasted.h"
 
 #define REPLACEMENT "\xef\xbf\xbd"
 #define ELLIPSIS    "..."
@@ -286,7 +287,7 @@ marks_fputs(const char *text, FILE *stream)
 {
 	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT;
 
-	marks_add_stripped(&plain, text);
+	pasted_add_text(&plain, text, strlen(text));
 	return strbuf_error(&plain) == 0 ? fputs(strbuf_str(&plain), stream) : EOF;
 }
 

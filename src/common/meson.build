@@ -30,6 +30,7 @@ room_sources = files(
   'names.c',
   'open_files.c',
   'owner.c',
+  'pasted.c',
   'pci.c',
   'pool_prop.c',
   'private_file.c',

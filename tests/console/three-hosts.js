@@ -92,7 +92,7 @@ await withBrowser(origin, async (context) => {
     await see(page, '.problems li', 'RANK_NOT_JOINED');
     await context.grantPermissions(['clipboard-read', 'clipboard-write']);
     await page.locator('.problems li', { hasText: 'RANK_NOT_JOINED' }).getByRole('button').press('Enter');
-    await until(async () => /^dmg system start .*2$/.test(await page.evaluate(() => navigator.clipboard.readText())));
+    await until(async () => /^dmg -o \/\S+\/conf\/control\.yml system start .*2$/.test(await page.evaluate(() => navigator.clipboard.readText())));
     await page.locator('#rank-2:not(.ok)').click();
     await page.getByRole('button', { name: 'Devices of this host' }).click();
     await page.getByLabel('Filter devices').fill('');

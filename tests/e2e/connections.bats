@@ -16,6 +16,7 @@ check_session_cache() {
 	local i pids=() file inode
 	local -x XDG_RUNTIME_DIR=$H/runtime HOME=$H/home
 	mkdir "$XDG_RUNTIME_DIR" "$HOME"
+	as_default() { "$@"; } # keeps that HOME
 	DMG_SESSION_CACHE=off dmg system query
 	(cd "$HOME" && DMG_SESSION_CACHE='' dmg system query)
 	LSAN_OPTIONS=$CLIENT_LSAN_OPTIONS "$BUILD_DIR/tests/e2e/api_example" "$H/conf/control.yml" "$H/conf/kv.yml"

@@ -17,7 +17,7 @@ joined_lines() {
 fails_with() {
 	local pattern=$1 text rc=0
 	shift
-	text=$(timeout "${DMG_LIMIT:-60}" "$DMG" -o "$H/conf/control.yml" "$@" 2>&1) || rc=$?
+	text=$(as_default timeout "${DMG_LIMIT:-60}" "$DMG" -o "$H/conf/control.yml" "$@" 2>&1) || rc=$?
 	echo "dmg $*: $rc: $text"
 	[ $rc = 1 ] && joined_lines <<<"$text" | grep -v ^NOTICE | grep -qE "$pattern"
 }

@@ -219,7 +219,12 @@ stop_server() {
 # Runs the server in the foreground and expects it to end by itself (a refused start).
 run_server() { run timeout 30 "$BIN/daos_server" start -o "$H/conf/server.yml" "$@"; }
 
-dmg() { "$DMG" -o "$H/conf/control.yml" "$@"; }
+# as_default COMMAND…: control.yml is also the default file, as on an admin host, so advice does not repeat -o.
+as_default() {
+	[ -L "$H/conf/.daos_control.yml" ] || ln -sf control.yml "$H/conf/.daos_control.yml" 2>/dev/null || true
+	HOME=$H/conf "$@"
+}
+dmg() { as_default "$DMG" -o "$H/conf/control.yml" "$@"; }
 # for_people: an error on standard input without its last line, if that repeats it for scripts.
 for_people() { sed '1!{${/^ERROR: /d}}'; }
 dmg_json() { if [ -n "${polling:-}" ]; then normal_build dmg -j "$@"; else dmg -j "$@"; fi; }

@@ -14,7 +14,7 @@ teardown() {
 }
 
 rank_of() { dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .rank"; }
-bounded() { timeout 60 "$DMG" -o "$H/conf/control.yml" "$@"; }
+bounded() { as_default timeout 60 "$DMG" -o "$H/conf/control.yml" "$@"; }
 # in_background NAME ARGS...: dmg, with its output in $H/NAME.
 in_background() {
 	${WRAPPER:-} "$DMG" -o "$H/conf/control.yml" "${@:2}" >"$H/$1" 2>&1 3>&- &

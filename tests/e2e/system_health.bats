@@ -77,7 +77,7 @@ corrupt_memory() {
 	WATCHER=$!
 	wait_until 20 grep -q 'Z OK$' "$H/watch"
 	dmg system stop --ranks 1
-	wait_until 20 grep -qx '    dmg system start --ranks 1' "$H/watch"
+	wait_until 20 grep -qx '    dmg -o /.*/control.yml system start --ranks 1' "$H/watch"
 	grep -q '^\[WARN\] RANK_NOT_JOINED (ranks 1, hosts [^ ]*)$' "$H/watch"
 	kill "$WATCHER"
 	WATCHER=

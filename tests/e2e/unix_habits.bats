@@ -149,7 +149,7 @@ sys.exit(status)' "$@"
 	ln -s /bin/true prometheus
 	for host in a b b; do
 		write_control $host
-		HOME=$H dmg telemetry config -i .
+		HOME=$H "$DMG" -o "$H/conf/control.yml" telemetry config -i .
 	done
 	[ "$(echo .prometheus.*)" = ".prometheus.yml .prometheus.yml.old .prometheus.yml.old.1" ]
 	[ "$(cat .prometheus.yml.old)" = mine ]

@@ -256,7 +256,7 @@ spawn(struct golden *g, const char *dmg)
 	_cleanup_(freep) char *program = NULL;
 	_cleanup_(freep) char *paged   = with_page(g, g->command);
 	_cleanup_(freep) char *line    = replace_all(paged, "@DIR@", g->dir);
-	char                   config[96], out[96], err[96], home[96], cache[96];
+	char                   config[96], out[96], err[96], home[96], cache[96], usual[96];
 	char                  *argv[WORDS_MAX + 1] = {0};
 	char  *envp[] = {home, (char *)"TZ=UTC", (char *)"PATH=/usr/bin:/bin", cache, NULL};
 	size_t n      = 0;
@@ -268,6 +268,10 @@ spawn(struct golden *g, const char *dmg)
 	(void)snprintf(err, sizeof(err), "%s/stderr", g->dir);
 	(void)snprintf(cache, sizeof(cache), "DMG_SESSION_CACHE=%s/sessions", g->dir);
 	(void)snprintf(home, sizeof(home), "HOME=%s", g->dir);
+	/* The configuration is also the default one, so advice does not repeat -o. */
+	(void)snprintf(usual, sizeof(usual), "%s/.daos_control.yml", g->dir);
+	if (strstr(line, " conf/") != NULL && symlink(config, usual) != 0)
+		return -errno;
 	for (char *save = line, *word; n < WORDS_MAX && (word = strsep(&save, " ")) != NULL;)
 		if (word[0] != '\0')
 			argv[n++] = str_starts(word, "conf/") ? config

@@ -7,6 +7,7 @@
 
 #include "bundle.h"
 #include "cert.h"
+#include "cli/repeat.h"
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/str.h"
@@ -261,6 +262,18 @@ scrub_proxies(bool keep)
 }
 
 static int
+repeat_config(const struct cli_call *call, const struct ds_config_args *args)
+{
+	_cleanup_(freep) char *usual = NULL;
+
+	if (!cli_takes_config(call->command->options) || args->config == NULL)
+		return 0;
+	if (cfg_server_find(NULL, &usual, NULL) == 0 && cli_is_same_file(args->config, usual))
+		return 0;
+	return cli_repeat_options(call->app, args->config, false);
+}
+
+static int
 set_up(struct cli_call *call, void *args, struct cli_error *e)
 {
 	const struct ds_globals *g    = call->globals;
@@ -285,6 +298,9 @@ set_up(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	if (g->json && call->command->data == NULL)
 		return cli_error_set(e, -ENOTSUP, "this subcommand does not support JSON output");
+	r = repeat_config(call, args);
+	if (r < 0)
+		return r;
 	scrub_proxies(g->allow_proxy);
 	r = log_configure(&opts);
 	return r < 0 ? cli_error_set(e, r, "cannot set up logging: %s", strerror(-r)) : 0;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/repeat.h"
 #include "config/control_file.h"
 
 #define NO_FILE     "no configuration file was found"
@@ -10,13 +11,14 @@
 
 static enum { FROM_FILE, FROM_VARIABLE, FROM_NOWHERE } source;
 
-void
+int
 dmg_choose_config(struct cli_call *call)
 {
 	struct dmg_globals    *g        = call->globals;
 	const char            *variable = getenv(CFG_CONTROL_VARIABLE);
 	_cleanup_(freep) char *usual    = NULL;
 	int                    r        = cfg_control_find(getenv("HOME"), &usual);
+	bool                   is_usual;
 
 	if (g->config_path == NULL && !str_empty(variable)) {
 		g->config_path = variable;
@@ -24,6 +26,10 @@ dmg_choose_config(struct cli_call *call)
 	} else if (g->config_path == NULL && r == -ENOENT) {
 		source = FROM_NOWHERE;
 	}
+	/* A command may be pasted into this shell, or into one without the variable. */
+	is_usual = cli_is_same_file(g->config_path, usual) &&
+		   (str_empty(variable) || cli_is_same_file(variable, usual));
+	return cli_repeat_options(call->app, is_usual ? NULL : g->config_path, g->insecure);
 }
 
 static void

@@ -15,6 +15,7 @@
 #include "common/diagnostic.h"
 #include "common/host_names.h"
 #include "common/hostlist.h"
+#include "common/pasted.h"
 #include "common/timestamp.h"
 #include "control/server_release.h"
 #include "event_text.h"
@@ -554,15 +555,16 @@ try_read(struct dmg_console_reader *reader, struct console_read *read, struct da
 }
 
 static void
-name_hosts(struct strbuf *text)
+prepare_for_page(struct strbuf *text)
 {
-	struct strbuf named = {.error = text->error};
+	_cleanup_(strbuf_fini) struct strbuf named = {.error = text->error};
 
 	if (text->len == 0)
 		return;
 	host_names_add_text(&named, text->s);
-	strbuf_fini(text);
-	*text = named;
+	strbuf_reset(text);
+	pasted_add_text(text, strbuf_str(&named), named.len);
+	text->error = text->error ?: named.error;
 }
 
 static void
@@ -585,8 +587,8 @@ read_source(void *state, struct console_read *read)
 		diag_add_plain(&read->error, e.text[0] != '\0' ? e.text : strerror(-r));
 		read->interval_ms = MIN(read->interval_ms, RETRY_MS);
 	}
-	name_hosts(&read->error);
-	name_hosts(&read->notice);
+	prepare_for_page(&read->error);
+	prepare_for_page(&read->notice);
 }
 
 static void

@@ -35,9 +35,10 @@ static const struct cli_option globals[] = {
     {'j', "json", CLI_BOOL, offsetof(struct dmg_globals, json), .help = "Print results as JSON"},
     {'J', "json-logging", CLI_BOOL, offsetof(struct dmg_globals, json_logging),
      .help = "Log as JSON"},
-    {'o', "config-path", CLI_STRING, offsetof(struct dmg_globals, config_path), .value_name = "FILE",
-     .help = "Configuration file (default: DAOS_CONTROL_CONFIG, ~/.daos_control.yml, or else "
-	     "/etc/daos/daos_control.yml)"},
+    {'o', "config-path", CLI_STRING, offsetof(struct dmg_globals, config_path),
+     .value_name = "FILE",
+     .help       = "Configuration file (default: DAOS_CONTROL_CONFIG, ~/.daos_control.yml, or else "
+		   "/etc/daos/daos_control.yml)"},
     CLI_OPTIONS_END,
 };
 
@@ -190,7 +191,9 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 		r = set_up_log(call, e);
 	if (r != 0 || (traits != NULL && traits->local))
 		return r;
-	dmg_choose_config(call);
+	r = dmg_choose_config(call);
+	if (r != 0)
+		return r;
 	r = daosctl_new_cached(
 	    &(struct daosctl_options){.config_path = g->config_path, .insecure = g->insecure},
 	    session_cache_dir(), &c, &error);

@@ -1,0 +1,79 @@
+/* Finds the place of -o in an advised command from the program's own tables. */
+#include "cli/repeat.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cli/cli_private.h"
+#include "common/pasted.h"
+
+static const struct cli_app *program;
+static struct strbuf         repeated;
+
+bool
+cli_takes_config(const struct cli_option *options)
+{
+	for (const struct cli_option *o = options; o != NULL && !cli_option_is_end(o); o++)
+		if (o->short_name == 'o' && str_starts(o->long_name ?: "", "config"))
+			return true;
+	return false;
+}
+
+bool
+cli_is_same_file(const char *a, const char *b)
+{
+	struct stat first, second;
+
+	if (a == NULL || b == NULL || stat(a, &first) != 0 || stat(b, &second) != 0)
+		return false;
+	return first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
+static bool
+starts_with_words(const char *text, const char *words)
+{
+	return str_starts(text, words) &&
+	       (text[strlen(words)] == ' ' || str_starts(text + strlen(words), MARK_END));
+}
+
+static size_t
+find_place(const char *command)
+{
+	size_t len = strlen(program->name);
+
+	if (!str_starts(command, program->name) || command[len] != ' ')
+		return 0;
+	if (cli_takes_config(program->globals))
+		return len;
+	for (size_t i = 0; i < program->n_commands; i++) {
+		const struct cli_command *c = &program->commands[i];
+
+		if (starts_with_words(command + len + 1, c->path) && cli_takes_config(c->options))
+			return len + 1 + strlen(c->path);
+	}
+	return 0;
+}
+
+/* The path works in any directory. A pipe cannot be read again, and becomes a placeholder. */
+static void
+add_config(const char *config)
+{
+	_cleanup_(freep) char *path = str_eq(config, "-") ? NULL : realpath(config, NULL);
+	struct stat            st;
+	bool is_file = path != NULL && stat(path, &st) == 0 && S_ISREG(st.st_mode);
+
+	strbuf_addf(&repeated, " -o " OPT_ARG, is_file ? marks_defuse(path) : "FILE");
+}
+
+int
+cli_repeat_options(const struct cli_app *app, const char *config, bool insecure)
+{
+	program = app;
+	strbuf_reset(&repeated);
+	if (config != NULL)
+		add_config(config);
+	if (insecure)
+		strbuf_add(&repeated, " -i");
+	pasted_set_options(repeated.s, find_place);
+	return strbuf_error(&repeated);
+}

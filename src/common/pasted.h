@@ -1,0 +1,15 @@
+/*
+ * Commands that people paste from a message must reach the system that the message is about. So the
+ * options with which this program was pointed at it are repeated in them. JSON stays without.
+ */
+#pragma once
+
+#include "common/str.h"
+
+/* The offset in a command at which the options belong, or 0 if it does not take them. */
+typedef size_t (*pasted_place_fn)(const char *command);
+
+/* Before any thread starts. The options are quoted, begin with a blank, and are not copied. */
+void pasted_set_options(const char *options, pasted_place_fn place);
+/* Appends a marked text as people get it: with those options, and without marks. */
+void pasted_add_text(struct strbuf *out, const char *text, size_t len);
