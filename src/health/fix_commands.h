@@ -60,27 +60,26 @@
 #define RUN_SYSTEMCTL_STATUS         CMD("systemctl status daos_server")
 #define RUN_TIMEDATECTL_SET_NTP_TRUE CMD("timedatectl set-ntp true")
 
-/* These destroy or stop */
+/* These destroy or stop. Another pool can have the same label, so that belongs in the sentence. */
 #define HARM_FORGET_SYSTEM      CMD_HARM(FORGET_SYSTEM, "daos_server forget-system")
 #define HARM_MS_REBUILD_ADDRESS CMD_HARM(REBUILD, "daos_server ms rebuild -l {address}")
 #define HARM_MS_REBUILD         CMD_HARM(REBUILD, "daos_server ms rebuild")
 #define HARM_MS_RECOVER         CMD_HARM(RECOVER, "daos_server ms recover")
 #define HARM_MS_RESTORE         CMD_HARM(RESTORE, "daos_server ms restore -p FILE")
-#define HARM_POOL_DESTROY       CMD_HARM(DESTROY_POOL, "dmg pool destroy --force --recursive {pool}")
+#define HARM_POOL_DESTROY       CMD_HARM(DESTROY_POOL, "dmg pool destroy --force --recursive {pool_uuid}")
 #define HARM_POOL_EXCLUDE_FORCE_RANKS                                                              \
-	CMD_HARM(EXCLUDE_RANKS, "dmg pool exclude {pool} --force --ranks {ranks}")
-#define HARM_POOL_EXCLUDE_RANKS CMD_HARM(EXCLUDE_RANKS, "dmg pool exclude {pool} --ranks {ranks}")
+	CMD_HARM(EXCLUDE_RANKS, "dmg pool exclude {pool_uuid} --force --ranks {ranks}")
+#define HARM_POOL_EXCLUDE_RANKS                                                                    \
+	CMD_HARM(EXCLUDE_RANKS, "dmg pool exclude {pool_uuid} --ranks {ranks}")
 #define HARM_POOL_REINTEGRATE                                                                      \
-	CMD_HARM(REINTEGRATE, "dmg pool reintegrate {pool} --force --ranks {ranks}")
+	CMD_HARM(REINTEGRATE, "dmg pool reintegrate {pool_uuid} --force --ranks {ranks}")
 #define HARM_POOL_SET_PROP_SELF_HEAL                                                               \
 	CMD_HARM(EXCLUDE_RANKS, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'")
 #define HARM_STORAGE_FORMAT_FORCE_HOSTS                                                            \
 	CMD_HARM(FORCE_FORMAT, "dmg storage format --force -l {hosts}")
 #define HARM_STORAGE_FORMAT_FORCE CMD_HARM(FORCE_FORMAT, "dmg storage format --force")
-#define HARM_STORAGE_FORMAT_REPLACE_HOSTS_WAIT                                                     \
-	CMD_HARM(REPLACE_RANKS, "dmg storage format --replace -l {hosts} --wait")
 #define HARM_STORAGE_FORMAT_REPLACE                                                                \
-	CMD_HARM(REPLACE_RANKS, "dmg storage format --replace -l {hosts}")
+	CMD_HARM(REPLACE_RANKS, "dmg storage format --replace -l {host}")
 #define HARM_STORAGE_FORMAT_REPLACE_HOST_WAIT                                                      \
 	CMD_HARM(REPLACE_RANKS, "dmg storage format --replace -l {host} --wait")
 #define HARM_STORAGE_FORMAT_WAIT  CMD_HARM(FORMAT_SYSTEM, "dmg storage format --wait")

@@ -15,7 +15,7 @@
 	FIXES(STEP(INSPECT,                                                                        \
 		   "bring the ranks back, as RANK_ADMIN_EXCLUDED says in: " RUN_HEALTH_VERBOSE),   \
 	      STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, which loses that "      \
-				  "data: " HARM_POOL_EXCLUDE_FORCE_RANKS))
+				  "data of {pool}: " HARM_POOL_EXCLUDE_FORCE_RANKS))
 #define FIX_NEEDED FIX(INSPECT, "bring the ranks back; do not exclude them")
 #define FIX_EXCLUDE_BRIEFLY                                                                        \
 	"allow exclusions for a moment: " RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_QUERY          \

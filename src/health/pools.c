@@ -143,7 +143,7 @@ fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 	    are_not_members(c, &c->loss.down))
 		fix.steps[1] = (struct health_step)STEP(
 		    EXCLUDE_RANKS, "Only if their storage is lost for good, which loses the data "
-				   "that only they had: " HARM_POOL_EXCLUDE_RANKS);
+				   "of {pool} that only they had: " HARM_POOL_EXCLUDE_RANKS);
 	else if (health_ranks_within(ranks, &c->loss.disabled) && c->pool->status->single_copy)
 		fix.steps[1] = (struct health_step)STEP(
 		    INSPECT,
@@ -234,7 +234,7 @@ report_lost_values(const struct pool_check *c)
 		       "values on these ranks are lost", &empty,
 		       FIXES(STEP(MOUNT_STORAGE, "bring back the newest storage of the ranks"),
 			     STEP(REINTEGRATE, "Only if it is lost for good, accept the "
-					       "loss: " HARM_POOL_REINTEGRATE)));
+					       "loss in {pool}: " HARM_POOL_REINTEGRATE)));
 	if (!rank_set_empty(&accepted))
 		report(c, HEALTH_POOL_UNAVAILABLE, KIND(LOSS_ACCEPTED),
 		       "containers have lost their values on these ranks", &accepted,
@@ -591,19 +591,19 @@ report_unfinished(const struct pool_check *c)
 		       NULL,
 		       FIXES(STEP(START_RANKS, "start all ranks"),
 			     STEP(DESTROY_POOL,
-				  "Only if its data is not needed: " HARM_POOL_DESTROY)));
+				  "Only if the data of {pool} is not needed: " HARM_POOL_DESTROY)));
 	else if (str_eq(c->pool->state, "Destroying"))
 		report(
 		    c, HEALTH_POOL_NOT_READY, KIND(DESTROYING), "its destruction has not finished",
 		    NULL,
 		    FIXES(STEP(WAIT, "wait"),
 			  STEP(DESTROY_POOL,
-			       "If it lasts, destroy the rest of its data: " HARM_POOL_DESTROY)));
+			       "If it lasts, destroy the rest of the data of {pool}: " HARM_POOL_DESTROY)));
 	else
 		report(c, HEALTH_POOL_NOT_READY, KIND(CREATING), "its creation has not finished",
 		       NULL,
 		       FIXES(STEP(WAIT, "wait, and start its ranks if they are down"),
-			     STEP(DESTROY_POOL, "If it is not needed: " HARM_POOL_DESTROY)));
+			     STEP(DESTROY_POOL, "If pool {pool} is not needed: " HARM_POOL_DESTROY)));
 }
 
 static void
@@ -728,7 +728,7 @@ check_pool(struct pool_check *c)
 			       "check that the ranks have their newest storage: not a snapshot, "
 			       "and not with the pool in daos_sys/outdated-*"),
 			  STEP(DESTROY_POOL,
-			       "Only if the pool was destroyed after the restored backup, or its "
+			       "Only if pool {pool} was destroyed after the restored backup, or its "
 			       "storage is lost for good, remove its record: " HARM_POOL_DESTROY)));
 		return;
 	}

@@ -58,8 +58,8 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 	if (!str_empty(rank->other_uuid)) {
 		health_format_fix(d->text, sizeof(d->text),
 				  "if the rank was replaced after the restored backup: " CMD(
-				      "dmg system set-uuid {ranks} " ARG),
-				  rank->other_uuid);
+				      "dmg system set-uuid %u " ARG),
+				  rank->rank, rank->other_uuid);
 		d->detail = "its storage has another UUID than the system database records";
 		d->fix    = FIX(SET_UUID, d->text);
 	} else if (health_drive_stops_rank(run, rank->rank)) {

@@ -101,8 +101,8 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 				     STEP(REPLACE_RANKS,
 					  "If that storage is lost for good, as after the reboot "
 					  "of a host whose pools were only on a ramdisk, for one "
-					  "host at a time: " HARM_STORAGE_FORMAT_REPLACE_HOSTS_WAIT
-					  "; " RUN_MAINTENANCE_EXIT_HOSTS));
+					  "host at a time: " HARM_STORAGE_FORMAT_REPLACE_HOST_WAIT
+					  "; " RUN_MAINTENANCE_EXIT_HOST));
 		return FIXES(
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 		    STEP(EXIT_MAINTENANCE,

@@ -116,6 +116,7 @@ deletions_are_not_resumed() {
 	new_system 2
 	dmg pool create --scm-size 32M old.
 	dmg system backup "$H/backup"
+	old=$(dmg_json pool query old. | jq -r .response.uuid)
 	dmg pool destroy old.
 	new=$(dmg_json pool create --scm-size 32M new | jq -r .response.uuid)
 	dmg system health
@@ -124,7 +125,8 @@ deletions_are_not_resumed() {
 	start_server
 	await_ranks 2
 	wait_until 20 health_says '^\[ERROR\] POOL_MISSING (pool old\.)'
-	fails "dmg pool destroy --force --recursive 'old.'" dmg system health
+	fails "dmg pool destroy --force --recursive $old" dmg system health
+	fails 'Only if pool old. was destroyed' dmg system health
 	grep "^\[WARN\] POOL_UNLISTED (.*$new" "$H/report" | grep 'ranks 0-1'
 	fails '--force --recursive' dmg pool destroy old.
 	dmg pool destroy --force --recursive old.

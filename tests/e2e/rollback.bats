@@ -95,7 +95,7 @@ is_refused() {
 	dmg storage format --replace -l "$NET.2" --wait
 	wait_until 30 lost_ranks_are '[1]'
 	run ! dmg system health
-	[[ $output == *'reintegrate tank --force --ranks 1'* ]]
+	[[ $output == *'loss in tank: '*'reintegrate '????????-*' --force --ranks 1'* ]]
 
 	dmg pool reintegrate tank --ranks 1 --force
 	run ! dmg system health

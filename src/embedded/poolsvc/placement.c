@@ -172,9 +172,10 @@ ps_rule_record_loss(const struct ps_state *s, struct ps_edit *e, uint32_t rank, 
 		return fault_plain(
 		    e->why, -DER_DATA_LOSS,
 		    "rank %u is empty but held the only copy of values of %s. Restore its storage "
-		    "or, if that is gone for good, accept that they are lost with `" CMD_HARM(
-			REINTEGRATE, "dmg pool reintegrate " ARG " --ranks %u --force") "`",
-		    rank, holders, label[0] != '\0' ? label : s->pool.uuid.s, rank);
+		    "or, if that is gone for good, accept that pool %s has lost them with "
+		    "`" CMD_HARM(REINTEGRATE,
+				 "dmg pool reintegrate " ARG " --ranks %u --force") "`",
+		    rank, holders, label[0] != '\0' ? label : s->pool.uuid.s, s->pool.uuid.s, rank);
 	vec_foreach (&s->conts, c)
 		if (status == 0 && is_placed_on(&s->pool.map, c, &sel) &&
 		    !rank_is_among(rank, c->lost_ranks.v, c->lost_ranks.n))

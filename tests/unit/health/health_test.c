@@ -1710,8 +1710,8 @@ a_waiting_pool_names_each_step_that_gives_its_ranks_up(void **state)
 	for (size_t rank = 12; rank <= 15; rank++)
 		s.ranks[rank].state = TEXT("adminexcluded");
 	s.pool.policy_overridden = s.status.self_heal_off = false;
-	assert_non_null(
-	    strstr(fix_of("POOL_UNAVAILABLE"), "dmg pool exclude tank --force --ranks 12-15"));
+	assert_non_null(strstr(fix_of("POOL_UNAVAILABLE"),
+			       "data of tank: dmg pool exclude UUID --force --ranks 12-15"));
 }
 
 static void
@@ -1929,7 +1929,7 @@ static void
 a_pool_can_give_up_a_rank_that_is_no_member(void **state)
 {
 	s.status.enabled_ranks = TEXT("[6-15,100]");
-	assert_true(advises("dmg pool exclude tank --ranks 100"));
+	assert_true(advises("of tank that only they had: dmg pool exclude UUID --ranks 100"));
 	assert_string_equal(report.problems.v[0].advice,
 			    "start-server\t?\t100\ttank\nexclude-ranks\t\t100\ttank\n");
 
