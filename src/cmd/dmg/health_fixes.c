@@ -5,9 +5,8 @@
 
 #include "health.h"
 
-/* Enough of a step to recognize it by. */
-#define OPENING  40
-#define AS_ABOVE " (as above)"
+#define SHORT_STEP 40
+#define AS_ABOVE   " (as above)"
 
 struct fix_writer {
 	struct dmg_fixes                    *fixes;
@@ -52,7 +51,7 @@ add_reference(struct fix_writer *w, const struct daosctl_health_problem *p)
 
 	for (size_t i = 0; i < report->n_problems; i++)
 		n += str_eq(report->problems[i].id, p->id);
-	strbuf_add(w->out, "the same as above for ");
+	strbuf_add(w->out, "as above for ");
 	if (n > 1)
 		dmg_add_subject(w->out, p->id, p->pool, p->ranks, p->hosts);
 	else
@@ -66,14 +65,15 @@ add_mention(struct fix_writer *w, const char *command, const char *end)
 		    command + MARK_LEN);
 }
 
-/* Names a step that was given by its first words, because its problem can have other steps too. */
+/* Names a step that was given by its first clause, because its problem can have other steps too. */
 static void
-add_opening(struct fix_writer *w, const char *step, const char *end)
+add_opening(struct fix_writer *w, const char *step, const char *end,
+	    const struct daosctl_health_problem *given)
 {
 	const char *s = step;
 
-	while (s < end &&
-	       !(*s == ' ' && (s - step >= OPENING || str_starts(s + 1, MARK_HARMFUL)))) {
+	while (s < end && !str_starts(s, "; ") && !str_starts(s, ". ") &&
+	       !str_starts(s, " " MARK_HARMFUL)) {
 		const char *next = marks_skip(s);
 
 		if (marks_at_command(s))
@@ -82,7 +82,9 @@ add_opening(struct fix_writer *w, const char *step, const char *end)
 			strbuf_add_len(w->out, s, (size_t)(next - s));
 		s = next;
 	}
-	strbuf_add(w->out, s < end ? " ..." AS_ABOVE : AS_ABOVE);
+	strbuf_add(w->out, s >= end ? " (" : *s == ' ' ? " " : "; continue ");
+	add_reference(w, given);
+	strbuf_add(w->out, s >= end ? ")" : "");
 	w->hides_harmless |=
 	    has_mark(step, end, MARK_COMMAND) && !has_mark(step, end, MARK_HARMFUL);
 }
@@ -117,7 +119,7 @@ add_step(struct fix_writer *w, const char *s, const char *end)
 static bool
 is_worth_folding(const char *text, size_t len)
 {
-	return len > OPENING || has_mark(text, text + len, MARK_END);
+	return len > SHORT_STEP || has_mark(text, text + len, MARK_END);
 }
 
 static void
@@ -128,6 +130,7 @@ add_new_steps(struct fix_writer *w)
 	    note_given(w, &w->fixes->whole, fix, strlen(fix));
 
 	if (same != NULL && is_worth_folding(fix, strlen(fix))) {
+		strbuf_add(w->out, "the same ");
 		add_reference(w, same);
 		return;
 	}
@@ -138,9 +141,10 @@ add_new_steps(struct fix_writer *w)
 		next = mark != NULL ? mark + MARK_LEN : NULL;
 		if (step != fix)
 			strbuf_add(w->out, MARK_OR);
-		if (is_worth_folding(step, len) &&
-		    note_given(w, &w->fixes->steps, step, len) != NULL)
-			add_opening(w, step, step + len);
+		same =
+		    is_worth_folding(step, len) ? note_given(w, &w->fixes->steps, step, len) : NULL;
+		if (same != NULL)
+			add_opening(w, step, step + len, same);
 		else
 			add_step(w, step, end);
 	}

@@ -9,7 +9,7 @@
 #define EXIT      CMD("dmg system maintenance exit h1")
 #define QUERY     CMD("dmg system query")
 #define EXCLUDE   CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks 1")
-#define LONG_STEP "check that the storage of these hosts is mounted, and mount it"
+#define LONG_STEP "check that the storage of these hosts is mounted; if not, mount it"
 
 struct cli_app;
 int    __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv);
@@ -49,10 +49,10 @@ static void
 a_shared_step_does_not_refer_to_the_other_steps(void **state)
 {
 	expect(LONG_STEP "; " MARK_OR EXIT, "B", LONG_STEP "; " MARK_OR QUERY,
-	       "  Fix: check that the storage of these hosts is ... (as above)\n"
+	       "  Fix: check that the storage of these hosts is mounted; continue as above for A\n"
 	       "    dmg system query\n");
 	expect(QUERY "; " MARK_OR "if it is gone: " EXCLUDE, "B", "if it is gone: " EXCLUDE,
-	       "  Fix: if it is gone: ... (as above)\n");
+	       "  Fix: if it is gone: as above for A\n");
 }
 
 static void
@@ -87,7 +87,7 @@ no_harmful_command_stands_out_in_place_of_a_given_one(void **state)
 	       "dmg system exclude --ranks 1\n");
 	expect(EXIT, "B", "if it is gone: " EXCLUDE "; " MARK_OR EXIT,
 	       "  Fix: if it is gone: dmg system exclude --ranks 1\n"
-	       "  dmg system maintenance exit h1 (as above)\n");
+	       "  dmg system maintenance exit h1 (as above for A)\n");
 }
 
 int
