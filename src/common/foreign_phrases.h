@@ -17,6 +17,9 @@
 /* The same file: the text of a pool that is not found, which the library passes on without a code. */
 #define FOREIGN_NO_SUCH_LABEL "unable to find pool service with label "
 
+/* The same file: the refusal of a join, which a host keeps only as text. */
+#define FOREIGN_ADMIN_EXCLUDED "has been administratively excluded"
+
 /* DAOS 2.8, src/control/server/mgmt_pool.go: refusals without a fault code. */
 #define FOREIGN_NO_TARGET_RANKS  "pool request contains zero target ranks"
 #define FOREIGN_NO_SERVICE_RANKS "unable to find any available service ranks"

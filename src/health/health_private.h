@@ -329,6 +329,8 @@ bool health_refusal_fix(const struct health_run *run, const Health__Host *host,
 			struct health_fix *ret);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
+/* Whether its latest join was refused for an exclusion, which may be over. Accepts NULL. */
+bool health_refused_as_excluded(const Health__Engine *engine);
 void health_check_membership(struct health_run *run, const Health__Host *host);
 void health_check_failures(struct health_run *run, const Health__Host *host);
 /* Whether the mgmt_svc_replicas of a host has the address. */

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/foreign_phrases.h"
 #include "health/health_private.h"
 
 #define OTHER_SYSTEM_FIX                                                                           \
@@ -19,13 +20,20 @@ is_member(const struct health_run *run, const Health__Host *host, const Health__
 	return rank != NULL && health_rank_host(run, rank) == host;
 }
 
-/* An administrator who excludes a rank wants its join refused. */
+bool
+health_refused_as_excluded(const Health__Engine *engine)
+{
+	return engine != NULL && engine->refused &&
+	       strstr(engine->cause, FOREIGN_ADMIN_EXCLUDED) != NULL;
+}
+
+/* An administrator who excludes a rank wants its join refused. That refusal ends with the exclusion. */
 static bool
-is_admin_excluded(const struct health_run *run, const Health__Host *host,
-		  const Health__Engine *engine)
+is_intended(const struct health_run *run, const Health__Host *host, const Health__Engine *engine)
 {
 	return is_member(run, host, engine) &&
-	       str_eq(health_find_rank(run, engine->rank)->state, "adminexcluded");
+	       (health_refused_as_excluded(engine) ||
+		str_eq(health_find_rank(run, engine->rank)->state, "adminexcluded"));
 }
 
 /* For a host of another system without a copy of its own: how many of its replicas serve this one. */
@@ -69,7 +77,7 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++) {
 		const Health__Engine *engine = facts->engines[i];
 
-		if (!engine->refused || is_admin_excluded(run, host, engine))
+		if (!engine->refused || is_intended(run, host, engine))
 			continue;
 		(void)snprintf(name, sizeof(name), "engine %u", engine->index);
 		(void)marks_snprintf(summary, sizeof(summary), "the join of %s was refused: %s",

@@ -65,6 +65,8 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 	} else if (health_drive_stops_rank(run, rank->rank)) {
 		d->effect = HEALTH_EFFECT_OF_DRIVE;
 		d->fix    = FIX(INSPECT, "see DEVICE_FAULTY");
+	} else if (health_refused_as_excluded(engine)) {
+		d->detail = "it has not been started since its exclusion was cleared";
 	} else if ((engine != NULL && engine->refused) ||
 		   (failed && !rank_set_has(&run->maintained_ranks, rank->rank))) {
 		d->fix = FIX(START_RANKS, "remove the cause if it remains; then: " START_TEXT);

@@ -12,6 +12,7 @@
 
 #include "common/advice.h"
 #include "common/fault_domain.h"
+#include "common/foreign_phrases.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -421,8 +422,7 @@ rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_
 		return r;
 	if (cur->state == SYS_MEMBER_ADMIN_EXCLUDED)
 		return refuse(out, SYS_JOIN_ADMIN_EXCLUDED,
-			      PREFIX "member %s (rank %" PRIu32
-				     ") has been administratively excluded",
+			      PREFIX "member %s (rank %" PRIu32 ") " FOREIGN_ADMIN_EXCLUDED,
 			      cur->uuid.s, cur->rank);
 	if (req->rank != DAOS_RANK_NIL && req->rank != cur->rank)
 		return refuse(out, SYS_JOIN_RANK_CHANGED,
@@ -569,8 +569,7 @@ replace(const struct sys_join_env *env, const struct parsed *p, struct sys_join_
 		return -EINVAL;
 	if (cur->state == SYS_MEMBER_ADMIN_EXCLUDED)
 		return refuse(out, SYS_JOIN_ADMIN_EXCLUDED,
-			      PREFIX "member %s (rank %" PRIu32
-				     ") has been administratively excluded",
+			      PREFIX "member %s (rank %" PRIu32 ") " FOREIGN_ADMIN_EXCLUDED,
 			      cur->uuid.s, cur->rank);
 	if (sys_members_by_uuid(&env->members, &p->uuid) != NULL)
 		return refuse(out, SYS_JOIN_UUID_EXISTS,

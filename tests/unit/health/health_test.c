@@ -1444,6 +1444,10 @@ a_refused_engine_is_an_error_unless_it_was_excluded(void **state)
 	s.engines[79].refused = true;
 	s.ranks[79].state     = TEXT("adminexcluded");
 	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
+	s.engines[79].cause = TEXT("member x (rank 79) has been administratively excluded");
+	s.ranks[79].state   = TEXT("excluded");
+	assert_string_equal(problems(), "RANK_NOT_JOINED");
+	assert_null(strstr(report.problems.v[0].summary, "administratively"));
 	s.facts.n_ranks -= 2; /* its host has no member */
 	assert_string_equal(problems(), "ENGINE_REFUSED");
 	assert_int_equal(report.status, HEALTH_ERROR);
