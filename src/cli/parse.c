@@ -237,13 +237,16 @@ read_long(struct parser *p, const char *text)
 	void                    *base   = NULL;
 	const struct cli_option *option = find_option(p, 0, text, len, &base);
 	const struct cli_command *version;
+	int                       r;
 
 	if (option != NULL)
 		return take_option(p, option, base, value, true);
 	version = cli_command_find(p->app, NULL, "version");
-	if (version != NULL && p->path.n == 0 && str_eq(text, "version"))
-		return enter_command(p, version);
-	return fail_unknown_option(p, text, len, text);
+	if (version == NULL || p->path.n != 0 || !str_eq(text, "version"))
+		return fail_unknown_option(p, text, len, text);
+	r      = enter_command(p, version);
+	option = r == 0 ? find_option(p, 0, text, len, &base) : NULL;
+	return option != NULL ? take_option(p, option, base, NULL, true) : r;
 }
 
 /* One word of short options: the first that takes a value takes the rest of the word. */

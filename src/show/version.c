@@ -60,8 +60,21 @@ const struct cli_option show_version_options[] = {
      .type      = CLI_BOOL,
      .offset    = offsetof(struct show_version_args, build),
      .help      = "Print the implementation, its own version and its commit"},
+    {.long_name = "version",
+     .type      = CLI_BOOL,
+     .offset    = offsetof(struct show_version_args, as_flag),
+     .hidden    = true},
     CLI_OPTIONS_END,
 };
+
+const char show_manual_version[] = DAOS_VERSION ", " IMPLEMENTATION " " PROJECT_VERSION;
+
+void
+show_release(const struct cli_call *call, const struct show_version_args *args)
+{
+	if (args->as_flag && !call->json && fflush(stdout) == 0)
+		(void)fputs(IMPLEMENTATION " " PROJECT_VERSION "\n", stderr);
+}
 
 int
 show_build(struct cli_call *call)
@@ -81,7 +94,7 @@ int
 show_manpage(struct cli_call *call, void *args, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	int                                  r   = cli_manual(call->app, 8, DAOS_VERSION, &out);
+	int r = cli_manual(call->app, 8, show_manual_version, &out);
 
 	if (r < 0)
 		return cli_error_set(e, r, "manual page: %s", strerror(-r));

@@ -49,6 +49,15 @@ as_nobody() { setpriv --reuid nobody --inh-caps +dac_override --ambient-caps +da
 	[ "$(daos_kv version)" = "daos_kv version $(daos_kv -j version | jq -r .response.version)" ]
 }
 
+@test "--version and the manual page of each program name this project's release" {
+	for program in daos_kv dmg daos_server daos_agent; do
+		release=$("$BIN/$program" version --build | cut -d' ' -f1,2)
+		[ "$("$BIN/$program" --version 2>&1 >/dev/null)" = "$release" ]
+		[ "$("$BIN/$program" --version 2>/dev/null)" = "$("$BIN/$program" version 2>&1)" ]
+		[[ $("$BIN/$program" manpage | grep '^\.TH') == *"$release"* ]]
+	done
+}
+
 @test "a value and JSON do not share standard output" {
 	for file in '' - /dev/stdout; do
 		daos_kv -a "$BATS_TEST_TMPDIR" -j get tank box key ${file:+"$file"} | jq -e '.error | contains("name a file")'

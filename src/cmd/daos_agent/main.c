@@ -82,6 +82,7 @@ version(struct cli_call *call, void *args, struct cli_error *e)
 		return show_build(call);
 	if (!call->json)
 		(void)puts(AGENT_NAME " version " DAOS_VERSION);
+	show_release(call, args);
 	cli_print_envelope(call, show_program_json, AGENT_NAME, NULL);
 	return 0;
 }

@@ -355,6 +355,7 @@ version(struct cli_call *call, void *args, struct cli_error *e)
 		cli_print_envelope(call, show_program_json, "daos_kv", NULL);
 	else
 		printf("daos_kv version " DAOS_VERSION "\n");
+	show_release(call, args);
 	return 0;
 }
 

@@ -19,6 +19,7 @@ ds_version(struct cli_call *call, void *args, struct cli_error *e)
 		return show_build(call);
 	if (!call->json) /* bare, whatever lines of the log look like */
 		(void)fputs(NAME " version " DAOS_VERSION "\n", stdout);
+	show_release(call, args);
 	cli_print_envelope(call, show_program_json, NAME, NULL);
 	return 0;
 }

@@ -39,6 +39,7 @@ dmg_version(struct cli_call *call, void *args, struct cli_error *e)
 	if (a->build)
 		return show_build(call);
 	cli_print(call, TOOL_NAME " version " DAOS_VERSION "\n");
+	show_release(call, args);
 	cli_print_envelope(call, show_program_json, TOOL_NAME, NULL);
 	return 0;
 }
@@ -71,7 +72,7 @@ dmg_manpage(struct cli_call *call, void *args, struct cli_error *e)
 {
 	const struct dmg_manpage_args       *a   = args;
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	int                                  r   = cli_manual(call->app, 8, DAOS_VERSION, &out);
+	int r = cli_manual(call->app, 8, show_manual_version, &out);
 
 	if (r == 0 && a->output == NULL)
 		cli_print(call, strbuf_str(&out));
