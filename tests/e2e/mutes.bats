@@ -53,6 +53,7 @@ refuses() {
 	refuses "no such mute" unmute SERVER_UNREACHABLE
 	prints 'WARN*' health
 	wait_until 20 prints '*system_mute: --for=1h, SERVER_UNREACHABLE*system_unmute: SERVER_UNREACHABLE*' events
+	[[ $(dmg system events) != *variant* && $(dmg_json system events) != *"=?"* ]]
 }
 
 @test "many pools take few lines, and a mute shows in the metrics until it ends" {

@@ -133,6 +133,7 @@ static const struct row {
     {NULL, "lift"},
     {NULL, "mem_ratio=1"},
     {NULL, "pool"},
+    {NULL, "variant"},
     {NULL, "prep"},
     {NULL, "reint"},
     {NULL, "rolling_restart"},

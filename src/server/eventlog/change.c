@@ -113,9 +113,11 @@ add_value(struct strbuf *b, const ProtobufCFieldDescriptor *f, const void *value
 		strbuf_addf(b, "%" PRId32, *(const int32_t *)value);
 		break;
 	case PROTOBUF_C_TYPE_UINT32:
+	case PROTOBUF_C_TYPE_FIXED32:
 		strbuf_addf(b, "%" PRIu32, *(const uint32_t *)value);
 		break;
 	case PROTOBUF_C_TYPE_UINT64:
+	case PROTOBUF_C_TYPE_FIXED64:
 		strbuf_addf(b, "%" PRIu64, *(const uint64_t *)value);
 		break;
 	case PROTOBUF_C_TYPE_FLOAT:
