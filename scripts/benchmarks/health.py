@@ -11,7 +11,8 @@ from .table import Floor, samples
 HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED,SERVER_UNCHECKED"]
 
 
-@measures("dmg system health, TLS, 2,051 ranks", "leader CPU, background health checks")
+@measures("dmg system health, TLS, 2,051 ranks", "dmg system status, TLS, 2,051 ranks",
+          "leader CPU, background health checks")
 def large_system(bench: Bench) -> None:
     wall = samples()
     with Cluster(bench, 3) as cluster:
@@ -25,12 +26,14 @@ def large_system(bench: Bench) -> None:
                 refresh = ["system", "health", "--refresh", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED"]
                 wait_until(120, "facts about all hosts", lambda: bool(cluster.response(*refresh)))
                 for _ in range(6 * bench.runs):
-                    for args in (["system", "query"], HEALTH):
+                    for args in (["system", "query"], HEALTH, ["system", "status"]):
                         wall[args[1]].append(accounted(bench.build, 1, cluster.dmg_argv(*args))[0].wall_ms)
             finally:
                 mocks.terminate()
     bench.table.time("dmg system health, TLS, 2,051 ranks", wall["health"], "ms", "whole process; 1,024 mock hosts",
                      Floor("dmg system query", statistics.median(wall["query"]) / 1000), at_most=3)
+    bench.table.time("dmg system status, TLS, 2,051 ranks", wall["status"], "ms", "whole process; 1,024 mock hosts",
+                     Floor("dmg system health", statistics.median(wall["health"]) / 1000), at_most=2)
     bench.table.value("leader CPU, background health checks", [idle], "%", "1,024 mock hosts, RSA-3072")
 
 

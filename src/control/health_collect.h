@@ -37,6 +37,9 @@ struct health_report;
 /* The public form of a report, without the ids in `ignore` (commas; may be NULL). -ENOMEM. */
 int ctl_export_report(const struct health_report *report, const char *ignore,
 		      struct daosctl_health_report *ret);
+/* The report of daosctl_system_health() for these facts. */
+int ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char *ignore,
+		    struct daosctl_health_report *ret, struct daosctl_error *e);
 
 /* ---- health_hostlist.c ---- */
 

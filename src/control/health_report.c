@@ -215,11 +215,22 @@ evaluate_with_own_certificates(struct daosctl *c, Health__SystemFacts facts,
 }
 
 int
+ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char *ignore,
+		struct daosctl_health_report *ret, struct daosctl_error *e)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	int r = evaluate_with_own_certificates(c, *facts, &report);
+
+	if (r == 0)
+		r = ctl_export_report(&report, ignore, ret);
+	return r < 0 ? evaluation_error(e, r) : 0;
+}
+
+int
 daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 		      struct daosctl_health_report *ret, struct daosctl_error *e)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory = NULL;
-	_cleanup_(health_report_fini) struct health_report report = {0};
 	const char           *ignore = req != NULL && !str_empty(req->ignore) ? req->ignore : NULL;
 	struct ctl_collection x      = {.context = c, .refresh = req != NULL && req->refresh};
 	Health__SystemFacts  *facts  = NULL;
@@ -233,11 +244,7 @@ daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 	x.memory = memory;
 	if (r == 0)
 		r = ctl_collect_facts(&x, &facts);
-	if (r == 0)
-		r = evaluate_with_own_certificates(c, *facts, &report);
-	if (r == 0)
-		r = ctl_export_report(&report, ignore, ret);
-	return r < 0 ? evaluation_error(e, r) : 0;
+	return r != 0 ? evaluation_error(e, r) : ctl_judge_facts(c, facts, ignore, ret, e);
 }
 
 /* ---- ok-to-stop ---- */

@@ -385,12 +385,28 @@ name_of(const char *const *names, size_t n, unsigned value)
 	return value < n ? names[value] : "unknown";
 }
 
+const char *
+ctl_reservation_kind(const Admin__Reservation *r)
+{
+	static const char *const kinds[] = {"maintenance", "removal", "restart", "power_on",
+					    "rolling_restart"};
+
+	return name_of(kinds, ARRAY_SIZE(kinds), r->kind);
+}
+
+const char *
+ctl_reservation_state(const Admin__Reservation *r)
+{
+	static const char *const phases[] = {"reserved", "draining", "drained", "ending"};
+
+	if (reservation_is_overdue(r))
+		return "overdue";
+	return reservation_is_degraded(r) ? "degraded" : name_of(phases, ARRAY_SIZE(phases), r->phase);
+}
+
 static int
 take_reservations(const ProtobufCMessage *msg, void *arg)
 {
-	static const char *const kinds[]  = {"maintenance", "removal", "restart", "power_on",
-					     "rolling_restart"};
-	static const char *const phases[] = {"reserved", "draining", "drained", "ending"};
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	const Admin__ReservationsResp               *resp   = (const Admin__ReservationsResp *)msg;
 	struct daosctl_reservation                  *rows;
@@ -403,11 +419,8 @@ take_reservations(const ProtobufCMessage *msg, void *arg)
 
 		rows[i] = (struct daosctl_reservation){
 		    .host     = ctl_arena_text(memory, reservation_is_for_host(r) ? r->name : ""),
-		    .kind     = name_of(kinds, ARRAY_SIZE(kinds), r->kind),
-		    .state    = reservation_is_overdue(r) ? "overdue"
-				: reservation_is_degraded(r)
-				    ? "degraded"
-				    : name_of(phases, ARRAY_SIZE(phases), r->phase),
+		    .kind     = ctl_reservation_kind(r),
+		    .state    = ctl_reservation_state(r),
 		    .ranks    = ctl_arena_text(memory, r->ranks),
 		    .owner    = ctl_arena_text(memory, r->owner),
 		    .reason   = ctl_arena_text(memory, r->reason),

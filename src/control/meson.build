@@ -42,6 +42,7 @@ room_sources = files(
   'network.c',
   'older_leader.c',
   'one_system.c',
+  'overview.c',
   'own_identity.c',
   'plan.c',
   'planned_work.c',

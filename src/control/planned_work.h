@@ -59,6 +59,9 @@ int ctl_work_watch(struct ctl_work *w, ctl_watch_fn fn, void *arg);
 /* NULL: the list has none of that name. */
 const Admin__Reservation *ctl_find_reservation(const Admin__ReservationsResp *list,
 					       const char                    *name);
+/* As struct daosctl_reservation names them. */
+const char *ctl_reservation_kind(const Admin__Reservation *r);
+const char *ctl_reservation_state(const Admin__Reservation *r);
 /* What the leader does for it, for the progress line. */
 const char *ctl_reservation_activity(const Admin__Reservation *r);
 /* Waits until the leader has removed these reservations. */

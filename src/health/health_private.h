@@ -247,11 +247,6 @@ enum health_exclusion_cause health_exclusion_cause(struct health_run        *run
 void health_check_pool_storage(struct health_run *run, const Health__Pool *pool,
 			       const struct health_pool_loss *loss);
 
-/* ---- pool_space.c ---- */
-
-/* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
-unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier);
-
 /* ---- reservations.c ---- */
 
 /* For the answers about planned work: a reserved host may go down at any time. */

@@ -1,5 +1,7 @@
 /* How much of a tier's fullest target is unavailable for writes. */
-#include "health/health_private.h"
+#include "health/pool_space.h"
+
+#include "common/util.h"
 
 /* What upstream's engine keeps back on each target, and leaves out of the free space that it reports. */
 #define AGGREGATION_BYTES       (40.0 * MIB)

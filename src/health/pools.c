@@ -4,6 +4,7 @@
 #include "common/der.h"
 #include "health/health_private.h"
 #include "health/pool_fixes.h"
+#include "health/pool_space.h"
 
 #define KIND(name) HEALTH_KIND_##name
 #define FIX_KEEP   health_fix_for_excluded(c->pool, true)
@@ -593,17 +594,16 @@ report_unfinished(const struct pool_check *c)
 			     STEP(DESTROY_POOL,
 				  "Only if the data of {pool} is not needed: " HARM_POOL_DESTROY)));
 	else if (str_eq(c->pool->state, "Destroying"))
-		report(
-		    c, HEALTH_POOL_NOT_READY, KIND(DESTROYING), "its destruction has not finished",
-		    NULL,
-		    FIXES(STEP(WAIT, "wait"),
-			  STEP(DESTROY_POOL,
-			       "If it lasts, destroy the rest of the data of {pool}: " HARM_POOL_DESTROY)));
+		report(c, HEALTH_POOL_NOT_READY, KIND(DESTROYING),
+		       "its destruction has not finished", NULL,
+		       FIXES(STEP(WAIT, "wait"),
+			     STEP(DESTROY_POOL, "If it lasts, destroy the rest of the data of "
+						"{pool}: " HARM_POOL_DESTROY)));
 	else
-		report(c, HEALTH_POOL_NOT_READY, KIND(CREATING), "its creation has not finished",
-		       NULL,
-		       FIXES(STEP(WAIT, "wait, and start its ranks if they are down"),
-			     STEP(DESTROY_POOL, "If pool {pool} is not needed: " HARM_POOL_DESTROY)));
+		report(
+		    c, HEALTH_POOL_NOT_READY, KIND(CREATING), "its creation has not finished", NULL,
+		    FIXES(STEP(WAIT, "wait, and start its ranks if they are down"),
+			  STEP(DESTROY_POOL, "If pool {pool} is not needed: " HARM_POOL_DESTROY)));
 }
 
 static void
@@ -724,12 +724,13 @@ check_pool(struct pool_check *c)
 		report(
 		    c, HEALTH_POOL_MISSING, KIND(ONLY),
 		    "the system database lists the pool, but no engine has it", NULL,
-		    FIXES(STEP(MOUNT_STORAGE,
-			       "check that the ranks have their newest storage: not a snapshot, "
-			       "and not with the pool in daos_sys/outdated-*"),
-			  STEP(DESTROY_POOL,
-			       "Only if pool {pool} was destroyed after the restored backup, or its "
-			       "storage is lost for good, remove its record: " HARM_POOL_DESTROY)));
+		    FIXES(
+			STEP(MOUNT_STORAGE,
+			     "check that the ranks have their newest storage: not a snapshot, "
+			     "and not with the pool in daos_sys/outdated-*"),
+			STEP(DESTROY_POOL,
+			     "Only if pool {pool} was destroyed after the restored backup, or its "
+			     "storage is lost for good, remove its record: " HARM_POOL_DESTROY)));
 		return;
 	}
 	if (!str_eq(c->pool->state, "Ready")) {

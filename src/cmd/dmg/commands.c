@@ -14,6 +14,7 @@
 #include "pool_commands.h"
 #include "pool_import.h"
 #include "revoke.h"
+#include "status.h"
 #include "telemetry_commands.h"
 
 #include "config.h"
@@ -363,6 +364,10 @@ const struct cli_command dmg_commands[] = {
      .words     = replica_word,
      .args_size = sizeof(struct dmg_replica_args),
      .run       = dmg_system_replica_remove},
+    {.path     = "system status",
+     .help     = "Show the whole system on one screen",
+     .addition = true,
+     .run      = dmg_system_status},
     {.path      = "system health",
      .help      = "Show what is wrong with the system, and how to fix it",
      .addition  = true,

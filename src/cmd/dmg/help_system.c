@@ -3,6 +3,12 @@
 
 const struct cli_page dmg_system_help[] = {
     {.heading = "Check the system"},
+    {.path = "system status",
+     .description =
+	 "Shows the versions, the worst health problems, the replicas, ranks, pools and their "
+	 "capacity, and any rebuild or maintenance. It also answers when hosts hang or the "
+	 "management service has no quorum. The exit status is 0 if any server has answered.",
+     .examples = "dmg system status"},
     {.path = "system health",
      .description =
 	 "Prints OK, WARN or ERROR, and then each problem with its fix. The exit status is 0 "

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 new_system 3
 eventually dmg system health
+block see-the-whole-system
+printed '^Ranks: *3 joined$'
 block check-the-system
 printed '^OK$'
 block before-you-stop-hosts

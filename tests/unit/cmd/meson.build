@@ -8,11 +8,13 @@ foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
   drivers += driver
 endforeach
 
-health_fixes = executable('unit_dmg_health_fixes', 'health_fixes_test.c',
-  objects: programs['dmg'][0].extract_all_objects(recursive: false), dependencies: [cmocka] + programs['dmg'][1],
-  override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main,--wrap=daosctl_health_cause',
-  include_directories: [public_include, include_directories('../../../src/cmd/dmg')])
-test('dmg/health_fixes', tap, args: [health_fixes], suite: 'unit', protocol: 'tap')
+foreach name, wrapped : {'health_fixes': '', 'status': ',--wrap=daosctl_health_muted_until'}
+  driver = executable('unit_dmg_' + name, name + '_test.c',
+    objects: programs['dmg'][0].extract_all_objects(recursive: false), dependencies: [cmocka] + programs['dmg'][1],
+    override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main,--wrap=daosctl_health_cause' + wrapped,
+    include_directories: [public_include, include_directories('../../../src/cmd/dmg')])
+  test('dmg/' + name, tap, args: [driver], suite: 'unit', protocol: 'tap')
+endforeach
 
 test('help/advised_commands', find_program('advised_commands'), suite: 'unit', protocol: 'tap', timeout: 600,
   args: [meson.project_source_root(), meson.project_build_root()], depends: [drivers, bin_targets])

@@ -1,0 +1,43 @@
+#!/usr/bin/env bats
+# dmg system status, from a blank system to one that does not answer.
+bats_require_minimum_version 1.5.0
+load lib
+
+teardown() {
+	kill -CONT "${HOSTS[@]}" 2>/dev/null || true
+	end_hosts
+}
+
+# shows PATTERN...: each matches a line.
+shows() {
+	local text pattern
+	text=$(dmg system status) || return 1
+	echo "$text"
+	for pattern; do grep -qE "$pattern" <<<"$text" || return 1; done
+}
+
+@test "a viewer sees the system, and the status follows it into an outage" {
+	new_hosts 3
+	each_host start_server
+	wait_until 20 shows SYSTEM_UNFORMATTED '^Ranks: +unknown$'
+	each_host wait_until 20 await_format
+	dmg storage format
+	await_ranks 3
+	wait_until 20 replicas_added 2
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	wait_until 30 shows '^System: +daos_server$' '^Version: +[0-9].* for DAOS 2.8.0$' '^Health: +OK$' \
+		'^Replicas: +3 of 3 up, leader ' '^Ranks: +3 joined$' '^Pools: +1$' '^Capacity: +SCM .*% \(tank\)$'
+	daos_server cert issue "$H/certs" --role viewer --name eve --key ec:P-256
+	sed 's/admin\./eve./' "$H/conf/control.yml" >"$H/conf/eve.yml"
+	"$DMG" -o "$H/conf/eve.yml" -j system status | jq -e '.response | .ranks.states == {joined: 3} and .pools.total == 1
+		and (.replicas | length) == 3 and .versions[0].hosts == 3 and .rebuilds == []'
+
+	dmg system maintenance enter "$NET.3" --allow-unavailable
+	wait_until 30 shows HOST_MAINTENANCE '^Ranks: .*1 stopped' '^Maintenance: .* reserved; ranks [0-2]$' 'run dmg system health$'
+	kill -STOP "${HOSTS[1]}" "${HOSTS[2]}"
+	wait_until 30 shows MS_NO_QUORUM '1 of 3 up, no leader' '^Ranks: .*2 joined' '2 of the joined on hosts that do not answer'
+	kill -STOP "${HOSTS[3]}"
+	run -1 dmg system status
+	[[ $output == *SYSTEM_UNREACHABLE* ]]
+	dmg_json system status | jq -e '.status != 0 and .response.ranks == null and .response.leader == null'
+}
