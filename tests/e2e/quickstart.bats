@@ -5,7 +5,7 @@ load lib
 setup() { Q=$(mktemp -d "${TMPDIR:-/tmp}/daos-quick.XXXXXX"); }
 teardown() {
 	quickstart --wipe >/dev/null || true
-	rm -rf "$Q"
+	rm -rf "${CLONE:-$Q}"
 }
 
 quickstart() { "$TOP/scripts/quickstart" --build "$BUILD_DIR" --dir "$Q" "$@" 3>&-; }
@@ -30,6 +30,46 @@ quickstart() { "$TOP/scripts/quickstart" --build "$BUILD_DIR" --dir "$Q" "$@" 3>
 	run quickstart --wipe
 	[ "$status" = 0 ]
 	[ ! -e "$Q/scm0" ]
+}
+
+# Types the commands on standard input into one shell. The console runs until it has printed its link.
+type_commands() {
+	local command
+	while read -r command; do
+		echo "\$ $command"
+		case $command in
+		scripts/test*) eval "${command%%#*} --help" ;; # it is running
+		'dmg console'*)
+			rm -f "$Q/console"
+			eval "exec $command" </dev/null >"$Q/console" 3>&- &
+			wait_until 30 grep -s http://127.0.0.1 "$Q/console"
+			kill $!
+			wait $!
+			;;
+		*) eval "$command" </dev/null 3>&- ;;
+		esac
+	done
+}
+
+@test "each command of the README and of the closing lines works as printed" {
+	CLONE=$Q
+	Q=$CLONE/build/quickstart
+	mkdir -p "$CLONE/scripts" "$Q"
+	cd "$CLONE"
+	ln -s "$TOP"/scripts/{test,lib.sh} scripts
+	# It uses the programs under test, and leaves a quick start of the real tree alone.
+	install /dev/stdin scripts/quickstart <<-END
+		#!/bin/sh
+		exec '$TOP/scripts/quickstart' --build '$BUILD_DIR' --dir '$Q' --port $(free_port) --scm dir "\$@"
+	END
+	unset -f dmg
+	PATH=${PATH//"$BIN:"/}
+	(
+		type_commands < <(scripts/quickstart 3>&- | sed -n '/To try it:$/,$s/^    //p') >closing
+		[[ $(<closing) == *Health:*value*http://* ]]
+	)
+	type_commands < <(sed -n 's/^    //p' "$TOP/README.md"; grep -oP '`\Kdmg [^`]+' "$TOP/README.md" | sed 's/$/ --help/') >readme
+	[[ $(<readme) == *'$ dmg system status'*Health:*'stored by quickstart'*http://*stopped* ]]
 }
 
 @test "an option nobody knows is named" {
