@@ -113,6 +113,35 @@ place_of(const size_t *places, size_t problem)
 	return problem != HEALTH_NO_PROBLEM ? places[problem] : DAOSCTL_HEALTH_NONE;
 }
 
+/* As with a mute, a warning goes with its cause, and an error never does. */
+static bool
+is_ignored(const struct health_item *item, const char *ignore)
+{
+	while (!list_has(ignore, item->id)) {
+		if (item->cause == NULL || item->severity != HEALTH_WARN)
+			return false;
+		item = item->cause;
+	}
+	return true;
+}
+
+/* Numbers the problems that have a finding which is not ignored. Returns how many there are. */
+static size_t
+place_problems(const struct health_report *report, const char *ignore, size_t *places)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < report->problems.n; i++)
+		places[i] = ignore != NULL ? DAOSCTL_HEALTH_NONE : 0;
+	vec_foreach (&report->items, item)
+		if (!is_ignored(item, ignore))
+			places[item->problem] = 0;
+	for (size_t i = 0; i < report->problems.n; i++)
+		if (places[i] != DAOSCTL_HEALTH_NONE)
+			places[i] = n++;
+	return n;
+}
+
 int
 ctl_export_report(const struct health_report *report, const char *ignore,
 		  struct daosctl_health_report *ret)
@@ -131,9 +160,7 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 		rows->relations = ctl_arena_alloc(memory, n + 1, sizeof(*rows->relations));
 	if (rows == NULL || places == NULL || rows->relations == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < n; i++)
-		places[i] = list_has(ignore, report->problems.v[i].id) ? DAOSCTL_HEALTH_NONE
-								       : out.n_problems++;
+	out.n_problems = place_problems(report, ignore, places);
 	for (size_t i = 0; i < n; i++) {
 		const struct health_problem *p        = &report->problems.v[i];
 		enum daosctl_health_status   severity = (enum daosctl_health_status)p->severity;
@@ -230,7 +257,7 @@ int
 daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 		      struct daosctl_health_report *ret, struct daosctl_error *e)
 {
-	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory = NULL;
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	const char           *ignore = req != NULL && !str_empty(req->ignore) ? req->ignore : NULL;
 	struct ctl_collection x      = {.context = c, .refresh = req != NULL && req->refresh};
 	Health__SystemFacts  *facts  = NULL;

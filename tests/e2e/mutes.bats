@@ -20,6 +20,15 @@ refuses() {
 	[[ $status = 1 && $output == *"$1"* ]]
 }
 
+@test "ignoring a cause ignores its warnings, but no error" {
+	new_hosts_system 3
+	kill_host 3
+	wait_until 30 dmg system health --ignore SERVER_UNREACHABLE
+	[[ $(dmg system health --ignore REPLICA_DOWN) == *SERVER_UNREACHABLE* ]]
+	kill_host 2
+	wait_until 30 prints '*MS_NO_QUORUM*' health --ignore SERVER_UNREACHABLE
+}
+
 @test "a mute names one problem, outlives the leader, and is listed, recorded and lifted" {
 	new_hosts_system 3
 	wait_until 20 dmg system health

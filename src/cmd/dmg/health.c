@@ -18,7 +18,7 @@ const struct cli_option dmg_health_options[] = {
     {0, "refresh", CLI_BOOL, offsetof(struct dmg_health_args, refresh),
      .help = "Ask every host and pool now, also in a large system (up to 30 s)"},
     {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
-     .help = "Leave out these checks (ids, separated by commas)"},
+     .help = "Leave out these checks (ids, separated by commas) and the warnings that they cause"},
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
      .help = "Print each problem in full, and in an outage the way to a blank system"},
     CLI_OPTIONS_END,
