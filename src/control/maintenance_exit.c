@@ -5,6 +5,9 @@
 #include "control/planned_work.h"
 #include "health/pool_usage.h"
 
+#define BOOT_MS      60000 /* from a host that answers ssh to a server that listens */
+#define BOOT_POLL_MS 1000
+
 struct exit_work {
 	struct ctl_work w;
 	VEC(char *) names;
@@ -49,7 +52,38 @@ refuse_unreachable(struct ctl_work *w, const char *address)
 }
 
 static int
-find_reservations(struct exit_work *x, bool force)
+check_servers_answer(struct ctl_work *w)
+{
+	for (size_t i = 0; i < w->facts->n_hosts; i++)
+		if (w->chosen[i] && health_host_reservation(w->facts, i) != NULL &&
+		    w->facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+			return refuse_unreachable(w, w->facts->hosts[i]->address);
+	return 0;
+}
+
+/* The hosts may still be booting, and one of them may have the only replica. */
+static int
+begin_after_boot(struct ctl_work *w, const char *hosts)
+{
+	const struct ctl_work blank = *w;
+	uint64_t              end_ms;
+	int                   r = ctl_work_begin(w, hosts, false) ?: check_servers_answer(w);
+
+	if (r != -EHOSTUNREACH)
+		return r;
+	end_ms = loop_now_ms(w->c->loop) + MIN(w->c->timeout_ms ?: BOOT_MS, (uint64_t)BOOT_MS);
+	ctl_work_say(w, "Waiting for daos_server on %s", hosts);
+	while (r == -EHOSTUNREACH && loop_now_ms(w->c->loop) < end_ms) {
+		(void)ctl_run_for(w->c, BOOT_POLL_MS, &(bool){false});
+		ctl_work_fini(w);
+		*w = blank;
+		r  = ctl_work_begin(w, hosts, false) ?: check_servers_answer(w);
+	}
+	return r;
+}
+
+static int
+find_reservations(struct exit_work *x)
 {
 	const Health__SystemFacts *facts = x->w.facts;
 	int                        r     = 0;
@@ -66,8 +100,6 @@ find_reservations(struct exit_work *x, bool force)
 		}
 		if (reservation_is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
 			return -EOPNOTSUPP;
-		if (!force && facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
-			return refuse_unreachable(&x->w, facts->hosts[i]->address);
 		r = add_reservation(x, reserved);
 	}
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
@@ -348,10 +380,11 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 {
 	_cleanup_(exit_work_fini) struct exit_work x = {
 	    .w = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg}};
-	int r = ctl_work_begin(&x.w, req->hosts != NULL ? req->hosts : "", false);
+	const char *hosts = req->hosts ?: "";
+	int r = req->force ? ctl_work_begin(&x.w, hosts, false) : begin_after_boot(&x.w, hosts);
 
 	if (r == 0)
-		r = find_reservations(&x, req->force) ?: note_awaited_ranks(&x);
+		r = find_reservations(&x) ?: note_awaited_ranks(&x);
 	if (r != 0)
 		return r;
 	*ret_excluded = !rank_set_empty(&x.admin_excluded);
@@ -401,7 +434,8 @@ ctl_reservation_state(const Admin__Reservation *r)
 
 	if (reservation_is_overdue(r))
 		return "overdue";
-	return reservation_is_degraded(r) ? "degraded" : name_of(phases, ARRAY_SIZE(phases), r->phase);
+	return reservation_is_degraded(r) ? "degraded"
+					  : name_of(phases, ARRAY_SIZE(phases), r->phase);
 }
 
 static int

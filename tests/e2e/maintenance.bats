@@ -131,6 +131,20 @@ fail_two_hosts() {
 	unreserved
 }
 
+@test "exit waits for a host that is booting, also if it has the only replica" {
+	new_hosts_system 2 1
+	for host in 2 1; do
+		dmg system maintenance enter "$NET.$host" --force
+		on $host stop_server
+		dmg system maintenance exit "$NET.$host" >"$H/exit$host" 3>&- &
+		exiting=$!
+		wait_until 30 grep 'Waiting for daos_server' "$H/exit$host"
+		on $host start_server
+		wait $exiting
+		unreserved
+	done
+}
+
 @test "of two administrators only one gets the last spare replica" {
 	new_hosts_system 3
 	SUDO_USER=first dmg system maintenance enter "$NET.1" >"$H/1.out" 2>&1 &

@@ -38,13 +38,16 @@ on_stopped(void *done)
 	*(bool *)done = true;
 }
 
-/* During a hold the leader itself waits 1.8 s for the pools, which leaves health little margin. */
+/*
+ * During a hold the leader itself waits 1.8 s for the pools, which leaves health little margin.
+ * With force, the command does not wait for hosts to boot.
+ */
 static void
 test_a_slow_leader_gets_more_time_than_health_allows(void **state)
 {
 	static const struct rpc_method_handler status[]     = {{"ReplicaStatus", on_status}};
 	static const struct rpc_method_handler facts[]      = {{"GetSystemFacts", on_facts}};
-	const struct daosctl_maintenance_req   req          = {.hosts = "127.0.0.1"};
+	const struct daosctl_maintenance_req   req          = {.hosts = "127.0.0.1", .force = true};
 	uint64_t                               time_left_ms = 0;
 	struct rpc_server_opts opts    = {.address = "127.0.0.1", .arg = &time_left_ms};
 	struct daosctl_error   e       = {0};
