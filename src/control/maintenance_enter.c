@@ -1,4 +1,6 @@
 /* Has the leader take hosts out of service: for maintenance, or for good. */
+#include "control/maintenance_enter.h"
+
 #include <daos_control/replicas.h>
 
 #include "control/planned_work.h"
@@ -21,15 +23,12 @@ leader_can_judge(const Health__SystemFacts *facts)
 	return false;
 }
 
-static int
-submit(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
-       Admin__Reservation__Kind kind, unsigned flags)
+static Admin__ReserveReq
+make_request(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
+	     Admin__Reservation__Kind kind, unsigned flags)
 {
 	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
-	int               r;
 
-	if (asked->drain && (flags & DAOSCTL_DEGRADE) != 0)
-		return ctl_error_set(w->e, -EINVAL, "--degrade does not apply to a drain");
 	req.kind = kind;
 	req.phase =
 	    asked->drain ? ADMIN__RESERVATION__PHASE__DRAINING : ADMIN__RESERVATION__PHASE__DOWN;
@@ -42,6 +41,18 @@ submit(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
 	req.login             = ctl_readonly(ctl_work_login(w));
 	req.reason            = ctl_readonly(asked->reason ?: "");
 	req.duration_s        = asked->duration_s;
+	return req;
+}
+
+static int
+submit(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
+       Admin__Reservation__Kind kind, unsigned flags)
+{
+	Admin__ReserveReq req = make_request(w, asked, kind, flags);
+	int               r;
+
+	if (asked->drain && (flags & DAOSCTL_DEGRADE) != 0)
+		return ctl_error_set(w->e, -EINVAL, "--degrade does not apply to a drain");
 	r = leader_can_judge(w->facts) ? ctl_work_submit(w, "EnterMaintenance", &req.base)
 				       : -EOPNOTSUPP;
 	return r == -EOPNOTSUPP ? ctl_older_enter(w, &req) : r;
@@ -195,6 +206,26 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 			  struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
 {
 	return daosctl_maintenance_enter_with(c, req, 0, ret_reasons, e);
+}
+
+int
+ctl_maintenance_check(struct daosctl *c, const struct daosctl_maintenance_req *req, unsigned flags,
+		      struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
+{
+	_cleanup_(ctl_work_fini) struct ctl_work                 w = {.c = c, .e = e};
+	_cleanup_(health_admission_fini) struct health_admission a = {0};
+	Admin__ReserveReq                                        wanted;
+	int r = begin(&w, req, ret_reasons) ?: ctl_work_poll(&w, true);
+
+	if (r != 0)
+		return r;
+	wanted = make_request(&w, req, ADMIN__RESERVATION__KIND__MAINTENANCE, flags);
+	r      = ctl_work_errno(&w, health_admit(w.facts, &wanted, &a));
+	if (r == 0)
+		r = ctl_work_decide(&w, &a.decision) ?: export_reasons(&w, ret_reasons);
+	if (r != 0 || a.decision.granted != NULL)
+		return r;
+	return report_refusal(&w, !req->drain && !wanted.degrade);
 }
 
 /* ---- removal ---- */

@@ -104,6 +104,9 @@ fail_two_hosts() {
 	}
 
 	run reboot_hosts --dry-run "${request[@]}"
+	[[ $status = 1 && $output == *STOP_POOL_REDUNDANCY*'3 of 3 steps would be refused'* ]]
+	run reboot_hosts --dry-run --allow-unavailable "${request[@]}"
+	unreserved
 	[[ $status = 0 && $output == *'[3/3] Would reboot '* && ! -e $H/state ]]
 	run reboot_hosts "${request[@]}"
 	[[ $status = 1 && $output == *STOP_POOL_REDUNDANCY* && ! -e $H/requests ]]
@@ -113,6 +116,8 @@ fail_two_hosts() {
 		[[ \$* = *' enter '*' -j' ]] || exec '$BIN/dmg' "\$@"
 		'$BIN/dmg' "\$@" | jq '.response.conditions = [{id: "STOP_CONTAINER_REDUNDANCY"}]'
 	END
+	PATH=$H/ramdisk:$PATH run reboot_hosts --dry-run --allow-unavailable "${request[@]}"
+	[[ $status = 1 && $output == *'could erase pools'* ]]
 	PATH=$H/ramdisk:$PATH run reboot_hosts --allow-unavailable "${request[@]}"
 	[[ $status = 1 && $output == *'could erase pools'* && ! -e $H/requests ]]
 	run reboot_hosts --allow-unavailable false {}

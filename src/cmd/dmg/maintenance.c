@@ -7,6 +7,7 @@
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/time_parse.h"
+#include "control/maintenance_enter.h"
 #include "control/maintenance_exit.h"
 #include "health.h"
 
@@ -47,6 +48,8 @@ const struct cli_option dmg_maintenance_enter_options[] = {
     {0, "degrade", CLI_BOOL, offsetof(struct dmg_enter_args, degrade), .help = HELP_DEGRADE},
     {0, "allow-unavailable", CLI_BOOL, offsetof(struct dmg_enter_args, allow_unavailable),
      .help = "Also if a pool is unavailable until the hosts are back"},
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_enter_args, dry_run),
+     .help = "Only check whether the hosts could enter maintenance now"},
     {'f', "force", CLI_BOOL, AT(force),
      .help = "Override the reasons for a refusal, and another administrator's reservation; can "
 	     "lose the quorum or data"},
@@ -179,11 +182,14 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 		r = dmg_incompatible(e, "degrade", "drain");
 	if (r != 0)
 		return r;
-	r = daosctl_maintenance_enter_with(
+	r = (a->dry_run ? ctl_maintenance_check : daosctl_maintenance_enter_with)(
 	    dmg_control(call), req,
 	    (a->degrade ? DAOSCTL_DEGRADE : 0U) |
 		(a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
 	    &o.reasons, &error);
+	if (a->dry_run)
+		return finish(call, r, &error, &o, "could enter maintenance; nothing was changed",
+			      e);
 	if (o.reasons.status == DAOSCTL_HEALTH_WARN)
 		return finish(call, r, &error, &o,
 			      "in maintenance; the servers may be restarted, but do not reboot a "

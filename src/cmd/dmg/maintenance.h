@@ -8,7 +8,7 @@
 /* The request comes first: options address its members by their offsets in it. */
 struct dmg_enter_args {
 	struct daosctl_maintenance_req req;
-	bool                           degrade, allow_unavailable;
+	bool                           degrade, allow_unavailable, dry_run;
 };
 
 struct dmg_restart_args {
