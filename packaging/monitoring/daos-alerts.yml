@@ -14,11 +14,16 @@ groups:
       max by (job, instance, address) (daos_server_info)
       or on (job, instance) (daos:server:address and on (job, instance) up)
 
+  # What dmg system mute covers. The range bridges a change of leader.
+  - record: daos:muted
+    expr: max by (job, check, address, rank, pool) (max_over_time(daos_health_muted_subjects[2m]))
+
   # For a host in maintenance, DaosHealthWarning is the only alert.
   - alert: DaosServerDown
     expr: >-
       daos:server:up == 0
       unless on (job, instance) (daos:server:address and on (job, address) daos_system_host_in_maintenance)
+      unless on (job, instance) (daos:server:address and on (job, address) daos:muted{check="SERVER_UNREACHABLE"})
     for: 2m
     labels:
       severity: warning
@@ -29,7 +34,9 @@ groups:
 
   # By the time of the crash: a server that crashes before its first scrape has no counter that rises.
   - alert: DaosServerCrashed
-    expr: daos_server_last_crash_timestamp_seconds > 0 and time() - daos_server_last_crash_timestamp_seconds < 3600
+    expr: >-
+      daos_server_last_crash_timestamp_seconds > 0 and time() - daos_server_last_crash_timestamp_seconds < 3600
+      unless on (job, instance) (daos:server:address and on (job, address) daos:muted{check="SERVER_CRASHED"})
     labels:
       severity: warning
     annotations:
@@ -51,7 +58,9 @@ groups:
       runbook_url: docs/troubleshooting.md#the-management-service-does-not-answer
 
   - alert: DaosReplicaWithoutLeader
-    expr: daos_mgmt_has_leader == 0 and on (job) (daos_mgmt_is_leader == 1)
+    expr: >-
+      daos_mgmt_has_leader == 0 and on (job) (daos_mgmt_is_leader == 1)
+      unless on (job, instance) (daos:server:address and on (job, address) daos:muted{check=~"REPLICA_DOWN|REPLICA_LAGGING"})
     for: 2m
     labels:
       severity: warning
@@ -64,7 +73,8 @@ groups:
     expr: >-
       max by (job) (daos_mgmt_voters_active <= daos_mgmt_quorum_size and daos_mgmt_voters_active < daos_mgmt_voters)
       unless count by (job) (daos_mgmt_replica_active == 0) == count by (job) (daos_mgmt_replica_active == 0
-      and on (job, replica) label_replace(daos_system_host_in_maintenance, "replica", "$1", "address", "(.*)"))
+      and on (job, replica) label_replace(daos_system_host_in_maintenance or daos:muted{check="REPLICA_DOWN"},
+      "replica", "$1", "address", "(.*)"))
     for: 2m
     labels:
       severity: warning
@@ -107,6 +117,7 @@ groups:
     expr: >-
       time() - daos_mgmt_last_backup_timestamp_seconds > 2 * (daos_mgmt_backup_interval_seconds > 0) + 120
       and daos_mgmt_has_leader == 1
+      unless on (job, instance) (daos:server:address and on (job, address) daos:muted{check="BACKUP_FAILED"})
     for: 10m
     labels:
       severity: warning
@@ -119,10 +130,13 @@ groups:
     expr: >-
       daos_system_rank_not_joined{state=~"errored|excluded|unresponsive"}
       unless on (job, address) daos_system_host_in_maintenance
+      unless on (job, rank) daos:muted{check="RANK_NOT_JOINED"}
 
   # The range bridges a change of leader. The alert ends two minutes after the rank is back.
   - alert: DaosRankFailed
-    expr: max by (job, rank, address) (max_over_time(daos:rank:failed[2m]))
+    expr: >-
+      max by (job, rank, address) (max_over_time(daos:rank:failed[2m]))
+      unless on (job, rank) daos:muted{check="RANK_NOT_JOINED"}
     labels:
       severity: warning
     annotations:
@@ -176,10 +190,27 @@ groups:
       description: Run dmg system health.
       runbook_url: docs/health.md#check-the-system
 
+  # The pools that exist. While no leader reports any, those that did.
+  - record: daos:pool:listed
+    expr: group by (job, pool) (daos_pool_state or (daos:pool:listed and on (job) up unless on (job) daos_health_status))
+
+  # One series for each tier of a pool, whichever server is the leader. A pool does not report its space while one of
+  # its ranks is down, so these keep its last value.
+  - record: daos:pool_free_bytes:max
+    expr: >-
+      max by (job, pool, label, tier) (daos_pool_free_bytes)
+      or on (job, pool) (daos:pool_free_bytes:max and on (job, pool) daos:pool:listed)
+
+  # Health's figure. Servers up to release 0.6.0 export only the mean.
+  - record: daos:pool_used_ratio:max
+    expr: >-
+      max by (job, pool, label, tier) (daos_pool_used_ratio or 1 - daos_pool_free_bytes / daos_pool_size_bytes)
+      or on (job, pool) (daos:pool_used_ratio:max and on (job, pool) daos:pool:listed)
+
   - alert: DaosPoolFillingUp
     expr: >-
-      predict_linear(daos:pool_free_bytes:max[6h], 24 * 3600) < 0
-      and daos:pool_free_bytes:max < 0.4 * max by (job, pool, label, tier) (daos_pool_size_bytes)
+      predict_linear(daos:pool_used_ratio:max[6h], 24 * 3600) > 1 and daos:pool_used_ratio:max > 0.6
+      unless on (job, pool) daos:muted{check=~"POOL_NEARLY_FULL|POOL_FULL"}
     for: 1h
     labels:
       severity: warning
@@ -188,12 +219,10 @@ groups:
       description: Delete data, or add ranks with dmg pool extend.
       runbook_url: docs/pools.md#change-the-ranks-of-a-pool
 
-  # One series for each tier of a pool, whichever server is the leader.
-  - record: daos:pool_free_bytes:max
-    expr: max by (job, pool, label, tier) (daos_pool_free_bytes)
-
   - alert: DaosCertificateExpiring
-    expr: daos_certificate_expiry_timestamp_seconds - time() < 30 * 86400 >= 7 * 86400
+    expr: >-
+      daos_certificate_expiry_timestamp_seconds - time() < 30 * 86400 >= 7 * 86400
+      unless on (job, instance) (daos:server:address and on (job, address) daos:muted{check="CERT_EXPIRING"})
     labels:
       severity: warning
     annotations:

@@ -77,7 +77,7 @@ check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 	check query 'daos_system_pools{state="Ready"} == 1' \
 		'daos_rpc_requests_total{service="mgmt.MgmtSvc", method="PoolCreate", result="OK"} > 0' \
 		'daos_pool_free_bytes{label="tank", tier="scm"} <= daos_pool_size_bytes > 0' \
-		'daos_pool_targets{label="tank"} == 3' 'daos_health_status == 0'
+		'daos_pool_targets{label="tank"} == 3' 'daos_health_status == 0' daos:pool_used_ratio:max
 	for i in 1 2 3; do
 		http_get /metrics "$NET.$i" | grep -E '^(# [A-Z]+ )?daos_' | promtool check metrics
 	done
@@ -89,7 +89,7 @@ check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 	check query 'daos_health_problem_subjects{check="REPLICA_DOWN", cause="HOST_MAINTENANCE"}' \
 		'count(ALERTS{alertname!="DaosBackupOld"}) == 1 and on () ALERTS{check="HOST_MAINTENANCE"}
 			and on () daos_health_problems{check="REPLICA_DOWN"} > 0 and on () daos:server:up == 0'
-	check names "$TOP/docs/monitoring.md" "$SHIPPED"/*
+	check query 'daos:pool_used_ratio:max{label="tank"}'
 	on 3 start_server
 	dmg system maintenance exit "$NET.3"
 
@@ -99,6 +99,12 @@ check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 	check query "ALERTS{alertname=\"DaosRankFailed\", alertstate=\"firing\", rank=\"$rank\", address=\"$NET.3:$PORT\"}" \
 		'ALERTS{alertname="DaosHealthWarning", check="RANK_NOT_JOINED"}' 'daos_health_status > 0'
 	check dashboard "$SHIPPED/daos-dashboard.json"
+	dmg system mute RANK_NOT_JOINED --ranks "$rank" --for 1h
+	check query 'absent(ALERTS{alertname="DaosRankFailed"})'
+	check names "$TOP/docs/monitoring.md" "$SHIPPED"/*
+	sed -n '/^scrape_configs:/,/"$/p' "$TOP/docs/monitoring.md" >"$H/job.yml"
+	promtool check config "$H/job.yml"
+	check kept "$H/job.yml" "$SHIPPED"/*
 
 	echo "one hung follower, then two"
 	wait_until 30 has_leader

@@ -233,3 +233,44 @@ tests:
     - {labels: '{alertname="DaosCertificateExpiring"}', value: 1}
     - {labels: '{alertname="DaosCertificateExpiryImminent"}', value: 1}
     - {labels: '{alertname="DaosRpcFailures"}', value: 1}
+
+- name: mutes silence the alerts of their subjects for 30 minutes, and no others
+  interval: 1m
+  input_series:
+  - {series: 'up{job="daos",instance="b"}', values: 0x60}
+  - {series: 'daos_server_info{job="daos",instance="b",address="b:1"}', values: 1x60}
+  - {series: 'daos_mgmt_is_leader{job="daos",instance="a"}', values: 1x60}
+  - {series: 'daos_health_status{job="daos"}', values: 0x60}
+  - {series: 'daos_mgmt_voters{job="daos"}', values: 3x60}
+  - {series: 'daos_mgmt_voters_active{job="daos"}', values: 2x60}
+  - {series: 'daos_mgmt_quorum_size{job="daos"}', values: 2x60}
+  - {series: 'daos_mgmt_replica_active{job="daos",replica="b:1"}', values: 0x60}
+  - {series: 'daos_mgmt_has_leader{job="daos",instance="b"}', values: 0x60}
+  - {series: 'daos_server_last_crash_timestamp_seconds{job="daos",instance="b"}', values: 1x60}
+  - {series: 'daos_certificate_expiry_timestamp_seconds{job="daos",instance="b"}', values: 1000000x60}
+  - {series: 'daos_system_rank_not_joined{job="daos",rank="1",address="b:1",state="errored"}', values: 1x60}
+  - {series: 'daos_system_rank_not_joined{job="daos",rank="2",address="b:1",state="errored"}', values: 1x60}
+  - {series: 'daos_health_muted_subjects{job="daos",address="b:1",check="SERVER_UNREACHABLE"}', values: 1x30}
+  - {series: 'daos_health_muted_subjects{job="daos",address="b:1",check="REPLICA_DOWN"}', values: 1x30}
+  - {series: 'daos_health_muted_subjects{job="daos",address="b:1",check="SERVER_CRASHED"}', values: 1x30}
+  - {series: 'daos_health_muted_subjects{job="daos",address="b:1",check="CERT_EXPIRING"}', values: 1x30}
+  - {series: 'daos_health_muted_subjects{job="daos",address="b:1",check="RANK_NOT_JOINED",rank="1"}', values: 1x30}
+  promql_expr_test:
+  - expr: count by (alertname, rank) (ALERTS)
+    eval_time: 30m
+    exp_samples: [{labels: '{alertname="DaosRankFailed",rank="2"}', value: 1}]
+  - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 40m, exp_samples: [{labels: '{}', value: 7}]}
+
+- name: a pool keeps health's figure through a change of leader and a hold, until it is destroyed
+  interval: 1m
+  input_series:
+  - {series: 'up{job="daos"}', values: 1x60}
+  - {series: 'daos_health_status{job="daos"}', values: 0x9 stale _ 0x50}
+  - {series: 'daos_pool_state{job="daos",pool="u"}', values: 1x9 stale _ 1x30 stale}
+  - {series: 'daos_pool_used_ratio{job="daos",pool="u"}', values: 0.98x9 stale}
+  - {series: 'daos_pool_free_bytes{job="daos",pool="u"}', values: 50x9 stale}
+  - {series: 'daos_pool_size_bytes{job="daos",pool="u"}', values: 100x9 stale}
+  promql_expr_test:
+  - {expr: 'sum(daos:pool_used_ratio:max)', eval_time: 40m, exp_samples: [{labels: '{}', value: 0.98}]}
+  - {expr: 'sum(daos:pool_free_bytes:max)', eval_time: 40m, exp_samples: [{labels: '{}', value: 50}]}
+  - {expr: 'daos:pool_used_ratio:max or daos:pool_free_bytes:max', eval_time: 50m, exp_samples: []}

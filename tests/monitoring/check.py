@@ -4,6 +4,7 @@
 usage: check.py query URL EXPR...      each expression returns data
        check.py dashboard URL FILE     each query of a Grafana dashboard returns data
        check.py names URL FILE...      each metric that the files name exists, and the first file names all
+       check.py kept URL JOB FILE...   the filter in JOB keeps the metrics that the files use, and no others
        check.py serve PORT FILE       serves that page of metrics on loopback; its counters rise at each scrape
 """
 import http.server
@@ -15,6 +16,7 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
+from pathlib import Path
 
 DEADLINE_S = 90
 VARIABLES = {"$job": "daos", "$__rate_interval": "5m"}
@@ -64,15 +66,27 @@ def dashboard_queries(path):
 def metric_names(path):
     with open(path) as file:
         names = re.findall(r"\bdaos_(?:certificate|health|mgmt|pool|rpc|server|system)_\w+|\bengine_\w+", file.read())
-    return {re.sub(r"_(bucket|count)$", "", name) for name in names}
+    return {re.sub(r"_(bucket|count)$", "", name) for name in names if not name.endswith("_")}  # not a filter's prefix
 
 
 def check_names(url, manual, *others):
-    exported = set(api(url, "metadata"))
+    # The metadata has only the metrics of the latest scrapes.
+    exported = set(api(url, "metadata")) | {name for name in api(url, "label/__name__/values")
+                                            if not re.search(r"_(bucket|sum|count)$", name)}
     for path in (manual, *others):
         assert not metric_names(path) - exported, f"{path}: not exported: {metric_names(path) - exported}"
     missing = {name for name in exported if name.startswith("daos_")} - metric_names(manual)
     assert not missing, f"{manual}: missing: {missing}"
+
+
+def check_kept(url: str, job: str, *paths: str) -> None:
+    keep = re.compile(re.sub(r"\\\n *", "", Path(job).read_text().split('"')[1]))
+    words = {word for path in paths for word in re.findall(r"\w+", Path(path).read_text())}
+    families = {re.sub(r"_bucket$", "", word) for word in words}
+    for name in api(url, "label/__name__/values"):
+        if re.match(r"(daos|engine|process)_", name):
+            used = name in words or re.sub(r"_(sum|count)$", "", name) in families
+            assert used == bool(keep.fullmatch(name)), f"{name} is {'dropped' if used else 'kept in vain'}"
 
 
 def serve(port: str, path: str) -> None:
@@ -96,6 +110,8 @@ def serve(port: str, path: str) -> None:
 def main(command, url, *args):
     if command == "names":
         check_names(url, *args)
+    elif command == "kept":
+        check_kept(url, *args)
     elif command == "serve":
         serve(url, *args)
     else:

@@ -1,7 +1,10 @@
 #include "server/exporter/health_metrics.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "health/pool_space.h"
 
 static void
 print_counts(const char *name, const char *help, const unsigned *counts, struct tm_page *p)
@@ -76,6 +79,67 @@ print_maintenance(const struct health_report *report, struct tm_page *p)
 	vec_foreach (&report->items, item)
 		if (item->check == HEALTH_HOST_MAINTENANCE && item->host != NULL)
 			tm_page_sample(p, TM_LABELS("address", item->host->address), 1);
+}
+
+/* ---- mutes ---- */
+
+#define NO_RANK (-1)
+
+/* What other series call a finding's subject, so that alert rules can match the two. */
+struct finding {
+	const char *check, *address, *pool;
+	int64_t     rank;
+	bool        is_muted;
+};
+
+static struct finding
+finding_of(const struct health_item *item)
+{
+	bool has_rank = item->host != NULL && rank_set_count(&item->ranks) == 1;
+
+	return (struct finding){item->id, item->host != NULL ? item->host->address : "",
+				item->pool_uuid, has_rank ? (int64_t)item->ranks.v[0].lo : NO_RANK,
+				item->muted_until_ms != 0};
+}
+
+static int
+compare_findings(const void *left, const void *right)
+{
+	const struct finding *a = left, *b = right;
+	int                   order = strcmp(a->check, b->check) ?: strcmp(a->address, b->address);
+
+	return order ?: strcmp(a->pool, b->pool) ?: (a->rank > b->rank) - (a->rank < b->rank);
+}
+
+/* A subject with a second finding of the same check, which is not muted, keeps its alerts. */
+static void
+print_muted(const struct health_report *report, struct tm_page *p)
+{
+	_cleanup_(freep) struct finding *v = calloc(report->items.n + 1, sizeof(*v));
+	size_t                           n = 0;
+
+	if (v == NULL)
+		return;
+	vec_foreach (&report->items, item)
+		if (report->muted_counts[item->check] > 0)
+			v[n++] = finding_of(item);
+	qsort(v, n, sizeof(*v), compare_findings);
+	tm_page_family(p, "daos_health_muted_subjects", "gauge",
+		       "1 for each host, rank or pool whose problems of a check are muted.");
+	for (size_t i = 0, end = 0; i < n; i = end) {
+		bool is_muted = true;
+		char rank[16] = "";
+
+		while (end < n && compare_findings(&v[i], &v[end]) == 0)
+			is_muted &= v[end++].is_muted;
+		if (v[i].rank != NO_RANK)
+			(void)snprintf(rank, sizeof(rank), "%u", (unsigned)v[i].rank);
+		if (is_muted)
+			tm_page_sample(p,
+				       TM_LABELS("check", v[i].check, "address", v[i].address,
+						 "rank", rank, "pool", v[i].pool),
+				       1);
+	}
 }
 
 /* ---- pools ---- */
@@ -168,6 +232,26 @@ print_free(const Health__Pool *pool, struct tm_page *p)
 	print_space(pool, true, p);
 }
 
+static void
+print_used(const Health__Pool *pool, struct tm_page *p)
+{
+	for (int nvme = 0; nvme <= 1; nvme++) {
+		int percent = -1;
+
+		for (size_t i = 0; i < pool->status->n_tiers; i++) {
+			const Health__PoolTier *tier = pool->status->tiers[i];
+
+			if ((tier->nvme != 0) == nvme && tier->total_bytes > 0)
+				percent =
+				    MAX(percent, (int)health_tier_used_percent(pool->status, tier));
+		}
+		if (percent >= 0)
+			tm_page_sample(p,
+				       TM_LABELS(POOL_LABELS(pool), "tier", nvme ? "nvme" : "scm"),
+				       percent / 100.0);
+	}
+}
+
 static const struct pool_family {
 	const char *name, *help;
 	void (*print)(const Health__Pool *pool, struct tm_page *p);
@@ -184,6 +268,8 @@ static const struct pool_family {
      true},
     {"daos_pool_size_bytes", "Size of a storage tier of the pool.", print_size, true},
     {"daos_pool_free_bytes", "Free space in a storage tier of the pool.", print_free, true},
+    {"daos_pool_used_ratio", "How full the fullest target is, with the engine's reserves.",
+     print_used, true},
 };
 
 void
@@ -195,6 +281,7 @@ srv_health_metrics_print(const Health__SystemFacts *facts, const struct health_r
 	print_checks(report, p);
 	print_subjects(report, p);
 	print_maintenance(report, p);
+	print_muted(report, p);
 	for (size_t f = 0; f < ARRAY_SIZE(pool_families); f++) {
 		const struct pool_family *family = &pool_families[f];
 
