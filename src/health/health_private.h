@@ -252,11 +252,6 @@ enum health_exclusion_cause health_exclusion_cause(struct health_run        *run
 void health_check_pool_storage(struct health_run *run, const Health__Pool *pool,
 			       const struct health_pool_loss *loss);
 
-/* ---- pool_space.c ---- */
-
-/* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
-unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier);
-
 /* ---- reservations.c ---- */
 
 /* For the answers about planned work: a reserved host may go down at any time. */
@@ -334,6 +329,8 @@ bool health_refusal_fix(const struct health_run *run, const Health__Host *host,
 			struct health_fix *ret);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
+/* Whether its latest join was refused for an exclusion, which may be over. Accepts NULL. */
+bool health_refused_as_excluded(const Health__Engine *engine);
 void health_check_membership(struct health_run *run, const Health__Host *host);
 void health_check_failures(struct health_run *run, const Health__Host *host);
 /* Whether the mgmt_svc_replicas of a host has the address. */

@@ -34,6 +34,11 @@ as_nobody() { setpriv --reuid nobody --inh-caps +dac_override --ambient-caps +da
 	[[ $output == *"big: larger than 1 GiB, the limit of a value"* ]]
 }
 
+@test "a value in the place of the file is answered with -v" {
+	run daos_kv -a "$BATS_TEST_TMPDIR" put tank box key hello
+	[[ $status = 1 && $output == *"hello: No such file"*"-v TEXT"* ]]
+}
+
 @test "an error in the configuration names file and line" {
 	printf 'name: a\nprot: 1\n' >"$BATS_TEST_TMPDIR/kv.yml"
 	run daos_kv -o "$BATS_TEST_TMPDIR/kv.yml" cont list tank
@@ -42,6 +47,15 @@ as_nobody() { setpriv --reuid nobody --inh-caps +dac_override --ambient-caps +da
 
 @test "version" {
 	[ "$(daos_kv version)" = "daos_kv version $(daos_kv -j version | jq -r .response.version)" ]
+}
+
+@test "--version and the manual page of each program name this project's release" {
+	for program in daos_kv dmg daos_server daos_agent; do
+		release=$("$BIN/$program" version --build | cut -d' ' -f1,2)
+		[ "$("$BIN/$program" --version 2>&1 >/dev/null)" = "$release" ]
+		[ "$("$BIN/$program" --version 2>/dev/null)" = "$("$BIN/$program" version 2>&1)" ]
+		[[ $("$BIN/$program" manpage | grep '^\.TH') == *"$release"* ]]
+	done
 }
 
 @test "a value and JSON do not share standard output" {

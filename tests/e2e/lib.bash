@@ -11,6 +11,7 @@ BIN=${BUILD_DIR:?}/bin
 TOP=${SOURCE_DIR:?}
 LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
+unset DAOS_CONTROL_CONFIG DAOS_KV_CONFIG
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.
 DMG=${DMG:-$BIN/dmg}
 # Set-ups and polls repeat a few commands thousands of times, and other tests check those under the sanitizers. In a run with
@@ -66,6 +67,10 @@ free_port() {
 }
 # Sixteen at once, because python takes longer to start than to find them.
 find_ports() {
+	if [ $EUID != 0 ]; then # `isolated` needs root, so the tests share one network
+		"$TOP/tests/lib/take_ports" "$BUILD_DIR/next-port" 16
+		return
+	fi
 	python3 -c 'import socket, sys
 given = open(sys.argv[1], "a+")
 given.seek(0)
@@ -214,7 +219,12 @@ stop_server() {
 # Runs the server in the foreground and expects it to end by itself (a refused start).
 run_server() { run timeout 30 "$BIN/daos_server" start -o "$H/conf/server.yml" "$@"; }
 
-dmg() { "$DMG" -o "$H/conf/control.yml" "$@"; }
+# as_default COMMAND…: control.yml is also the default file, as on an admin host, so advice does not repeat -o.
+as_default() {
+	[ -L "$H/conf/.daos_control.yml" ] || ln -sf control.yml "$H/conf/.daos_control.yml" 2>/dev/null || true
+	HOME=$H/conf "$@"
+}
+dmg() { as_default "$DMG" -o "$H/conf/control.yml" "$@"; }
 # for_people: an error on standard input without its last line, if that repeats it for scripts.
 for_people() { sed '1!{${/^ERROR: /d}}'; }
 dmg_json() { if [ -n "${polling:-}" ]; then normal_build dmg -j "$@"; else dmg -j "$@"; fi; }

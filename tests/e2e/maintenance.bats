@@ -104,6 +104,9 @@ fail_two_hosts() {
 	}
 
 	run reboot_hosts --dry-run "${request[@]}"
+	[[ $status = 1 && $output == *STOP_POOL_REDUNDANCY*'3 of 3 steps would be refused'* ]]
+	run reboot_hosts --dry-run --allow-unavailable "${request[@]}"
+	unreserved
 	[[ $status = 0 && $output == *'[3/3] Would reboot '* && ! -e $H/state ]]
 	run reboot_hosts "${request[@]}"
 	[[ $status = 1 && $output == *STOP_POOL_REDUNDANCY* && ! -e $H/requests ]]
@@ -113,6 +116,8 @@ fail_two_hosts() {
 		[[ \$* = *' enter '*' -j' ]] || exec '$BIN/dmg' "\$@"
 		'$BIN/dmg' "\$@" | jq '.response.conditions = [{id: "STOP_CONTAINER_REDUNDANCY"}]'
 	END
+	PATH=$H/ramdisk:$PATH run reboot_hosts --dry-run --allow-unavailable "${request[@]}"
+	[[ $status = 1 && $output == *'could erase pools'* ]]
 	PATH=$H/ramdisk:$PATH run reboot_hosts --allow-unavailable "${request[@]}"
 	[[ $status = 1 && $output == *'could erase pools'* && ! -e $H/requests ]]
 	run reboot_hosts --allow-unavailable false {}
@@ -129,6 +134,20 @@ fail_two_hosts() {
 	[ "$(sort "$H/requests" | xargs)" = "$NET.1 $NET.2 $NET.3" ]
 	[ ! -e "$H/state" ]
 	unreserved
+}
+
+@test "exit waits for a host that is booting, also if it has the only replica" {
+	new_hosts_system 2 1
+	for host in 2 1; do
+		dmg system maintenance enter "$NET.$host" --force
+		on $host stop_server
+		dmg system maintenance exit "$NET.$host" >"$H/exit$host" 3>&- &
+		exiting=$!
+		wait_until 30 grep 'Waiting for daos_server' "$H/exit$host"
+		on $host start_server
+		wait $exiting
+		unreserved
+	done
 }
 
 @test "of two administrators only one gets the last spare replica" {
