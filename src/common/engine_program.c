@@ -16,9 +16,9 @@
 #include "common/engine_mark.h"
 #include "common/util.h"
 
-#define START_LINE       "DAOS I/O Engine (v%s)"
-#define EVENT_OF_ALL     "swim_rank_dead"
-#define EVENT_SINCE_2_8  "engine_self_terminated"
+#define START_LINE      "DAOS I/O Engine (v%s)"
+#define EVENT_OF_ALL    "swim_rank_dead"
+#define EVENT_SINCE_2_8 "engine_self_terminated"
 
 struct image {
 	const char *bytes;
@@ -59,7 +59,8 @@ find_version(const struct image *image)
 			break;
 		text = dot - 1;
 		if (dot[-2] != '\0' ||
-		    memchr(text, '\0', MIN((size_t)(end - text), (size_t)ENGINE_VERSION_SIZE)) == NULL ||
+		    memchr(text, '\0', MIN((size_t)(end - text), (size_t)ENGINE_VERSION_SIZE)) ==
+			NULL ||
 		    !is_version(text))
 			continue;
 		if (found != NULL && strcmp(found, text) != 0)

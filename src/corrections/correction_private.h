@@ -9,9 +9,16 @@
 /* The function that a wrapper stands in for. */
 #define ORIGINAL(import, wrapper) ((__typeof__(&(wrapper)))(import).original)
 
+/* A function of the engine that is called but not wrapped, and the pointer that gets it. */
+struct dependency {
+	const char *function;
+	void       *pointer;
+};
+
 struct correction {
-	enum engine_fault     fault;
-	struct import *const *imports; /* ends with NULL */
+	enum engine_fault        fault;
+	struct import *const    *imports;      /* ends with NULL */
+	const struct dependency *dependencies; /* ends with zeroes */
 	/*
 	 * Optional. Runs with the wrappers installed, before the engine has pools and so calls them.
 	 * Returns NULL, or what is not as the wrappers expect.

@@ -45,7 +45,7 @@ match_object(struct dl_phdr_info *object, size_t size, void *arg)
 }
 
 static const ElfW(Phdr) *
-segment_with(const struct dl_phdr_info *object, uint32_t type, uintptr_t address)
+    segment_with(const struct dl_phdr_info *object, uint32_t type, uintptr_t address)
 {
 	for (size_t i = 0; i < object->dlpi_phnum; i++) {
 		const ElfW(Phdr) *s = &object->dlpi_phdr[i];
@@ -103,8 +103,7 @@ add_slots(struct import *import, const struct dl_phdr_info *object, int table_ta
 
 		if (strcmp(names + symbol->st_name, import->function) != 0)
 			continue;
-		if (symbol->st_shndx != SHN_UNDEF || !IS_SLOT(ELF64_R_TYPE(table[i].r_info)) ||
-		    import->n_slots == IMPORT_SLOTS_MAX)
+		if (!IS_SLOT(ELF64_R_TYPE(table[i].r_info)) || import->n_slots == IMPORT_SLOTS_MAX)
 			return "some calls could bypass the wrapper";
 		/* Until its first use, a lazy slot points to a stub of the caller. */
 		if (*slot != import->original &&

@@ -3,9 +3,11 @@
  * its modules and before it starts a pool, so that call is the moment. In a process that does not
  * make it, such as the shell of a wrapper script, the library does nothing.
  */
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/engine_program.h"
@@ -34,11 +36,26 @@ about(const struct import *import, const char *why, char text[REASON_SIZE])
 	return text;
 }
 
+static const char *
+resolve(const struct dependency *dependencies, char text[REASON_SIZE])
+{
+	for (const struct dependency *d = dependencies; d->function != NULL; d++) {
+		void *address = dlsym(RTLD_DEFAULT, d->function);
+
+		if (address == NULL) {
+			(void)snprintf(text, REASON_SIZE, "the engine lacks %s()", d->function);
+			return text;
+		}
+		memcpy(d->pointer, (const void *)&address, sizeof(address));
+	}
+	return NULL;
+}
+
 /* Returns NULL, or why the engine runs without this correction. */
 static const char *
 install(const struct correction *c, char text[REASON_SIZE])
 {
-	const char *why = NULL;
+	const char *why = resolve(c->dependencies, text);
 
 	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
 		why = about(*i, import_find(*i), text);

@@ -1,7 +1,12 @@
 room_sources = files(
+  'aggregation.c',
+  'extent_epochs.c',
+  'hole_epochs.c',
   'import.c',
   'library.c',
+  'parity_lookup.c',
   'skipped_objects.c',
+  'small_extents.c',
   'wrong_blocks.c',
   'wrong_parity.c',
 )

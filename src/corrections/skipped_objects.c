@@ -4,7 +4,6 @@
  * destroyed container. A second request is answered from the cache. For a container that was
  * really destroyed nothing is cached, so it fails again.
  */
-#include <dlfcn.h>
 #include <string.h>
 
 #include "corrections/correction_private.h"
@@ -14,6 +13,7 @@
 static int fetch_boundary(void *cache, unsigned char *container);
 
 static struct import fetch = {OBJECT_MODULE, "ds_cont_fetch_ec_agg_boundary", fetch_boundary};
+static const char *(*error_name)(int error);
 
 static int
 fetch_boundary(void *cache, unsigned char *container)
@@ -26,15 +26,14 @@ fetch_boundary(void *cache, unsigned char *container)
 static const char *
 check(void)
 {
-	const char *(*error_name)(int) = dlsym(RTLD_DEFAULT, "d_errstr");
-
-	if (error_name == NULL || strcmp(error_name(NO_SUCH_CONTAINER), "DER_CONT_NONEXIST") != 0)
+	if (strcmp(error_name(NO_SUCH_CONTAINER), "DER_CONT_NONEXIST") != 0)
 		return "the engine has other error numbers";
 	return NULL;
 }
 
 const struct correction correction_skipped_objects = {
-    .fault   = ENGINE_FAULT_SKIPPED_OBJECTS,
-    .imports = (struct import *const[]){&fetch, NULL},
-    .check   = check,
+    .fault        = ENGINE_FAULT_SKIPPED_OBJECTS,
+    .imports      = (struct import *const[]){&fetch, NULL},
+    .dependencies = (const struct dependency[]){{"d_errstr", (void *)&error_name}, {0}},
+    .check        = check,
 };

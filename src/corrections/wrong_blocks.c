@@ -1,105 +1,38 @@
-/*
- * A rebuild collects the extents of a key in a list. A new extent that begins inside a stripe gets
- * the epoch of its predecessor in that list if that is later, however far away it is. The wrapper
- * takes the preceding extents out of the list during the call.
- */
-#include <stdlib.h>
+/* Rebuilds and snapshots damage erasure-coded data in several ways: spec/engine-defects.md. */
+#include <stdio.h>
 
-#include "common/util.h"
-#include "corrections/correction_private.h"
+#include "common/corrections_report.h"
+#include "corrections/wrong_blocks_private.h"
 
-/* The engine's circular list of extents. check() confirms the layout. */
-struct link {
-	struct link *next, *prev;
+/* The server logs the engine's output. */
+void
+warn_of_layout(void)
+{
+	static PER_TARGET bool warned;
+
+	if (!warned)
+		(void)fputs(CORRECTIONS_LIBRARY ": a structure has an unknown layout, so snapshots "
+						"and rebuilds can leave wrong blocks\n",
+			    stderr);
+	warned = true;
+}
+
+static struct import *const imports[] = {
+    &merge_import,      &size_import,  &unpack_import, &compare_import, &open_import,
+    &last_write_import, &pause_import, &pass_import,   &iterate_import, NULL,
 };
 
-struct extent {
-	uint64_t    start, length, epoch;
-	struct link link;
+static const struct dependency dependencies[] = {
+    {"ds_cont_ec_timestamp_update", (void *)&engine.record_write},
+    {"d_hlc_get", (void *)&engine.now},
+    {"d_nsec2hlc", (void *)&engine.from_ns},
+    {"vos_get_agg_gap", (void *)&engine.lag_s},
+    {0},
 };
-
-typedef int merge_fn(struct link *list, uint64_t start, uint64_t length, uint64_t epoch,
-		     uint64_t stripe);
-
-static merge_fn merge_extent;
-
-static struct import merge = {OBJECT_MODULE, "merge_recx", merge_extent};
-
-static struct extent *
-extent_of(struct link *link)
-{
-	return container_of(link, struct extent, link);
-}
-
-static void
-join(struct link *first, struct link *second)
-{
-	first->next  = second;
-	second->prev = first;
-}
-
-static int
-merge_extent(struct link *list, uint64_t start, uint64_t length, uint64_t epoch, uint64_t stripe)
-{
-	struct link *first = list->next;
-	struct link *rest  = first;
-	struct link *before;
-	int          rc;
-
-	/* The list can be unsorted. The engine inserts before the first that reaches `start`. */
-	while (rest != list && extent_of(rest)->start + extent_of(rest)->length < start)
-		rest = rest->next;
-	before = rest->prev;
-	if (stripe == 0 || before == list || extent_of(before)->epoch <= epoch)
-		return ORIGINAL(merge, merge_extent)(list, start, length, epoch, stripe);
-
-	join(list, rest);
-	rc = ORIGINAL(merge, merge_extent)(list, start, length, epoch, stripe);
-	join(before, list->next);
-	join(list, first);
-	return rc;
-}
-
-static bool
-is_extent(struct link *link, uint64_t start, uint64_t length, uint64_t epoch)
-{
-	const struct extent *e = extent_of(link);
-
-	return e->epoch == epoch && e->length == length && e->start == start;
-}
-
-enum { STRIPE = 100, EARLY = 1001, LATE = 1002 };
-
-/* Whether an EARLY extent gets the expected epoch behind a LATE one of another stripe. */
-static bool
-merges_to(merge_fn *function, uint64_t expected)
-{
-	struct link list = {&list, &list};
-
-	/* A list of an unknown layout cannot be freed. */
-	if (function(&list, 10, 20, LATE, STRIPE) != 0 ||
-	    function(&list, 230, 40, EARLY, STRIPE) != 0 || list.next == &list ||
-	    list.next->next != list.prev || !is_extent(list.next, 10, 20, LATE) ||
-	    !is_extent(list.prev, 230, 40, expected))
-		return false;
-	free(extent_of(list.next));
-	free(extent_of(list.prev));
-	return true;
-}
-
-static const char *
-check(void)
-{
-	if (!merges_to(merge.original, LATE))
-		return "merge_recx() does not behave as in the known release";
-	/* This call takes the same way as the engine's. */
-	if (!merges_to(*merge.slots[0].address, EARLY))
-		return "the wrapper of merge_recx() has failed its test";
-	return NULL;
-}
 
 const struct correction correction_wrong_blocks = {
-    .fault   = ENGINE_FAULT_WRONG_BLOCKS,
-    .imports = (struct import *const[]){&merge, NULL},
-    .check   = check,
+    .fault        = ENGINE_FAULT_WRONG_BLOCKS,
+    .imports      = imports,
+    .dependencies = dependencies,
+    .check        = merge_check,
 };

@@ -2,8 +2,6 @@
  * Erasure-code aggregation skips a container that had no write since its last pass, and a restart
  * loses the time of the last write. So the start of a container's aggregation counts as a write.
  */
-#include <dlfcn.h>
-
 #include "corrections/correction_private.h"
 
 static void aggregate(void *container, void *pass, void *arg);
@@ -19,15 +17,9 @@ aggregate(void *container, void *pass, void *arg)
 	ORIGINAL(aggregation, aggregate)(container, pass, arg);
 }
 
-static const char *
-check(void)
-{
-	record_write = dlsym(RTLD_DEFAULT, "ds_cont_ec_timestamp_update");
-	return record_write == NULL ? "the engine lacks ds_cont_ec_timestamp_update()" : NULL;
-}
-
 const struct correction correction_wrong_parity = {
     .fault   = ENGINE_FAULT_WRONG_PARITY,
     .imports = (struct import *const[]){&aggregation, NULL},
-    .check   = check,
+    .dependencies =
+	(const struct dependency[]){{"ds_cont_ec_timestamp_update", (void *)&record_write}, {0}},
 };

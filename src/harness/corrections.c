@@ -22,8 +22,8 @@ har_corrections_find_library(char **ret, struct fault *f)
 	if (access(path, R_OK) != 0)
 		return fault_plain(f, -ENOENT, "%s cannot be read: %s", path, strerror(errno));
 	if (strpbrk(path, " :") != NULL)
-		return fault_plain(f, -EINVAL, "LD_PRELOAD cannot name %s, which has a space or a colon",
-				   path);
+		return fault_plain(f, -EINVAL,
+				   "LD_PRELOAD cannot name %s, which has a space or a colon", path);
 	*ret = strdup(path);
 	return *ret != NULL ? 0 : fault_plain(f, -ENOMEM, "out of memory");
 }

@@ -46,12 +46,13 @@ har_faults_init(struct har_instance *i)
 static const struct engine_release *
 running_release(const struct har_instance *i)
 {
-	const char           *number = strrchr(i->notify.drpc_path, '_');
+	const char           *number = strrchr(i->notify.drpc_path, '_') ?: "_";
 	char                  exe[48];
 	struct engine_program program;
 
-	(void)snprintf(exe, sizeof(exe), "/proc/%ld/exe",
-		       number != NULL ? strtol(number + 1, NULL, 10) : har_instance_pid(i));
+	number++;
+	(void)snprintf(exe, sizeof(exe), "/proc/%.*s/exe", (int)strspn(number, "0123456789"),
+		       number);
 	program = engine_program_read(exe);
 	if (str_empty(program.version))
 		program = engine_program_read(i->binary);
@@ -103,7 +104,8 @@ apply_report(struct har_instance *i, char *text, struct strbuf *failure)
 			i->faults.left &= ~fault_named(name);
 			strbuf_addf(&active, "%s%s", active.len > 0 ? ", " : "", name);
 		} else {
-			strbuf_addf(failure, "%s%s: %s", failure->len > 0 ? "; " : "", name, result);
+			strbuf_addf(failure, "%s%s: %s", failure->len > 0 ? "; " : "", name,
+				    result);
 		}
 	}
 	if (active.len > 0)
@@ -128,8 +130,9 @@ har_faults_examine(struct har_instance *i)
 	if (i->h->opts.cfg->disable_engine_corrections || release->faults == 0)
 		return;
 	if (release->correctable == 0 && report != REPORT_VALID)
-		log_notice("engine %u runs without corrections: this server knows none for its version",
-			   i->idx);
+		log_notice(
+		    "engine %u runs without corrections: this server knows none for its version",
+		    i->idx);
 	else if (report == REPORT_EMPTY)
 		strbuf_add(&failure, CORRECTIONS_LIBRARY
 			   " has not run in the engine: a wrapper script must pass on LD_PRELOAD "

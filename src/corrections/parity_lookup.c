@@ -1,0 +1,114 @@
+/*
+ * For each stripe with overwrites, aggregation looks up the parity. It then reads the data and
+ * writes new parity at the epoch of the stripe's last write. This corrects both inputs.
+ */
+#include "common/util.h"
+#include "corrections/wrong_blocks_private.h"
+
+#define EXTENTS      6   /* the type of an iteration */
+#define ANCHOR_WORDS 128 /* more than its anchors take */
+#define PARITY_BIT   (UINT64_C(1) << 63)
+#define NO_PARITY    UINT64_MAX
+
+/* The beginnings of two structures of the engine. is_known_layout() confirms them at each call. */
+struct query {
+	uint64_t    container, iterator;
+	struct name object, dkey, akey;
+	uint64_t    start, length, first_epoch, last_epoch;
+};
+
+struct stripe {
+	struct name object;
+	uint64_t    unused_1[2];
+	uint16_t    data_cells, parity_cells;
+	uint32_t    cell_length;
+	uint64_t    unused_2[3], iterator;
+	struct name dkey;
+	uint64_t    dkey_hash;
+	struct name akey;
+	uint64_t    record_size, number, last_write, first_write, unused_3[5];
+	uint64_t    parity_start, parity_length, parity_epoch, unused_4[11];
+	uint64_t    pass_first_epoch, pass_last_epoch; /* a pass does not cross a snapshot */
+};
+
+static int find_parity(struct query *q, int type, bool recursive, void *anchors, void *enter,
+		       void *leave, void *arg, void *dtx);
+
+struct import iterate_import = {OBJECT_MODULE, "vos_iterate", find_parity};
+
+static bool
+is_known_layout(const struct query *q, const struct stripe *s)
+{
+	return s->iterator == q->iterator && s->cell_length == q->length &&
+	       q->start == (PARITY_BIT | s->number * q->length) &&
+	       s->pass_last_epoch == q->last_epoch && s->first_write != 0 &&
+	       s->first_write <= s->last_write && s->last_write <= q->last_epoch &&
+	       (s->parity_epoch == NO_PARITY || s->parity_start == q->start);
+}
+
+/* Not inlined, so that clients' listings do not pay for its stack. */
+__attribute__((noinline)) static int
+list_extents(struct query *q, void *callback, void *arg)
+{
+	uint64_t anchors[ANCHOR_WORDS] = {0};
+
+	return ORIGINAL(iterate_import, find_parity)(q, EXTENTS, false, anchors, callback, NULL,
+						     arg, NULL);
+}
+
+static int
+forget_parity(uint64_t iterator, void *extent, int type, void *query, struct stripe *s,
+	      void *actions)
+{
+	s->parity_epoch = NO_PARITY;
+	return 0;
+}
+
+/*
+ * The engine's lookup is nested in the pass, and so ends at the last snapshot. It takes the stripe
+ * for one without parity, and leaves the old parity in use. This looks the key up by its name.
+ */
+static int
+find_before_snapshot(struct query *q, void *record_parity, struct stripe *s)
+{
+	const struct query nested = *q;
+	int                rc;
+
+	q->iterator = 0;
+	q->object   = s->object;
+	q->dkey     = s->dkey;
+	q->akey     = s->akey;
+	rc          = list_extents(q, record_parity, s);
+	/* A stripe with a hole is replicated instead, and keeps its parity only for the snapshot. */
+	if (rc == 0 && s->parity_epoch < s->pass_first_epoch - 1) {
+		q->length      = (uint64_t)s->data_cells * s->cell_length;
+		q->start       = s->number * q->length;
+		q->first_epoch = s->parity_epoch + 1;
+		q->last_epoch  = s->pass_first_epoch - 1;
+		rc             = list_extents(q, forget_parity, s);
+	}
+	*q = nested;
+	return rc;
+}
+
+static int
+find_parity(struct query *q, int type, bool recursive, void *anchors, void *enter, void *leave,
+	    void *arg, void *dtx)
+{
+	struct stripe *s = arg;
+	int rc = ORIGINAL(iterate_import, find_parity)(q, type, recursive, anchors, enter, leave,
+						       arg, dtx);
+
+	if (rc != 0 || type != EXTENTS || dtx != NULL)
+		return rc; /* the module's other iterations have other arguments */
+	if (!is_known_layout(q, s)) {
+		warn_of_layout();
+		return 0;
+	}
+	if (s->parity_epoch == NO_PARITY && s->pass_first_epoch != 0)
+		rc = find_before_snapshot(q, enter, s);
+	/* The stripe stays the same from its last write to the end of the pass; see aggregation.c. */
+	if (s->parity_epoch == NO_PARITY || s->parity_epoch < s->last_write)
+		s->last_write = MAX(s->last_write, MIN(rebuild_started, q->last_epoch));
+	return rc;
+}

@@ -1,0 +1,27 @@
+/*
+ * A rebuild writes the extents of a key with the epoch of the earliest if they are small in sum.
+ * Parity of a later epoch then hides them. So erasure-coded keys are made to look larger, which
+ * sends them down the path that keeps each epoch.
+ *
+ * The rebuild adds two sizes, which it asks for in a row: that of the extents, and that of the
+ * parity. Only an erasure-coded key has the second list.
+ */
+#include "corrections/wrong_blocks_private.h"
+
+#define SMALL_BYTES 2048
+
+static uint64_t
+size_of(void *descriptors, int count)
+{
+	/* The same caller gives the same address. The module's other callers ask only once. */
+	static PER_TARGET uintptr_t small_in_frame;
+	uintptr_t                   frame = (uintptr_t)__builtin_frame_address(0);
+	uint64_t                    size  = ORIGINAL(size_import, size_of)(descriptors, count);
+
+	if (small_in_frame == frame && descriptors != NULL && count == 0)
+		size = SMALL_BYTES;
+	small_in_frame = size > 0 && size < SMALL_BYTES ? frame : 0;
+	return size;
+}
+
+struct import size_import = {OBJECT_MODULE, "daos_iods_len", size_of};
