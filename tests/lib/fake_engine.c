@@ -54,8 +54,12 @@
 
 #define HEADER_BYTES 24
 
+#ifdef STAND_IN
+#include "stand_in/stand_in.h"
+#else
 /* No server prepares hugepages for it. */
 static const char mark[] __attribute__((used)) = ENGINE_MARK;
+#endif
 
 struct header {
 	uint64_t total, chunk;
@@ -108,6 +112,9 @@ open_listener(void)
 	char               name[40];
 	struct sockaddr_un a;
 
+#ifdef STAND_IN
+	stand_in_start();
+#endif
 	(void)snprintf(name, sizeof(name), "daos_engine_%d.sock", getpid());
 	a = address(name);
 	memcpy(listener_path, a.sun_path, sizeof(listener_path));

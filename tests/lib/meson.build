@@ -1,9 +1,11 @@
 # Programs that stand in for others in tests.
 # fake_engine: see the head of its source. Unit tests find it by the environment variable FAKE_ENGINE_PATH.
-fake_engine = executable('fake_engine', 'fake_engine.c', 'fake_service.c', 'message_text.c', '../golden/json_message.c',
-  include_directories: '../golden',
-  dependencies: [room_headers['common'], room_headers['proto'], room_link['proto'], room_headers['telemetry'], room_link['telemetry'],
-    ext['protobuf-c'], ext['jansson']])
+fake_engine_sources = files('fake_engine.c', 'fake_service.c', 'message_text.c', '../golden/json_message.c')
+fake_engine_options = {'include_directories': include_directories('../golden'),
+  'dependencies': [room_headers['common'], room_headers['proto'], room_link['proto'], room_headers['telemetry'], room_link['telemetry'],
+    ext['protobuf-c'], ext['jansson']]}
+fake_engine = executable('fake_engine', fake_engine_sources, kwargs: fake_engine_options)
+subdir('stand_in')
 
 # mgmt_call: a request to the management service, for end-to-end tests.
 mgmt_call = executable('mgmt_call', 'mgmt_call.c', 'message_text.c', '../golden/json_message.c',

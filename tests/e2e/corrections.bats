@@ -1,0 +1,179 @@
+#!/usr/bin/env bats
+# The loading of src/corrections, its wrappers and its report, with the stand-in of tests/lib/stand_in.
+bats_require_minimum_version 1.5.0
+load lib
+load reexec
+
+STAND_IN=$LIB/stand_in
+BLOCKS='rebuild keys small encoding snapshot holes early' # and epochs
+ALL="objects restart epochs $BLOCKS"
+
+setup() {
+	new_host
+	use_installed_programs
+	cp "$BIN/daos_server_corrections.so" "$INSTALLED"
+	config_line "engine_path: $H/engine"
+	use_stand_in lazy lazy
+}
+teardown() { end_host; }
+
+# use_stand_in BINDING MODULES
+use_stand_in() {
+	ln -sf "$STAND_IN/engine_$1" "$H/engine"
+	mkdir -p "$H/modules"
+	cp "$STAND_IN/libobject_$2.so" "$H/modules/libobj.so"
+	cp "$STAND_IN/librebuild_$2.so" "$H/modules/librebuild.so"
+	cp "$STAND_IN/libvos_srv_$2.so" "$H/modules/libvos_srv.so"
+}
+
+# use_script COMMAND: the engine is a script with that line.
+use_script() {
+	rm "$H/engine"
+	printf '#!/bin/sh\ncd /\n%s "$@"\n' "$1" >"$H/engine"
+	chmod +x "$H/engine"
+}
+
+# start [VARIABLE=VALUE]
+start() {
+	config_set "s|^  first_core.*|&\n  env_vars: [LD_LIBRARY_PATH=$H/modules:$STAND_IN${1:+, $1}]|"
+	start_installed --auto-format
+	wait_until 20 all_joined 1
+}
+
+restart_engine() {
+	dmg system stop --force
+	dmg system start
+	wait_until 20 all_joined 1
+}
+
+last_faults_are() { [ "$(grep -o 'faults:[a-z ]*\.' "$H/log/server.out" | tail -n 1)" = "faults:${1:+ $1}." ]; }
+# shows FAULTS: what the stand-in itself has observed.
+shows() { wait_until 20 last_faults_are "$1"; }
+
+findings() { dmg_json system health | jq -c '[.response.problems[]? | select(.id | test("CORRECT"))]' || true; }
+findings_are() { [ "$(findings | jq -r 'map(.id) | join(" ")')" = "$1" ]; }
+reports() { wait_until 30 findings_are "$1"; }
+
+is_corrected() {
+	shows ''
+	server_said 'runs with corrections for wrong parity, wrong blocks, skipped objects'
+	reports ''
+}
+
+# fails_for TEXT: the log and health give that reason, and health advises no restart.
+fails_for() {
+	server_said "$1"
+	reports CORRECTION_FAILED
+	[[ $(findings) == *"$1"* ]]
+}
+
+@test "all faults are corrected, with lazy binding" {
+	[[ $(readelf -d "$H/engine" "$H/modules/libobj.so") != *NOW* ]]
+	start
+	is_corrected
+	wait_until 20 server_said 'a structure has an unknown layout' # for one call of the stand-in
+}
+
+@test "with immediate binding, whose tables are read-only" {
+	use_stand_in now now
+	[[ $(readelf -d "$H/modules/libobj.so") == *BIND_NOW* ]]
+	start
+	is_corrected
+}
+
+@test "without a procedure linkage table" {
+	use_stand_in now no_plt
+	start
+	is_corrected
+}
+
+@test "behind a script, and beside the site's own library" {
+	use_script "exec $STAND_IN/engine_lazy"
+	start "LD_PRELOAD=$STAND_IN/libsite.so"
+	is_corrected
+	wait_until 20 server_said "the site's library was called"
+}
+
+@test "a script that drops the library is reported, also after a reexec" {
+	use_script "LD_PRELOAD= exec $STAND_IN/engine_lazy"
+	start
+	shows "$ALL"
+	fails_for 'a wrapper script must pass on LD_PRELOAD'
+	reexec
+	fails_for 'a wrapper script must pass on LD_PRELOAD'
+}
+
+@test "the key turns the library off; without it, health advises the restart that corrects the engine" {
+	config_line 'disable_engine_corrections: true'
+	start
+	shows "$ALL"
+	reports ''
+
+	config_set /disable_engine_corrections/d
+	reexec
+	reports ENGINE_UNCORRECTED
+	run "$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" --dry-run true '{}'
+	[[ $output == *'Would reboot'* && $output != *'a restart corrects'* ]]
+	restart_engine
+	is_corrected
+
+	reexec
+	[ "$(grep -c 'runs with corrections' "$H/log/server.out")" = 2 ]
+	reports ''
+}
+
+@test "a report counts only while its process holds it" {
+	start
+	is_corrected
+	cp "$H/run/.daos_engine0.corrections" "$H/run/copy"
+	mv "$H/run/copy" "$H/run/.daos_engine0.corrections"
+	reexec
+	reports ENGINE_UNCORRECTED
+}
+
+@test "an unknown version runs as it is, also behind a script" {
+	LC_ALL=C sed 's/\x002\.8\.0\x00/\x002.8.9\x00/g' "$STAND_IN/engine_lazy" >"$H/unknown"
+	chmod +x "$H/unknown"
+	use_script "exec $H/unknown"
+	start
+	shows "$ALL"
+	server_said 'knows none for its version'
+	reports ''
+
+	ln -sf "$H/unknown" "$H/engine"
+	restart_engine
+	run -1 grep daos_server_corrections "/proc/$(pgrep -P "$SERVER_PID" -x unknown)/maps"
+}
+
+@test "a function that behaves otherwise turns its whole correction off, and no other" {
+	start STAND_IN_MERGE=fixed
+	shows "$BLOCKS"
+	fails_for 'wrong blocks: merge_recx() does not behave as in the known release'
+	server_said 'runs with corrections for wrong parity, skipped objects'
+}
+
+@test "another layout of the extents turns that correction off" {
+	start STAND_IN_MERGE=reordered
+	shows "epochs $BLOCKS"
+	fails_for 'wrong blocks: merge_recx() does not behave as in the known release'
+}
+
+@test "a correction stays off unless every call reaches it" {
+	use_stand_in now changed
+	start
+	shows "objects epochs $BLOCKS"
+	fails_for 'ds_cont_child_wait_ec_agg_pause() in librebuild.so: it is not imported'
+	fails_for 'ds_cont_fetch_ec_agg_boundary() in libobj.so: some calls could bypass the wrapper'
+}
+
+@test "a library that LD_PRELOAD cannot name is reported" {
+	mv "$INSTALLED" "$H/my bin"
+	INSTALLED="$H/my bin" start
+	shows "$ALL"
+	fails_for 'which has a space or a colon'
+}
+
+@test "the library exports nothing, and needs only the C library" {
+	[ -z "$(nm --dynamic --defined-only "$BIN/daos_server_corrections.so")" ]
+	[ "$(readelf -d "$BIN/daos_server_corrections.so" | grep -o '\[lib.*\]')" = '[libc.so.6]' ]
+}
