@@ -40,6 +40,7 @@ struct drive_check {
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
 
 	enum health_gate_verdict hotplug; /* the strictest of the pools */
+	bool is_only_service;             /* a format of the rank would destroy a pool's service */
 };
 
 static bool
@@ -69,6 +70,8 @@ examine_pools(struct drive_check *c)
 		health_pool_loss_init(&loss, c->run, pool, NULL);
 		verdict    = health_return_verdict(c->run->facts, pool, c->device->rank);
 		c->hotplug = MAX(c->hotplug, verdict);
+		c->is_only_service |= pool->n_service_ranks <= 1 &&
+				      health_leads_refill(pool->status, c->device->rank);
 		if (health_pool_uses(c->run, pool->status, &rank)) {
 			c->is_used = true;
 			c->lacks_other_ranks |= health_exceeds_redundancy(pool, &loss) &&
@@ -312,11 +315,11 @@ next_step(struct drive_check *c)
 		    "copy of some data, and any replacement erases it. If the drive works, follow "
 		    "\"Keep the data of a faulty drive\" in docs/repair.md. Otherwise first follow "
 		    "the fix of the pool's error in: " RUN_HEALTH_VERBOSE);
-	if (c->hotplug == HEALTH_GATE_REFUSE && !is_fatal(c) && !d->needs_format)
+	if (c->is_only_service && !is_fatal(c) && (d->needs_format || c->hotplug != HEALTH_GATE_GO))
 		return (struct health_step)STEP(
 		    INSPECT,
-		    "the rank is a pool's only service replica, and its uncorrected engine would "
-		    "lose data if it took or reused a drive: " HEALTH_FOLLOW_ONLY_REPLICA);
+		    "the engine cannot safely take a new drive while it runs, and a format would "
+		    "destroy a pool's only service replica: " HEALTH_FOLLOW_ONLY_REPLICA);
 	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs ||
 	    c->hotplug != HEALTH_GATE_GO)
 		return step_for_format(c);

@@ -112,6 +112,12 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 	return usual;
 }
 
+static bool
+drain_has_stopped(const Admin__Reservation *r)
+{
+	return reservation_is_draining(r) && !r->degrade && !r->drive && !str_empty(r->error);
+}
+
 static const char *
 describe_phase(const Admin__Reservation *r)
 {
@@ -121,6 +127,8 @@ describe_phase(const Admin__Reservation *r)
 		return "restarting its engines";
 	if (r->degrade)
 		return "in maintenance with degraded pools";
+	if (drain_has_stopped(r))
+		return "reserved, but not drained,";
 	if (reservation_is_draining(r))
 		return "being drained for maintenance";
 	return reservation_is_drained(r) ? "drained and in maintenance" : "in maintenance";
@@ -170,6 +178,11 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 		    FIX(START_SERVER,
 			"the drain needs these hosts: start daos_server on "
 			"{hosts}, and do not reboot a host whose pools are only on a ramdisk");
+	else if (drain_has_stopped(r))
+		finding.fix = FIXES(
+		    STEP(ENTER_MAINTENANCE, "remove the cause, and repeat the drain, which stops "
+					    "the ranks: " HARM_MAINTENANCE_ENTER_HOSTS_DRAIN),
+		    STEP(EXIT_MAINTENANCE, "afterwards, or instead: " RUN_MAINTENANCE_EXIT_HOSTS));
 	else if (runs_again(run, r))
 		finding.fix =
 		    FIXES(STEP(ENTER_MAINTENANCE, "its ranks run again, so stop them before "

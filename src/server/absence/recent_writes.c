@@ -146,7 +146,7 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 						"are %s",
 		    e.written->stored->name,
 		    drains ? "drain" : "restart, with or without --degrade", AGGREGATION_MS / 1000,
-		    drains ? "drained" : "back");
+		    drains ? "drained, and again for their return" : "back");
 		return e.outcome;
 	}
 	if ((uncommitted && now - since < CEASE_MS) ||

@@ -26,21 +26,21 @@ struct manage_op;
 
 /* One device to act on, and what came of it. */
 struct target {
-	struct manage_op   *op;
-	unsigned            engine;
-	char               *pci_addr; /* of an LED request */
-	const char         *uuid;
+	struct manage_op     *op;
+	unsigned              engine;
+	char                 *pci_addr; /* of an LED request */
+	const char           *uuid;
 	const Ctl__SmdDevice *device;
-	unsigned            tries;
-	struct loop_timer  *pause;
-	int32_t             status;
-	Ctl__DevManageResp *resp;
-	Ctl__SmdDevice      named; /* stands in when the engine names no device */
-	Ctl__NvmeController named_ctrlr;
+	unsigned              tries;
+	struct loop_timer    *pause;
+	int32_t               status;
+	Ctl__DevManageResp   *resp;
+	Ctl__SmdDevice        named; /* stands in when the engine names no device */
+	Ctl__NvmeController   named_ctrlr;
 };
 
 struct manage_op {
-	struct srv_ctl *s;
+	struct srv_ctl    *s;
 	struct rpc_call   *call;
 	Ctl__SmdManageReq *req; /* own copy */
 	char              *ids; /* what was named, borrowed from req */
@@ -443,7 +443,7 @@ copy_request(const ProtobufCMessage *msg)
 void
 srv_smd_manage(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_ctl *s    = arg;
+	struct srv_ctl    *s    = arg;
 	struct manage_op  *op   = calloc(1, sizeof(*op));
 	struct srv_smd_req want = {.devices = true, .deadline_ms = srv_call_time_ms(call)};
 	struct fault       f    = FAULT_INIT;

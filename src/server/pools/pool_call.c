@@ -282,8 +282,7 @@ refuse_without_service(const struct sys_pool *p, struct fault *f)
 		text = rank_set_text(&ranks);
 	if (text == NULL)
 		return -ENOMEM;
-	return fault_plain(f, -ENOENT,
-			   FOREIGN_NO_SERVICE_RANKS " for pool %s: %s %s %s not run",
+	return fault_plain(f, -ENOENT, FOREIGN_NO_SERVICE_RANKS " for pool %s: %s %s %s not run",
 			   p->uuid.s, one ? "rank" : "ranks", text, one ? "does" : "do");
 }
 
@@ -572,7 +571,7 @@ int
 srv_pool_admit(const struct srv_pools *s, enum srv_pool_move move, const uint32_t *ranks, size_t n,
 	       struct fault *f)
 {
-	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set set     = RANK_SET_INIT;
 	_cleanup_(freep) uint32_t               *members = calloc(n + 1, sizeof(*members));
 	size_t                                   count   = 0;
 
@@ -596,7 +595,8 @@ check_ranks(const struct srv_pools *s, const struct rpc_call *call, const Protob
 	if (req->descriptor == &mgmt__pool_extend_req__descriptor)
 		r = srv_pool_admit(s, SRV_POOL_PLACE, extend->ranks, extend->n_ranks, &f);
 	else if (req->descriptor == &mgmt__pool_drain_req__descriptor)
-		r = srv_pool_admit(s, SRV_POOL_LEAVE, &((const Mgmt__PoolDrainReq *)req)->rank, 1, &f);
+		r = srv_pool_admit(s, SRV_POOL_LEAVE, &((const Mgmt__PoolDrainReq *)req)->rank, 1,
+				   &f);
 	else if (req->descriptor == &mgmt__pool_exclude_req__descriptor)
 		r = srv_pool_admit(s, SRV_POOL_LEAVE, &((const Mgmt__PoolExcludeReq *)req)->rank, 1,
 				   &f);

@@ -191,7 +191,7 @@ struct srv_destroy_opts {
 	bool        force;
 	bool        recursive;
 	bool        unlisted; /* also if it has no record, provided that a host has its files */
-	bool        locked; /* the pool's lock is the caller's already */
+	bool        locked;   /* the pool's lock is the caller's already */
 	uint64_t    time_ms;
 	/* failed is NULL when the pool is gone. */
 	void (*cb)(const struct rpc_status *failed, void *arg);

@@ -285,6 +285,16 @@ the_leader_of_a_pool_restarts_before_its_reintegration(void **state)
 }
 
 static void
+a_refused_drain_is_not_reported_as_running(void **state)
+{
+	reserve();
+	s.reservation.phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	s.reservation.error = TEXT("the drain has not begun");
+	assert_non_null(strstr(problem("HOST_MAINTENANCE")->summary, "not drained"));
+	assert_fix("HOST_MAINTENANCE", "repeat the drain");
+}
+
+static void
 a_corrected_leader_needs_no_detour(void **state)
 {
 	s.status.has_leader           = true;
@@ -304,6 +314,10 @@ the_only_service_replica_is_neither_formatted_nor_restarted_in_vain(void **state
 	s.status.leader = s.service_ranks[0] = LAST;
 	s.pool.n_service_ranks               = 1;
 	assert_fix("DEVICE_FAULTY", "A pool with one service replica");
+	s.host_facts[LAST].faulty_devices[0]->needs_format = true;
+	s.engines[LAST].absent_faults                      = ENGINE_FAULT_SKIPPED_OBJECTS;
+	assert_fix("DEVICE_FAULTY", "A pool with one service replica");
+	s.engines[LAST].absent_faults       = 0;
 	s.host_facts[LAST].n_faulty_devices = 0;
 	assert_fix("POOL_DEGRADED", "A pool with one service replica");
 }
@@ -542,6 +556,7 @@ main(void)
 	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
 	    CASE(the_leader_of_a_pool_takes_no_drive_while_it_runs),
 	    CASE(the_leader_of_a_pool_restarts_before_its_reintegration),
+	    CASE(a_refused_drain_is_not_reported_as_running),
 	    CASE(a_corrected_leader_needs_no_detour),
 	    CASE(the_only_service_replica_is_neither_formatted_nor_restarted_in_vain),
 	    CASE(ranks_without_a_faulty_drive_restart_for_their_corrections),
