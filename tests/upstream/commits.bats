@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# Prints the write rates of upstream's engine with batched and with synchronous commits. It judges no time.
+# Prints the write rates of upstream's engine with batched and with synchronous commits, and with and without corrections.
+# It judges no time.
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
 
@@ -27,5 +28,32 @@ measure() {
 	dmg pool create --scm-size 1G -P rd_fac:1,self_heal:rebuild tank
 	for ults in 32 0 0 32 32 0; do
 		measure $ults
+	done
+}
+
+# measure_corrections true|false: with that value of disable_engine_corrections.
+measure_corrections() {
+	local started seconds
+	stop_site
+	each_host config_set "s/^\(disable_engine_corrections:\).*/\1 $1/"
+	started=$EPOCHREALTIME
+	start_site ours
+	start_agent
+	is_intact tank/coded
+	seconds=$(awk "BEGIN { printf \"%.1f\", $EPOCHREALTIME - $started }")
+	echo "# disabled: $1, a read $seconds s after the start, writes of 4 KiB a second with 16 threads:" \
+		"$(rate mirrored 4096 16) replicated, $(rate coded 4096 16) erasure-coded" >&3
+}
+
+@test "the cost of the corrections" {
+	UNCORRECTED=1 new_site 3 upstream
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
+	start_site ours
+	META_SIZE=1G create_pool -P rd_fac:1,self_heal:rebuild tank
+	start_agent
+	fill tank mirrored RP_2G1
+	fill tank coded EC_2P1G1
+	for disabled in true false false true true false; do
+		measure_corrections $disabled
 	done
 }

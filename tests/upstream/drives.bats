@@ -9,7 +9,6 @@ bats_require_minimum_version 1.5.0
 site() {
 	new_site 3 upstream
 	[ -z "${SYNC_COMMITS:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
-	[ -z "${UNCORRECTED:-}" ] || each_host config_line 'disable_engine_corrections: true'
 	start_site ours
 	export NO_FORMAT=1
 	create_pool -P rd_fac:1 tank

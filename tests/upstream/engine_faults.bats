@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Runs the checks and repairs of docs/engine-faults.md, as they stand, with the unmodified engine of DAOS 2.8.0.
+# Runs the checks and repairs of docs/engine-faults.md, as they stand, with the uncorrected engine of DAOS 2.8.0.
 # An engine with correct parity fails the tests that expect the damage.
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
@@ -8,7 +8,7 @@ export pool=tank container=box new=copy class=EC_2P1G1 rank=1
 
 # The pool excludes no rank by itself, however long a restart takes.
 new_pool() {
-	new_site 3 upstream
+	UNCORRECTED=1 new_site 3 upstream
 	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, DD_MASK=epc, D_LOG_FLUSH=DEBUG, D_LOG_FILE_APPEND_PID=1, /'
 	each_host config_set 's/log_mask: INFO/log_mask: "INFO,container=DEBUG"/'
 	each_host config_line 'crt_timeout: 10'
@@ -23,9 +23,6 @@ restart() {
 	dmg system start "$@"
 	wait_until 120 all_joined 3
 }
-
-# The present as an epoch: sixteenths of a nanosecond since 2021.
-epoch() { printf %x $((($(date +%s%N) - 1609459200000000000) * 16)); }
 
 # has_aggregated EPOCH: the ranks have agreed that parity is complete beyond EPOCH, and each target of this host has then
 # dropped the older data. No metric shows that, so this reads the debug log.

@@ -52,6 +52,9 @@ is_rebuilt() {
 		jq -e ".response | .disabled_targets == $2 and .rebuild.state == \"done\"" >/dev/null
 }
 
+# The present as an epoch: sixteenths of a nanosecond since 2021.
+epoch() { printf %x $((($(date +%s%N) - 1609459200000000000) * 16)); }
+
 # block PAGE ANCHOR.N: runs block N below that heading of a page of the manual.
 block() {
 	local text

@@ -22,6 +22,7 @@ logged() { grep -qs "$1" "$H"/log/*; }
 #   TARGETS          of each engine: 2, or 1 with `ramdisk`
 #   ENGINES          of each host. The slots of the second engine are e1-ssd0 and so on.
 #   METADATA_DEVICE  if set, control_metadata is on a drive in the slot `metadata`
+#   UNCORRECTED      if set, the engines run without this project's corrections
 # The embedded engine keeps its pools on the ramdisk, which upstream's server discards if there is control_metadata.
 new_site() {
 	local i replicas
@@ -36,7 +37,7 @@ new_site() {
 	# Both servers find the engine here.
 	PROGRAMS=$H/bin
 	mkdir "$PROGRAMS"
-	cp "$BIN"/{daos_server,daos_hwprobe} "$PROGRAMS"
+	cp "$BIN"/{daos_server,daos_hwprobe} "$BUILD_DIR/bin/daos_server_corrections.so" "$PROGRAMS"
 	use_engine "$2"
 	"${CC:-cc}" -shared -fPIC -o "$PROGRAMS/no_hugepages.so" "$BATS_TEST_DIRNAME/no_hugepages.c" -ldl
 
@@ -62,6 +63,7 @@ configure_host() {
 	on "$1" config_set "/^control_addr/d; s/^port:.*/port: 10001/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$2]/"
 	on "$1" config_set "s/^provider:.*/provider: ${UPSTREAM_PROVIDER:-ofi+tcp;ofi_rxm}/" # upstream's ofi+tcp needs libfabric 1.18
 	on "$1" config_line 'disable_vmd: true'
+	[ -z "${UNCORRECTED:-}" ] || on "$1" config_line 'disable_engine_corrections: true'
 	if has_drives; then
 		mkdir "$H/$1"/{meta,slots}
 		if [ -n "${METADATA_DEVICE:-}" ]; then

@@ -10,7 +10,6 @@ bats_require_minimum_version 1.5.0
 new_site_with_data() {
 	new_site "$1" upstream
 	[ -z "${2:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
-	[ -z "${UNCORRECTED:-}" ] || each_host config_line 'disable_engine_corrections: true'
 	start_site ours
 	META_SIZE=512M create_pool -P rd_fac:1,svc_rf:1 tank
 	start_agent

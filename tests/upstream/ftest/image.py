@@ -49,6 +49,8 @@ def install_programs(job: Job, prefix: Path) -> None:
     for name in PROGRAMS if job.programs else ():
         (prefix / "bin" / name).unlink(missing_ok=True)
         shutil.copy(Path(job.programs, name), prefix / "bin")
+    for library in Path(job.programs).glob("daos_server_corrections.so") if job.programs else ():
+        shutil.copy(library, prefix / "bin")
     os.chown(prefix / "bin/daos_server_helper", 0, IDS["daos_server"])
     os.chmod(prefix / "bin/daos_server_helper", 0o4750)
     # The engine keeps its name for pkill, and its depth for the library path.

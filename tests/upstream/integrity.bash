@@ -1,0 +1,127 @@
+# A pool whose every byte has a local copy (overwrite.py).
+# shellcheck shell=bash
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
+
+note() { sed "s/^/# [$SECONDS s] /" >&3; }
+
+# modelled_site HOSTS: with synchronous commits, as a bundle has them, and the pool tank.
+modelled_site() {
+	local variables
+	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1
+	new_site "$1" upstream
+	each_host config_set "s/env_vars: \[/&$variables/; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
+	each_host config_line 'crt_timeout: 15'
+	start_site ours
+	export NO_FORMAT=1
+	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time tank # or busy targets would keep old versions, which hide wrong parity
+	AGENT=$BUILD_DIR/bin/daos_agent start_agent
+	BOXES=()
+}
+
+# new_box CLASS [LABEL]: a container with checksums, by default named after the class of its files.
+new_box() {
+	daos container create --type POSIX --file-oclass "$1" --dir-oclass RP_2G1 --chunk-size 262144 \
+		--properties ec_cell_sz:8192,cksum:crc32,cksum_size:4096 tank "${2:-$1}" >/dev/null
+	BOXES+=("${2:-$1}")
+}
+
+# mount_box LABEL: on $H/LABEL, without the caches that would hide what the engines return.
+mount_box() {
+	mkdir "$H/$1"
+	"$UPSTREAM_BIN/dfuse" --foreground --disable-caching --thread-count 3 "$H/$1" tank "$1" >"$H/dfuse.out" 2>&1 3>&- &
+	DFUSE_PID=$!
+	wait_until 120 mountpoint -q "$H/$1"
+}
+
+teardown() {
+	[ -z "${DFUSE_PID:-}" ] || kill -KILL "$DFUSE_PID" || true
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 20 "$H/writers.out" || true
+	end_site
+}
+
+exec_client() { exec "$BATS_TEST_DIRNAME/overwrite.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank "$H/copies" "$@"; }
+client() (exec_client "$@")
+
+# start_writers PLACE...
+start_writers() {
+	WRITTEN=("${@##*/}")
+	exec_client write 0 "$@" >"$H/writers.out" 2>&1 3>&- &
+	LOAD_PID=$!
+	await_steps 100
+}
+
+steps_in() { echo $(($(cat "$H/copies/$1.steps" 2>/dev/null) + 0)); }
+has_steps() { [ "$(steps_in "$1")" -ge "$2" ]; }
+# await_steps N: each writer makes N more overwrites.
+await_steps() {
+	local box
+	local -A goal
+	for box in "${WRITTEN[@]}"; do
+		goal[$box]=$(($(steps_in "$box") + $1))
+	done
+	for box in "${WRITTEN[@]}"; do
+		wait_until 400 has_steps "$box" "${goal[$box]}"
+	done
+}
+
+# Fails if a call has failed or a read was wrong.
+stop_writers() {
+	local status=0
+	kill "$LOAD_PID"
+	wait "$LOAD_PID" || status=$?
+	LOAD_PID=
+	tail -n 20 "$H/writers.out" | sed 's/^/writer: /' | note
+	return "$status"
+}
+
+# read_all: by a new client. Returns 1 for wrong bytes, and 2 if a call fails.
+read_all() {
+	client check "${BOXES[@]}" | note
+	return "${PIPESTATUS[0]}"
+}
+
+# has_passed ec|vos EPOCH N: that many targets and containers have completed an aggregation beyond the epoch.
+# That of VOS, which drops old versions, ends where the ranks agree that the parity is complete. Only the debug log shows that.
+has_passed() {
+	awk -v kind="$1" -v after="x$2" -v all="$3" '
+		/: refresh ec_agg_eph / { agreed["x" substr($12, 1, 16)] = 1 }
+		/: Aggregating \{/ { end[FILENAME, $4] = "x" substr($13, 1, 16) }
+		/: Aggregating finished\. 0/ && (e = end[FILENAME, $4]) > after && (e in agreed) == (kind == "vos") &&
+			!seen[FILENAME, $9]++ { n++ }
+		END { exit n < all }' "$H"/*/log/engine0.log*
+}
+await_pass() { wait_until 400 has_passed "$1" "$2" $((${#BOXES[@]} * (N_HOSTS * N_TARGETS - $(pool_field .disabled_targets)))); }
+
+containers_are_consistent() {
+	local box status=0
+	for box in "${BOXES[@]}"; do
+		daos container check tank "$box" >"$H/check.out" || status=1
+		echo "check of $box: $(grep -E '^(checked|skipped|inconsistent):' "$H/check.out" | xargs)" | note
+		grep -qx 'inconsistent: 0' "$H/check.out" || status=1
+	done
+	return $status
+}
+
+pool_field() { dmg_json pool query --health-only tank | jq ".response | $1"; }
+host_of() { dmg_json system query | jq -r ".response.members[] | select(.rank == $1) | .addr" | sed 's/.*\.//; s/:.*//'; }
+has_moved() { [ "$(pool_field ".version > $1 and .disabled_targets == $2 and .rebuild.state == \"done\"" 2>/dev/null)" = true ]; }
+
+# moves N COMMAND...: runs it, and waits for the end of its rebuild, with N targets out.
+moves() {
+	local version targets
+	version=$(pool_field .version)
+	targets=$(($1 - $(pool_field .disabled_targets)))
+	"${@:2}"
+	# The map changes once for each target at the start of a rebuild, and again at its end.
+	wait_until 600 has_moved $((version + ${targets#-})) "$1"
+	echo "rebuilt after: ${*:2}" | note
+}
+
+# fail_and_return_drive HOST: the one without the engine's own metadata.
+fail_and_return_drive() {
+	local uuid
+	uuid=$(device_uuids "$1" '.has_sys_xs | not')
+	moves 1 dmg storage set nvme-faulty -l "$(address "$1")" --uuid "$uuid" --force
+	moves 0 dmg storage replace nvme -l "$(address "$1")" --old-uuid "$uuid" --new-uuid "$uuid"
+}
