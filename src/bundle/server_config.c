@@ -97,7 +97,7 @@ bundle_server_set_system(struct cfg_server *cfg, const struct cfg_server *system
 static const char sync_commits_comment[] =
     "# " SYNC_COMMITS " makes upstream's engine commit each write before it replies.\n"
     "# Without it, reads can return old values after a restart or a crash; see engine-faults.md.\n"
-    "# Cost: about a third of the write rate of replicated objects; see performance.md.\n";
+    "# Cost: a second round trip for each write to a redundant object.\n";
 
 int
 bundle_server_default_to_sync_commits(struct cfg_server *cfg)
