@@ -20,7 +20,6 @@
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
-#include "server/mgmt/silent_pool.h"
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
@@ -492,26 +491,9 @@ find_reserved_ranks(const struct srv_join *j, struct rank_set *ret)
 	return r;
 }
 
-/* id is a label or a UUID. */
-static void
-advise_on_pool(const struct srv_join *j, const char *id, struct fault *f)
-{
-	const struct sys_db   *db      = srv_db_get(j->s->database);
-	const struct sys_pool *pool    = NULL;
-	struct sys_members     members = {0};
-	struct uuid            uuid;
-
-	if (db != NULL && !str_empty(id)) {
-		members = sys_db_members(db);
-		pool    = uuid_from_text(id, &uuid) == 0 ? sys_db_pool(db, &uuid)
-							 : sys_db_pool_by_label(db, id);
-	}
-	srv_advise_on_silent_pool(f, pool, &members, j->rank);
-}
-
 /* While ranks are down on purpose, silence is no sign that a pool is lost. */
 static void
-refuse_for_silence(struct srv_join *j, const char *pool, const char *cause)
+refuse_for_silence(struct srv_join *j, const char *cause)
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 	int                                      r        = find_reserved_ranks(j, &reserved);
@@ -520,7 +502,13 @@ refuse_for_silence(struct srv_join *j, const char *pool, const char *cause)
 
 	fault_plain(&f, -EIO, "query on pool failed: %s", cause);
 	if (r >= 0 && ranks != NULL && rank_set_empty(&reserved)) {
-		advise_on_pool(j, pool, &f);
+		fault_advise(&f, ADVICE(START_RANKS, .ranks = "?"), "start its service ranks");
+		fault_advise(
+		    &f, ADVICE(DESTROY_POOL, .pool = "?"),
+		    "if most of them lost their storage for good, give up the pool and its data "
+		    "with " CMD_HARM(
+			DESTROY_POOL,
+			"dmg pool destroy --force --recursive POOL") "; then repeat the format");
 	} else if (r >= 0 && ranks != NULL) {
 		fault_advise(&f, ADVICE(START_RANKS, .ranks = ranks),
 			     "ranks %s are stopped for maintenance: run " CMD(
@@ -589,7 +577,7 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 			    j->rank);
 		join_fail(j, -EPERM, &f);
 	} else if (failed != NULL && failed->cause == RPC_CAUSE_SILENT_POOL) {
-		refuse_for_silence(j, found->unasked, text);
+		refuse_for_silence(j, text);
 	} else if (failed != NULL && !srv_pools_can_be_asked(j->s->pools)) {
 		wait_for_engine(j);
 	} else if (failed != NULL) {
@@ -600,7 +588,7 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 	} else if (found->unasked[0] != '\0') {
 		(void)snprintf(text, sizeof(text), "the service of pool %s does not answer",
 			       found->unasked);
-		refuse_for_silence(j, found->unasked, text);
+		refuse_for_silence(j, text);
 	} else if (check_no_service(j, &f) < 0) {
 		join_fail(j, -EPERM, &f);
 	} else if (take_turn(j) < 0) {

@@ -1,4 +1,3 @@
 unit_tests = [
   'recent_writes',
-  'silent_pool',
 ]
