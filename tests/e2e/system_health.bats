@@ -557,7 +557,8 @@ offers() {
 	dmg system exclude --ranks 1
 	wait_until 30 grep -q 'join failed.*administratively excluded' "$H"/?/log/server.out
 	dmg system clear-exclude --ranks 1
-	wait_until 20 offers ENGINE_REFUSED 'dmg system start --ranks 1'
+	wait_until 20 offers RANK_NOT_JOINED 'dmg system start --ranks 1'
+	[[ $(dmg system health --verbose) != *ENGINE_REFUSED* ]]
 	dmg system start --ranks 1 --wait
 	dmg pool create --scm-size 16MiB tank
 	dmg system stop --ranks 0
