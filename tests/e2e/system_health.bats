@@ -606,7 +606,8 @@ offers() {
 	lacks_storage() { offers RANK_NOT_JOINED '' && grep -q 'is not formatted' "$BATS_TEST_TMPDIR/report"; }
 	wait_until 20 lacks_storage
 	[ "$(grep -c 'after mounting it' "$BATS_TEST_TMPDIR/report")" = 1 ]
-	[ "$(grep -c 'Replace a rank' "$BATS_TEST_TMPDIR/report")" = 1 ]
+	[ "$(grep -c 'Replace a rank.*format --replace' "$BATS_TEST_TMPDIR/report")" = 1 ]
+	[ "$(grep 'Replace a rank' "$BATS_TEST_TMPDIR/report" | grep -vc 'as above for RANK_NOT_JOINED$')" = 1 ]
 }
 
 @test "the error of a pool in the list keeps its fix" {
