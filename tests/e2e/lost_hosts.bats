@@ -71,7 +71,7 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	on 2 start_server
 	on 2 wait_until 20 await_format
 	run replace 2
-	[[ $status = 1 && $output == *"dmg pool destroy --force --recursive"* ]]
+	[[ $status = 1 && $output == *"pool tank"*"dmg pool destroy --force --recursive "????????-* ]]
 }
 
 # Rank 0 is excluded and has lost its superblock. Rank 1, on the same host, has pool keep and is reserved.

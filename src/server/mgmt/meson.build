@@ -17,6 +17,7 @@ room_sources = files(
   'rank_results.c',
   'recent_writes.c',
   'reply_cache.c',
+  'silent_pool.c',
   'state_change.c',
 )
 room_args = get_option('faults') ? ['-DSYS_FAULTS=1'] : []

@@ -20,6 +20,7 @@
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/silent_pool.h"
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
@@ -491,9 +492,44 @@ find_reserved_ranks(const struct srv_join *j, struct rank_set *ret)
 	return r;
 }
 
+struct silence {
+	struct srv_join *j;
+	struct uuid      pool;
+	struct fault     f;
+};
+
+static void
+refuse_with_advice(const struct sys_host_view *hosts, size_t n, void *arg)
+{
+	_cleanup_(freep) struct silence *x  = arg;
+	const struct sys_db             *db = hosts != NULL ? srv_db_get(x->j->s->database) : NULL;
+
+	srv_advise_on_silent_pool(&x->f, db != NULL ? sys_db_pool(db, &x->pool) : NULL, hosts, n,
+				  x->j->rank);
+	join_fail(x->j, -EIO, &x->f);
+}
+
+/* id is a label or a UUID. */
+static void
+refuse_after_poll(struct srv_join *j, const char *id, const struct fault *f)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
+	struct silence                              *x       = malloc(sizeof(*x));
+
+	if (x == NULL) {
+		join_fail(j, -EIO, f);
+		return;
+	}
+	*x = (struct silence){.j = j, .f = *f};
+	if (j->s->host->stopping || srv_db_if_leading(j->s->database) == NULL ||
+	    srv_pool_resolve(j->s->pools, id, &x->pool, &unknown) < 0 ||
+	    srv_pools_poll_hosts(j->s->pools, refuse_with_advice, x) < 0)
+		refuse_with_advice(NULL, 0, x);
+}
+
 /* While ranks are down on purpose, silence is no sign that a pool is lost. */
 static void
-refuse_for_silence(struct srv_join *j, const char *cause)
+refuse_for_silence(struct srv_join *j, const char *pool, const char *cause)
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 	int                                      r        = find_reserved_ranks(j, &reserved);
@@ -502,14 +538,10 @@ refuse_for_silence(struct srv_join *j, const char *cause)
 
 	fault_plain(&f, -EIO, "query on pool failed: %s", cause);
 	if (r >= 0 && ranks != NULL && rank_set_empty(&reserved)) {
-		fault_advise(&f, ADVICE(START_RANKS, .ranks = "?"), "start its service ranks");
-		fault_advise(
-		    &f, ADVICE(DESTROY_POOL, .pool = "?"),
-		    "if most of them lost their storage for good, give up the pool and its data "
-		    "with " CMD_HARM(
-			DESTROY_POOL,
-			"dmg pool destroy --force --recursive POOL") "; then repeat the format");
-	} else if (r >= 0 && ranks != NULL) {
+		refuse_after_poll(j, pool, &f);
+		return;
+	}
+	if (r >= 0 && ranks != NULL) {
 		fault_advise(&f, ADVICE(START_RANKS, .ranks = ranks),
 			     "ranks %s are stopped for maintenance: run " CMD(
 				 "dmg system start --ranks " OPT_ARG
@@ -577,7 +609,7 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 			    j->rank);
 		join_fail(j, -EPERM, &f);
 	} else if (failed != NULL && failed->cause == RPC_CAUSE_SILENT_POOL) {
-		refuse_for_silence(j, text);
+		refuse_for_silence(j, found->unasked, text);
 	} else if (failed != NULL && !srv_pools_can_be_asked(j->s->pools)) {
 		wait_for_engine(j);
 	} else if (failed != NULL) {
@@ -588,7 +620,7 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 	} else if (found->unasked[0] != '\0') {
 		(void)snprintf(text, sizeof(text), "the service of pool %s does not answer",
 			       found->unasked);
-		refuse_for_silence(j, text);
+		refuse_for_silence(j, found->unasked, text);
 	} else if (check_no_service(j, &f) < 0) {
 		join_fail(j, -EPERM, &f);
 	} else if (take_turn(j) < 0) {

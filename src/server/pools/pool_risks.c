@@ -33,6 +33,12 @@ srv_pools_set_writes_poller(struct srv_pools *s, srv_writes_poll_fn fn, void *ar
 	s->poll_writes_arg = arg;
 }
 
+int
+srv_pools_poll_hosts(struct srv_pools *s, srv_writes_cb cb, void *arg)
+{
+	return s->poll_writes(cb, arg, s->poll_writes_arg);
+}
+
 static void
 warn(struct srv_pools *s, const struct uuid *pool, enum engine_fault fault,
      const struct rank_set *ranks, ProtobufCMessage *resp)
@@ -113,7 +119,7 @@ on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 
 	if (failed == NULL && !m->s->host->stopping)
 		m->resp = srv_dup_message(resp);
-	if (m->resp == NULL || m->s->poll_writes(on_writes, m, m->s->poll_writes_arg) < 0)
+	if (m->resp == NULL || srv_pools_poll_hosts(m->s, on_writes, m) < 0)
 		finish(m, failed, resp);
 }
 

@@ -59,6 +59,7 @@ typedef void (*srv_writes_cb)(const struct sys_host_view *hosts, size_t n, void 
 typedef int (*srv_writes_poll_fn)(srv_writes_cb cb, void *cb_arg, void *arg);
 /* server/availability does that. Call it before a request can arrive. */
 void srv_pools_set_writes_poller(struct srv_pools *s, srv_writes_poll_fn fn, void *arg);
+int  srv_pools_poll_hosts(struct srv_pools *s, srv_writes_cb cb, void *arg);
 /* The DAOS status of the leader's own reintegration of a rank that would skip objects. */
 #define SRV_POOL_RANK_LEADS (-DER_NOTAPPLICABLE)
 /* What an administrator's request does with its ranks. */

@@ -1,3 +1,4 @@
 unit_tests = [
   'recent_writes',
+  'silent_pool',
 ]
