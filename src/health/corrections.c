@@ -71,11 +71,12 @@ report_risk(struct health_run *run, const Health__Pool *pool, const Health__Pool
 		.summary = what,
 		.pool    = pool,
 		.kind    = kind,
-		.fix     = FIXES(STEP(INSPECT, "some minutes after the rebuild, " CHECK_CONTAINERS),
-				 STEP(ACKNOWLEDGE_POOL,
-				      "If it counts inconsistent objects, repair them as in "
-					  "docs/engine-faults.md. Afterwards, or if it counts "
-					  "none: " RUN_POOL_ACKNOWLEDGE))});
+		.fix     = FIXES(
+                    STEP(INSPECT, "wait some minutes after the rebuild, and stop the writers if "
+					  "any engine is still uncorrected; then " CHECK_CONTAINERS),
+                    STEP(ACKNOWLEDGE_POOL, "If it counts inconsistent objects, repair them as in "
+						   "docs/engine-faults.md. Afterwards, or if it counts "
+						   "none: " RUN_POOL_ACKNOWLEDGE))});
 }
 
 void

@@ -124,12 +124,12 @@ find_pool_on_drive(struct drive_check *c, struct health_fix *ret)
 			strbuf_addf(&list, "%s%u", list.len > 0 ? "," : "", (unsigned)target);
 		if (list.len == 0)
 			continue;
-		health_format_fix(c->text, sizeof(c->text),
-				  "If it has not within two minutes: " CMD_HARM(
-				      EXCLUDE_RANKS,
-				      "dmg pool exclude " ARG
-				      " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
-				  health_pool_name(pool), strbuf_str(&list));
+		health_format_fix(
+		    c->text, sizeof(c->text),
+		    "If it has not within two minutes, exclude them from pool %s: " CMD_HARM(
+			EXCLUDE_RANKS, "dmg pool exclude " ARG
+				       " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
+		    health_pool_name(pool), pool->uuid, strbuf_str(&list));
 		*ret = FIXES(STEP(WAIT, "a pool still uses the drive's targets, and opens no "
 					"container meanwhile; wait for the engine to exclude them"),
 			     STEP(EXCLUDE_RANKS, c->text), step_if_pulled(c));

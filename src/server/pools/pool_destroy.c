@@ -281,16 +281,17 @@ finish_without_service(struct destroy *d)
 }
 
 static int
-refuse_containers(const struct uuid *pool, struct fault *f)
+refuse_containers(const struct sys_db *db, const struct uuid *pool, struct fault *f)
 {
+	const struct sys_pool *p = db != NULL ? sys_db_pool(db, pool) : NULL;
 	int r = fault_set(f, FAULT_SERVER_POOL_HAS_CONTAINERS,
 			  "cannot destroy a pool with existing containers");
 
 	fault_advise(f, ADVICE(INSPECT), "destroy the containers first");
 	fault_advise(f, ADVICE(DESTROY_POOL, .pool = pool->s),
-		     "if none of them is needed, destroy them with the pool: " CMD_HARM(
+		     "if none of them is needed, destroy them with pool %s: " CMD_HARM(
 			 DESTROY_POOL, "dmg pool destroy --recursive " ARG),
-		     pool->s);
+		     p != NULL && !str_empty(p->label) ? p->label : pool->s, pool->s);
 	return r;
 }
 
@@ -306,7 +307,7 @@ containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *
 	else if (failed != NULL)
 		finish(d, failed);
 	else if (((Mgmt__ListContResp *)resp)->n_containers > 0)
-		finish_error(d, refuse_containers(&d->o.pool, &f), &f);
+		finish_error(d, refuse_containers(srv_db_get(d->s->database), &d->o.pool, &f), &f);
 	else if (srv_db_get(d->s->database) == NULL)
 		finish_db_error(d, -ECANCELED, NULL);
 	else

@@ -131,8 +131,8 @@ srv_pool_refuse_held(const struct sys_pool *p, struct fault *f)
 			  p->uuid.s, sys_pool_state_name(p->state));
 	fault_advise(f, ADVICE(START_RANKS), "start all its ranks");
 	fault_advise(f, ADVICE(DESTROY_POOL, .pool = p->uuid.s),
-		     "if that data is not needed, delete it with " CMD_HARM(
+		     "if that data is not needed, delete pool %s with " CMD_HARM(
 			 DESTROY_POOL, "dmg pool destroy --force --recursive " ARG),
-		     p->uuid.s);
+		     str_empty(p->label) ? p->uuid.s : p->label, p->uuid.s);
 	return -EEXIST;
 }

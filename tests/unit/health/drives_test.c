@@ -433,7 +433,9 @@ targets_in_use_on_a_faulty_drive_are_excluded_first(void **state)
 	s.status.enabled_ranks    = TEXT("0-3");
 	s.status.disabled_ranks = s.status.partial_ranks = TEXT("");
 	s.status.n_partial_targets                       = 0;
-	assert_fix("DEVICE_FAULTY", "dmg pool exclude tank --ranks 3 --target-idx 2,3;");
+	assert_fix("DEVICE_FAULTY",
+		   "from pool tank: dmg pool exclude 11111111-0000-4000-8000-000000000001 "
+		   "--ranks 3 --target-idx 2,3;");
 	assert_true(str_starts(problem("DEVICE_FAULTY")->advice, "wait"));
 	assert_non_null(strstr(problem("DEVICE_FAULTY")->advice, "exclude-ranks"));
 	assert_null(strstr(problem("DEVICE_FAULTY")->advice, "replace-device"));
