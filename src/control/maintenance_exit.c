@@ -385,6 +385,21 @@ note_earlier_exclusions(struct exit_work *x)
 	return ctl_work_errno(&x->w, r);
 }
 
+static void
+warn_of_wrong_blocks(struct ctl_work *w)
+{
+	for (size_t i = 0; i < w->facts->n_pools; i++) {
+		const Health__Pool *pool = w->facts->pools[i];
+
+		if (pool->history != NULL && pool->history->wrong_blocks != NULL)
+			ctl_work_say(w,
+				     "Pool %s may have wrong blocks, because uncorrected engines "
+				     "moved data that clients overwrote; " CMD_NAME(
+					 "dmg system health") " names the check",
+				     str_empty(pool->label) ? pool->uuid : pool->label);
+	}
+}
+
 int
 ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
 		     bool *ret_excluded, struct daosctl_error *e)
@@ -409,6 +424,8 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 	if (r != 0)
 		ctl_work_explain(&x.w, "the maintenance has ended, but the redundancy is not whole",
 				 NULL);
+	else
+		warn_of_wrong_blocks(&x.w);
 	return r ?: note_earlier_exclusions(&x);
 }
 

@@ -251,10 +251,10 @@ forget_hosts(struct avail *a, bool known)
 }
 
 static void
-request_poll(struct avail_step *s)
+request_poll(struct avail_step *s, bool needs_writes)
 {
 	struct avail_hosts     *h          = &s->a->hosts;
-	enum avail_request_kind kind       = AVAIL_POLL;
+	enum avail_request_kind kind       = needs_writes ? AVAIL_POLL_WRITES : AVAIL_POLL;
 	uint64_t                gap        = POLL_PER_MEMBER_MS * s->in->members.n;
 	bool                    converging = s->a->absences.is_settling;
 
@@ -361,7 +361,7 @@ run(struct avail_step *s)
 		return;
 	}
 	if (polls && !rank_set_empty(&s->joined))
-		request_poll(s);
+		request_poll(s, avail_watch_writes(s));
 	if (!polls || s->a->hosts.known) {
 		vec_foreach (&s->items, x)
 			avail_request_ranks(s, x);
@@ -417,6 +417,7 @@ avail_actions_fini(struct avail_actions *x)
 		rank_set_fini(&request->ranks);
 	vec_fini(&x->reservations);
 	vec_fini(&x->policies);
+	vec_fini(&x->at_risk);
 	vec_fini(&x->requests);
 }
 

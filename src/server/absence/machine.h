@@ -122,6 +122,7 @@ struct avail_actions {
 	enum sys_pool_exclusion exclusion;
 	const char             *pause_reason; /* if `exclusion` is PAUSED, for the log; static */
 
+	VEC(struct uuid) at_risk; /* pools that may get wrong blocks */
 	VEC(struct avail_request) requests;
 	uint64_t again_ms; /* the next step is due after this time; 0: only after a change */
 };
@@ -205,4 +206,5 @@ char *avail_stop_warning(const struct sys_host_view *hosts, size_t n, const stru
 
 /* Whether a drain, stop, restart or removal is under way. */
 bool        avail_is_stopping(const Admin__Reservation *msg);
+bool        avail_moves_data(Admin__Reservation__State state);
 const char *avail_state_name(Admin__Reservation__State state);

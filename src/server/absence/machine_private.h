@@ -81,6 +81,8 @@ struct avail_pool {
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
 	uint64_t updated_ms;               /* when more were last seen */
+	uint64_t risen_ms;    /* the same, without the first sight of a count; 0: never */
+	uint64_t reported_ms; /* when it was last in avail_actions.at_risk */
 
 	/* If a rank has gone since the latest answer, a query of this epoch is needed. Otherwise 0. */
 	uint64_t needed_epoch, needed_ms;
@@ -362,3 +364,5 @@ int avail_record_writes(struct avail *a, const struct sys_engine_view *engine, u
 /* Writes the risk to `why`. For AVAIL_WRITES_SAFE, it writes what could not be checked. */
 enum avail_writes avail_judge_writes(struct avail_step *s, const struct avail_item *x,
 				     struct strbuf *why);
+/* Reports the pools whose data moves under harmful writes. Returns whether it needs them polled. */
+bool avail_watch_writes(struct avail_step *s);

@@ -29,6 +29,8 @@ record_updates(struct avail_pool *p, struct avail_updates seen, uint64_t now_ms)
 			(p->updates.n - lo - 1) * sizeof(seen));
 	} else if (p->updates.v[lo].count == seen.count) {
 		return 0;
+	} else {
+		p->risen_ms = now_ms;
 	}
 	p->updates.v[lo] = seen;
 	p->updated_ms    = now_ms;
@@ -162,6 +164,47 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 	if (!rank_set_empty(&unchecked))
 		add_ranks(why, "the recent writes of ranks ", &unchecked, " could not be checked");
 	return AVAIL_WRITES_SAFE;
+}
+
+/* ---- while data moves ---- */
+
+/* Such work cannot be refused any more, and a return never is. */
+static bool
+moves_data_at_risk(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	struct health_gate_input in = {
+	    .work = HEALTH_WORK_MOVE, .is_forced = true, .has_partial_updates = true};
+	AVAIL_RANKS(ranks);
+	AVAIL_RANKS(running);
+
+	if (!p->known || !p->map.busy || !avail_moves_data(x->state))
+		return false;
+	avail_own_ranks(s, x, p, &ranks);
+	if (rank_set_empty(&ranks))
+		return false;
+	avail_intersect(s, &ranks, &s->a->hosts.running, &running);
+	avail_intersect(s, &p->map.used, &s->a->hosts.running, &running);
+	in.pool_faults = avail_faults_of(s, &running);
+	return health_gate_decide(in).verdict == HEALTH_GATE_WARN;
+}
+
+bool
+avail_watch_writes(struct avail_step *s)
+{
+	bool is_needed = false;
+
+	vec_foreach (&s->items, x)
+		vec_foreach (&s->a->pools, p) {
+			if (!moves_data_at_risk(s, x, p))
+				continue;
+			is_needed = true;
+			if (p->risen_ms == 0 || s->in->now_ms - p->risen_ms >= AGGREGATION_MS ||
+			    p->reported_ms >= x->progress->since_ms)
+				continue;
+			p->reported_ms = s->in->now_ms;
+			avail_check(s, vec_push(&s->out->at_risk, p->uuid));
+		}
+	return is_needed;
 }
 
 /* ---- dmg system stop ---- */

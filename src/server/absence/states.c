@@ -163,8 +163,8 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 /* ---- helpers of the moves ---- */
 
 /* In these states the note is that of avail_note_stall(). */
-static bool
-moves_data(Admin__Reservation__State state)
+bool
+avail_moves_data(Admin__Reservation__State state)
 {
 	return state == AVAIL_STATE(DRAINING_POOLS) || state == AVAIL_STATE(REINTEGRATING);
 }
@@ -172,7 +172,7 @@ moves_data(Admin__Reservation__State state)
 void
 avail_move(struct avail_item *x, Admin__Reservation__State to)
 {
-	if ((moves_data(x->msg->state) || moves_data(to)) && !str_empty(x->msg->note))
+	if ((avail_moves_data(x->msg->state) || avail_moves_data(to)) && !str_empty(x->msg->note))
 		x->msg->note[0] = '\0';
 	avail_set_state(x->msg, to);
 	x->changed = true;

@@ -298,6 +298,8 @@ run_step(struct srv_availability *s, struct snapshot *x)
 	r = avail_step(s->machine, &in, &actions);
 	if (r == 0 && (actions.store || x->orphans.n > 0))
 		r = store(s, x, &actions);
+	vec_foreach (&actions.at_risk, pool)
+		srv_pools_warn_of_wrong_blocks(s->deps.pools, pool);
 	vec_foreach (&actions.requests, request)
 		if (srv_availability_db(s) != NULL)
 			send_request(s, request);

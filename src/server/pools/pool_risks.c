@@ -75,6 +75,12 @@ srv_pool_warn_of_skips(struct srv_pools *s, const struct uuid *pool, uint32_t ra
 	warn(s, pool, ENGINE_FAULT_SKIPPED_OBJECTS, &(struct rank_set){&range, 1, 1}, resp);
 }
 
+void
+srv_pools_warn_of_wrong_blocks(struct srv_pools *s, const struct uuid *pool)
+{
+	warn(s, pool, ENGINE_FAULT_WRONG_BLOCKS, &(struct rank_set)RANK_SET_INIT, NULL);
+}
+
 /* One poll shows neither when the updates were made nor which ranks the pool has, so all count. */
 static void
 add_host(struct health_gate_input *in, const struct sys_host_view *host, const struct uuid *pool)

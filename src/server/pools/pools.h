@@ -54,6 +54,8 @@ void srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg
 typedef void (*srv_pool_risk_fn)(const struct uuid *pool, enum engine_fault fault,
 				 const struct rank_set *ranks, void *arg);
 void srv_pools_on_risk(struct srv_pools *s, srv_pool_risk_fn fn, void *arg);
+/* Logs that risk, and tells the subscriber. */
+void srv_pools_warn_of_wrong_blocks(struct srv_pools *s, const struct uuid *pool);
 /* Asks all hosts for their recent writes. cb runs once, later; if this fails, never. */
 typedef void (*srv_writes_cb)(const struct sys_host_view *hosts, size_t n, void *arg);
 typedef int (*srv_writes_poll_fn)(srv_writes_cb cb, void *cb_arg, void *arg);

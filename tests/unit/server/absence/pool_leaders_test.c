@@ -76,7 +76,8 @@ answer(struct fixture *f, const struct avail_request *request)
 {
 	const struct rank_set none = RANK_SET_INIT;
 
-	if (request->kind == AVAIL_POLL || request->kind == AVAIL_POLL_MAP) {
+	if (request->kind == AVAIL_POLL || request->kind == AVAIL_POLL_MAP ||
+	    request->kind == AVAIL_POLL_WRITES) {
 		answer_poll(f);
 	} else if (request->kind == AVAIL_POOL_QUERY) {
 		answer_query(f, &request->pool);

@@ -25,7 +25,8 @@ struct load {
 
 struct fixture {
 	struct load              load;
-	unsigned                 now_s;
+	unsigned                 now_s, n_at_risk;
+	bool                     moves;
 	struct avail            *machine;
 	struct sys_member        members[RANKS];
 	const struct sys_member *list[RANKS];
@@ -61,7 +62,7 @@ answer_poll(struct fixture *f)
 static void
 answer_query(struct fixture *f, const struct uuid *pool)
 {
-	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD};
+	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD, .busy = f->moves};
 	const char           *ranks = strcmp(pool->s, "shared") == 0 ? "0-1" : "2";
 
 	assert_int_equal(rank_set_parse(&map.used, ranks, NULL), 0);
@@ -82,11 +83,17 @@ step(struct fixture *f)
 						  .n_pools = ARRAY_SIZE(pools)};
 
 	assert_int_equal(avail_step(f->machine, &in, &actions), 0);
+	vec_foreach (&actions.at_risk, pool) {
+		assert_string_equal(pool->s, "shared");
+		f->n_at_risk++;
+	}
 	vec_foreach (&actions.requests, request) {
 		if (request->kind == AVAIL_POOL_QUERY) {
 			answer_query(f, &request->pool);
+		} else if (f->moves && request->kind > AVAIL_POOL_QUERY) {
+			avail_pool_changed(f->machine, &request->pool, NULL, in.now_ms);
 		} else {
-			assert_int_equal(request->kind, AVAIL_POLL_WRITES);
+			assert_true(f->moves || request->kind == AVAIL_POLL_WRITES);
 			answer_poll(f);
 		}
 	}
@@ -309,6 +316,38 @@ test_force_begins_a_drain(void **state)
 	assert_int_equal(f->msg->state, AVAIL_STATE(DRAINING_POOLS));
 }
 
+static void
+test_updates_while_data_moves_are_reported_once(void **state)
+{
+	static const struct {
+		Admin__Reservation__State state;
+		unsigned                  until_s, absent, n_at_risk;
+	} cases[] = {
+	    {AVAIL_STATE(DRAINING_POOLS), FOR_EVER, 0, 1},
+	    {AVAIL_STATE(REINTEGRATING), FOR_EVER, 0, 1},
+	    {AVAIL_STATE(REINTEGRATING), FOR_EVER, ENGINE_FAULT_WRONG_BLOCKS, 0},
+	    {AVAIL_STATE(REINTEGRATING), 1, 0, 0}, /* an old count, as a new leader sees it */
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct fixture *f = flush(
+		    state, (struct load){.drain         = true,
+					 .other_pool_s  = FOR_EVER,
+					 .absent_faults = {cases[i].absent, cases[i].absent}});
+
+		f->moves              = true;
+		f->msg->state         = cases[i].state;
+		f->load.shared_pool_s = cases[i].until_s;
+		if (cases[i].state == AVAIL_STATE(REINTEGRATING))
+			f->msg->phase = ADMIN__RESERVATION__PHASE__ENDING;
+		while (f->now_s < 30)
+			step(f);
+		assert_int_equal(f->msg->state, cases[i].state);
+		assert_int_equal(f->n_at_risk, cases[i].n_at_risk);
+		(void)teardown(state);
+	}
+}
+
 int
 main(void)
 {
@@ -326,6 +365,7 @@ main(void)
 	    cmocka_unit_test_teardown(test_force_passes_and_names_the_risk, teardown),
 	    cmocka_unit_test_teardown(test_says_what_it_could_not_check, teardown),
 	    cmocka_unit_test_teardown(test_a_drain_waits_for_aggregation, teardown),
+	    cmocka_unit_test(test_updates_while_data_moves_are_reported_once),
 	    cmocka_unit_test(test_each_wait_belongs_to_its_fault),
 	    cmocka_unit_test_teardown(test_force_begins_a_drain, teardown),
 	};
