@@ -26,6 +26,9 @@ struct correction {
 	const char *(*check)(void);
 };
 
+/* For a wrapper that finds the engine different after all. The server then assumes the fault. */
+void correction_revoke(enum engine_fault fault, const char *why);
+
 extern const struct correction correction_skipped_objects;
 extern const struct correction correction_wrong_blocks;
 extern const struct correction correction_wrong_parity;

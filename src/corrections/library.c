@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "common/engine_program.h"
@@ -22,6 +23,8 @@ static const struct correction *const corrections[] = {
     &correction_wrong_blocks,
     &correction_skipped_objects,
 };
+
+static int report = -1;
 
 static void *install_and_listen(char *path, void *handler);
 
@@ -90,8 +93,9 @@ install_all(void)
 {
 	struct engine_program program = engine_program_read("/proc/self/exe");
 	uint32_t              due     = engine_release_find(program.version)->correctable;
-	int                   report  = due != 0 ? open_report() : -1;
 
+	if (due != 0)
+		report = open_report();
 	for (size_t i = 0; report >= 0 && i < ARRAY_SIZE(corrections); i++) {
 		char        text[REASON_SIZE];
 		const char *why;
@@ -103,6 +107,19 @@ install_all(void)
 		(void)dprintf(report, "%s: %s\n", engine_fault_name(corrections[i]->fault),
 			      why != NULL ? why : CORRECTIONS_ACTIVE);
 	}
+}
+
+/* Without stdio, whose buffers can exceed the stack of a user-level thread. */
+void
+correction_revoke(enum engine_fault fault, const char *why)
+{
+	const char  *parts[] = {CORRECTIONS_CHANGED, engine_fault_name(fault), ": ", why, "\n"};
+	struct iovec line[ARRAY_SIZE(parts)];
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		line[i] = (struct iovec){TEXT(parts[i]), strlen(parts[i])};
+	(void)!writev(report, line + 1, ARRAY_SIZE(line) - 1); /* nobody could be told */
+	(void)!writev(STDERR_FILENO, line, ARRAY_SIZE(line));
 }
 
 static void *

@@ -1,20 +1,15 @@
 /* Rebuilds and snapshots damage erasure-coded data in several ways: spec/engine-defects.md. */
-#include <stdio.h>
+#include <stdatomic.h>
 
-#include "common/corrections_report.h"
 #include "corrections/wrong_blocks_private.h"
 
-/* The server logs the engine's output. */
 void
 warn_of_layout(void)
 {
-	static PER_TARGET bool warned;
+	static atomic_flag warned = ATOMIC_FLAG_INIT;
 
-	if (!warned)
-		(void)fputs(CORRECTIONS_LIBRARY ": a structure has an unknown layout, so snapshots "
-						"and rebuilds can leave wrong blocks\n",
-			    stderr);
-	warned = true;
+	if (!atomic_flag_test_and_set(&warned))
+		correction_revoke(ENGINE_FAULT_WRONG_BLOCKS, "a structure has an unknown layout");
 }
 
 static struct import *const imports[] = {

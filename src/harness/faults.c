@@ -90,7 +90,7 @@ static uint32_t
 apply_report(struct har_instance *i, char *text, struct strbuf *failure)
 {
 	_cleanup_(strbuf_fini) struct strbuf active = STRBUF_INIT;
-	uint32_t                             named  = 0;
+	uint32_t                             named = 0, failed = 0;
 
 	for (char *name; (name = strsep(&text, "\n")) != NULL;) {
 		char *result = strstr(name, ": ");
@@ -100,14 +100,16 @@ apply_report(struct har_instance *i, char *text, struct strbuf *failure)
 		*result = '\0';
 		result += 2;
 		named |= fault_named(name);
-		if (str_eq(result, CORRECTIONS_ACTIVE)) {
-			i->faults.left &= ~fault_named(name);
-			strbuf_addf(&active, "%s%s", active.len > 0 ? ", " : "", name);
-		} else {
-			strbuf_addf(failure, "%s%s: %s", failure->len > 0 ? "; " : "", name,
-				    result);
-		}
+		if (str_eq(result, CORRECTIONS_ACTIVE))
+			continue;
+		failed |= fault_named(name);
+		strbuf_addf(failure, "%s%s: %s", failure->len > 0 ? "; " : "", name, result);
 	}
+	i->faults.left &= ~named | failed;
+	for (uint32_t fault = 1; fault <= ENGINE_FAULTS_ALL; fault <<= 1)
+		if ((fault & named & ~failed) != 0)
+			strbuf_addf(&active, "%s%s", active.len > 0 ? ", " : "",
+				    engine_fault_name(fault));
 	if (active.len > 0)
 		log_info("engine %u runs with corrections for %s", i->idx, strbuf_str(&active));
 	return named;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/corrections_report.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
@@ -239,6 +240,8 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 	const struct har_callbacks *cb = &i->h->opts.cb;
 
 	har_output_add(&i->output, line);
+	if (i->notify.drpc_path != NULL && strstr(line, CORRECTIONS_CHANGED) != NULL)
+		har_faults_examine(i);
 	if (cb->on_output != NULL)
 		cb->on_output(i, is_stderr, line, cb->arg);
 }

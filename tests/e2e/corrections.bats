@@ -71,7 +71,6 @@ fails_for() {
 	[[ $(readelf -d "$H/engine" "$H/modules/libobj.so") != *NOW* ]]
 	start
 	is_corrected
-	wait_until 20 server_said 'a structure has an unknown layout' # for one call of the stand-in
 }
 
 @test "with immediate binding, whose tables are read-only" {
@@ -156,6 +155,12 @@ fails_for() {
 	start STAND_IN_MERGE=reordered
 	shows "epochs $BLOCKS"
 	fails_for 'wrong blocks: merge_recx() does not behave as in the known release'
+}
+
+@test "a layout that shows only in a later call revokes its correction" {
+	start STAND_IN_OTHER_LAYOUT=1
+	fails_for 'wrong blocks: a structure has an unknown layout'
+	server_said 'runs with corrections for wrong parity, skipped objects'
 }
 
 @test "a correction stays off unless every call reaches it" {
