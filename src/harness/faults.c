@@ -42,17 +42,13 @@ har_faults_init(struct har_instance *i)
 	i->faults = (struct har_faults){.left = engine_release_find(program.version)->faults};
 }
 
-/* The child may be a wrapper's shell. The engine's own pid is in the name of its socket. */
 static const struct engine_release *
 running_release(const struct har_instance *i)
 {
-	const char           *number = strrchr(i->notify.drpc_path, '_') ?: "_";
 	char                  exe[48];
 	struct engine_program program;
 
-	number++;
-	(void)snprintf(exe, sizeof(exe), "/proc/%.*s/exe", (int)strspn(number, "0123456789"),
-		       number);
+	(void)snprintf(exe, sizeof(exe), "/proc/%d/exe", har_process_engine_pid(i));
 	program = engine_program_read(exe);
 	if (str_empty(program.version))
 		program = engine_program_read(i->binary);

@@ -244,7 +244,7 @@ kill_leftover(struct har_instance *i, pid_t pid, struct fault *f)
 				   (int)pid, strerror(-r));
 	i->state    = HAR_STATE_STOPPING;
 	i->expected = true;
-	(void)loop_child_kill(i->child, SIGKILL); /* it may have exited */
+	(void)har_process_signal(i, SIGKILL); /* it may have exited */
 	return 0;
 }
 

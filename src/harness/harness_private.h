@@ -115,6 +115,12 @@ void har_faults_init(struct har_instance *i);
 /* Sets i->faults to those of the process that sent i->notify, and logs them. */
 void har_faults_examine(struct har_instance *i);
 
+/* process.c */
+/* From the name of its socket; 0 until it has reported ready. */
+pid_t har_process_engine_pid(const struct har_instance *i);
+/* Signals the engine, or while that is unknown i->child and all its descendants. */
+int har_process_signal(struct har_instance *i, int signum);
+
 /* identity.c */
 /* Writes what the host follows into the superblock of a ready engine, unless it has that. */
 void har_instance_record_database(struct har_instance *i);

@@ -53,7 +53,7 @@ start_failed(struct har_instance *i, const struct fault *f)
 	if (har_state_has_process(i->state) && i->child != NULL) {
 		if (i->state != HAR_STATE_STOPPING)
 			set_state(i, HAR_STATE_STOPPING);
-		(void)loop_child_kill(i->child, SIGKILL); /* gone already: its exit follows */
+		(void)har_process_signal(i, SIGKILL); /* gone already: its exit follows */
 	} else if (i->state != HAR_STATE_STOPPED) {
 		set_state(i, HAR_STATE_STOPPED);
 	}
@@ -601,7 +601,7 @@ har_instance_stop(struct har_instance *i, int signum)
 	loop_timer_stop(i->limit);
 	if (i->state != HAR_STATE_STOPPING)
 		set_state(i, HAR_STATE_STOPPING);
-	return loop_child_kill(i->child, signum);
+	return har_process_signal(i, signum);
 }
 
 void

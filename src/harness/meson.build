@@ -11,6 +11,7 @@ room_sources = files(
   'instance.c',
   'instance_work.c',
   'launch.c',
+  'process.c',
   'set_up.c',
   'starts.c',
   'state.c',

@@ -93,6 +93,20 @@ fails_for() {
 	wait_until 20 server_said "the site's library was called"
 }
 
+@test "behind a script without exec, a stop ends the engine" {
+	use_script "$STAND_IN/engine_lazy"
+	echo exit >>"$H/engine"
+	start
+	is_corrected
+	for option in '' --force; do
+		engine=$(pgrep -P "$(pgrep -P "$SERVER_PID" -x engine)")
+		dmg system stop ${option:+"$option"}
+		[ ! -e "/proc/$engine" ]
+		dmg system start
+		wait_until 20 all_joined 1
+	done
+}
+
 @test "a script that drops the library is reported, also after a reexec" {
 	use_script "LD_PRELOAD= exec $STAND_IN/engine_lazy"
 	start
