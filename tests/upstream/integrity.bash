@@ -11,7 +11,7 @@ modelled_site() {
 	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1
 	new_site "$1" upstream
 	each_host config_set "s/env_vars: \[/&$variables/; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
-	each_host config_line 'crt_timeout: 15'
+	each_host config_line "crt_timeout: ${CRT_TIMEOUT_S:-15}"
 	start_site ours
 	export NO_FORMAT=1
 	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time tank # or busy targets would keep old versions, which hide wrong parity

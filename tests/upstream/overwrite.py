@@ -8,7 +8,7 @@ A PLACE is the label of a POSIX container with cells of 8 KiB, or a directory of
 write makes STEPS overwrites in each, or goes on until SIGTERM if that is 0, and reads back as it goes.
 The overwrites have any length and alignment, and often overlap or touch. They stay near the end of a file that grows,
 because a later write to a stripe would repair its parity.
-FILES, MAX_BYTES, TRUNCATE and PAUSE_S in the environment change the load.
+FILES, MAX_BYTES, TRUNCATE and PAUSE_S in the environment change the load. SIGUSR1 pauses and resumes it.
 
 Exit status: 0 right, 1 wrong or missing bytes, 2 a call failed.
 """
@@ -26,6 +26,7 @@ from threading import Event
 STRIPE = 16 << 10
 WINDOW = 16 * STRIPE
 WRITES_PER_STRIPE = 4
+STALL_S = 5
 FILES = int(os.environ.get("FILES", 6))
 MAX_BYTES = int(os.environ.get("MAX_BYTES", STRIPE))
 TRUNCATE = "TRUNCATE" in os.environ
@@ -35,7 +36,7 @@ library, pool, copies, mode, *places = sys.argv[1:]
 steps = int(places.pop(0)) if mode == "write" else 0
 flags = os.O_RDWR | (os.O_CREAT if mode == "write" else 0)
 dfs = CDLL(library)
-stopping = Event()
+stopping, paused = Event(), Event()
 
 
 def call(function, *args):
@@ -118,6 +119,8 @@ class Place:
         files = [self.open(f"file{n}") for n in range(FILES)]
         ends, step = {}, 0
         while not stopping.wait(PAUSE_S) and (steps == 0 or step < steps):
+            if paused.is_set():
+                continue
             started = time.monotonic()
             name, file, copy = files[step % FILES]
             if copy.size() == 0 or random.randrange(WRITES_PER_STRIPE) == 0:
@@ -135,7 +138,10 @@ class Place:
             if random.randrange(2) == 0:
                 back = random.randint(1, random.choice([WINDOW, copy.size()]) // STRIPE)
                 self.compare(name, file, copy, copy.size() - back * STRIPE, STRIPE)
-            self.longest_s = max(self.longest_s, time.monotonic() - started)
+            seconds = time.monotonic() - started
+            if seconds > STALL_S:
+                print(f"{time.strftime('%T')} {self.name}: a step took {seconds:.1f} s", flush=True)
+            self.longest_s = max(self.longest_s, seconds)
             step += 1
             Path(copies, f"{self.name}.steps").write_text(str(step))
 
@@ -158,6 +164,7 @@ def run(place):
 
 
 signal.signal(signal.SIGTERM, lambda *_: stopping.set())
+signal.signal(signal.SIGUSR1, lambda *_: paused.clear() if paused.is_set() else paused.set())
 status = 2
 try:
     call("dfs_init")
