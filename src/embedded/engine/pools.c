@@ -239,13 +239,13 @@ static void
 remove_files(struct engine *e, const char *pool, const char *dir)
 {
 	_cleanup_(freep) char *zombie = str_format("%s/ZOMBIES/svc-%s", e->opts.storage, pool);
-	int                    r      = 0;
+	_cleanup_(freep) char *parent = fs_join(dir, "..");
+	int                    r;
 
-	if (zombie == NULL || !fs_exists(dir))
+	if (zombie == NULL || parent == NULL || !fs_exists(dir))
 		return;
 	(void)fs_remove_tree(zombie); /* a failure shows in rename() */
-	if (rename(dir, zombie) != 0)
-		r = -errno;
+	r = rename(dir, zombie) == 0 ? fs_fsync_dir(parent) : -errno;
 	if (r == 0)
 		r = fs_remove_tree(zombie);
 	if (r < 0)

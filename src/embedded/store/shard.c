@@ -530,6 +530,7 @@ int
 shard_remove(const char *dir, const uint8_t pool[16], unsigned target)
 {
 	_cleanup_(freep) char *path = NULL;
+	int                    r;
 
 	if (shard_path(dir, pool, target, &path) < 0)
 		return -ENOMEM;
@@ -537,5 +538,7 @@ shard_remove(const char *dir, const uint8_t pool[16], unsigned target)
 		return -errno;
 	*strrchr(path, '/') = '\0';
 	(void)rmdir(path); /* other targets, or the pool service, may still have files there */
-	return 0;
+	/* The caller drops the row next, and with it the reason to repeat this after a power cut. */
+	r = fs_fsync_dir(path);
+	return r == -ENOENT ? fs_fsync_dir(dir) : r;
 }

@@ -439,8 +439,10 @@ destroy(struct target *t, const uint8_t pool[16])
 	struct smd_shard row;
 	int              r = smd_find(t->smd, pool, t->index, &row);
 
+	if (r == -ENOENT) /* earlier releases could leave a file without its row */
+		return shard_remove(t->opts->dir, pool, t->index);
 	if (r < 0)
-		return 0;
+		return r;
 	close_shard(t, pool);
 	r = smd_set_state(t->smd, pool, t->index, SMD_DESTROYING);
 	if (r == 0)
