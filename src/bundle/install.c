@@ -285,9 +285,12 @@ make_plan(struct plan *p, struct fault *f)
 static int
 make_dir(const char *path, const struct owner *owner)
 {
-	const char           *name   = NULL;
-	_cleanup_(closep) int parent = -EBADF, fd = -EBADF;
+	const char            *name   = NULL;
+	_cleanup_(closep) int  parent = -EBADF, fd = -EBADF;
+	_cleanup_(freep) char *above = str_format("%s/..", path);
 
+	if (above == NULL)
+		return -ENOMEM;
 	if (fs_is_dir(path))
 		return 0;
 	parent = path_resolve_parent(path, PATH_OWN_LINKS, &name);
@@ -297,9 +300,9 @@ make_dir(const char *path, const struct owner *owner)
 		return -errno;
 	fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0 || (owner != NULL && fchown(fd, owner->uid, owner->gid) < 0) ||
-	    fchmod(fd, owner != NULL ? 0750 : 0755) < 0)
+	    fchmod(fd, owner != NULL ? 0750 : 0755) < 0 || fsync(fd) < 0)
 		return -errno;
-	return 0;
+	return fs_fsync_dir(above);
 }
 
 static int

@@ -128,6 +128,20 @@ fs_write_atomic(const char *path, const void *data, size_t len, mode_t mode)
 	return file_replace(AT_FDCWD, path, data, len, &(struct file_replace_opts){.mode = mode});
 }
 
+/* A file in a new directory survives a power cut only if the directory's name does. */
+static int
+mkdir_durably(const char *path, mode_t mode)
+{
+	char parent[PATH_MAX + sizeof("/..")];
+	int  r;
+
+	if (mkdir(path, mode) != 0)
+		return errno == EEXIST ? 0 : -errno;
+	(void)snprintf(parent, sizeof(parent), "%s/..", path);
+	r = fs_fsync_dir(parent);
+	return r == -EINVAL || r == -EACCES ? 0 : r; /* not every directory can be flushed */
+}
+
 int
 fs_mkdir_all(const char *path, mode_t mode)
 {
@@ -137,12 +151,14 @@ fs_mkdir_all(const char *path, mode_t mode)
 		return -ENOMEM;
 	for (char *p = copy + 1;; p++) {
 		char saved = *p;
+		int  r;
 
 		if (saved != '/' && saved != '\0')
 			continue;
 		*p = '\0';
-		if (mkdir(copy, mode) != 0 && errno != EEXIST)
-			return -errno;
+		r  = mkdir_durably(copy, mode);
+		if (r < 0)
+			return r;
 		if (!fs_is_dir(copy))
 			return -ENOTDIR;
 		*p = saved;
