@@ -150,14 +150,30 @@ log_rows(const struct stor_format_row *rows, size_t n)
 			log_info("engine %u: %s", rows[k].engine_idx, rows[k].info);
 }
 
+/* An erase that was interrupted has left the database. So has a restore, which is why it stays. */
+static void
+note_kept_database(struct srv_format *op)
+{
+	vec_foreach (&op->resp.scm, row) {
+		if (row->engine_idx != 0 || row->status != STOR_STATUS_SUCCESS)
+			continue;
+		free(row->error);
+		row->error = strdup("kept the system database with its ranks and pools; for a new "
+				    "system, erase and format again");
+	}
+}
+
 static void
 format_work(void *arg)
 {
 	struct srv_format *op = arg;
+	bool was_erased       = op->db_closed && stor_superblock_is_erased(op->s->storage, 0);
 
 	if (op->req.reformat)
 		op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);
+	if (op->err == 0 && was_erased && sys_db_exists(stor_raft_dir(op->s->storage)))
+		note_kept_database(op);
 	for (unsigned k = 0; op->err == 0 && k < stor_host_n_engines(op->s->storage); k++) {
 		/* --auto-format runs at every start, and must not cancel a replacement. */
 		bool keep = op->call == NULL && fs_exists(stor_superblock_path(op->s->storage, k));
