@@ -14,6 +14,7 @@ struct loop_job {
 	pthread_t        thread;
 	bool             started;
 	bool             has_thread;
+	bool             is_short;
 	uv_work_t        fallback; /* used when no thread can be created */
 	loop_fn          work;
 	loop_fn          done;
@@ -83,8 +84,8 @@ finish(uv_async_t *async)
 	uv_close((uv_handle_t *)async, closed);
 }
 
-int
-loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
+static int
+submit(struct loop *l, loop_fn work, loop_fn done, void *arg, bool is_short)
 {
 	struct loop_job  *job   = malloc(sizeof(*job));
 	struct loop_job **link  = &l->jobs;
@@ -93,8 +94,9 @@ loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
 
 	if (job == NULL)
 		return -ENOMEM;
-	*job = (struct loop_job){.loop = l, .work = work, .done = done, .arg = arg};
-	r    = uv_async_init(&l->uv, &job->finished, finish);
+	*job = (struct loop_job){
+	    .loop = l, .is_short = is_short, .work = work, .done = done, .arg = arg};
+	r = uv_async_init(&l->uv, &job->finished, finish);
 	if (r < 0) {
 		free(job);
 		return r;
@@ -108,10 +110,25 @@ loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
 	return 0;
 }
 
+int
+loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
+{
+	return submit(l, work, done, arg, false);
+}
+
+int
+loop_work_on_own_thread(struct loop *l, loop_fn work, loop_fn done, void *arg)
+{
+	return submit(l, work, done, arg, true);
+}
+
 bool
 loop_has_jobs(const struct loop *l)
 {
-	return l->jobs != NULL;
+	for (const struct loop_job *job = l->jobs; job != NULL; job = job->next)
+		if (!job->is_short)
+			return true;
+	return false;
 }
 
 void

@@ -164,6 +164,9 @@ loop_post(struct loop *l, loop_fn fn, void *arg)
 
 /* ---- blocking work ---- */
 
+/* Of the pool's four threads. Work that hangs on a file system must leave some to the raft log. */
+#define POOL_WORK_MAX 2
+
 struct work {
 	uv_work_t req;
 	loop_fn	  work;
@@ -193,9 +196,12 @@ work_done(uv_work_t *req, int status)
 int
 loop_work_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
 {
-	struct work *w = calloc(1, sizeof(*w));
+	struct work *w;
 	int	     r;
 
+	if (l->n_work >= POOL_WORK_MAX)
+		return loop_work_on_own_thread(l, work, done, arg);
+	w = calloc(1, sizeof(*w));
 	if (w == NULL)
 		return -ENOMEM;
 	*w = (struct work){.work = work, .done = done, .arg = arg};

@@ -19,3 +19,6 @@ struct loop {
 	struct loop_job	      *jobs; /* running and waiting, see job.c */
 	size_t		       n_work; /* of loop_work_submit(), not completed yet */
 };
+
+/* Like loop_job_submit(), for short work. It does not count for loop_has_jobs(). */
+int loop_work_on_own_thread(struct loop *l, loop_fn work, loop_fn done, void *arg);
