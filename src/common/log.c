@@ -16,9 +16,29 @@
 
 #include "common/diagnostic.h"
 #include "common/escape.h"
+#include "common/io_queue.h"
+#include "common/log_queue.h"
 #include "common/manual.h"
 #include "common/str.h"
 #include "common/user_file.h"
+
+#define WRITE_WAIT_MS 500
+#define EXIT_WAIT_MS  2000
+#define SYSLOG_FD     (-1)
+
+struct output {
+	struct io_queue *queue; /* NULL: the caller writes */
+	size_t           n_dropped;
+};
+
+/* A line on its way to a descriptor or to syslog, or the path of a file to open. */
+struct record {
+	int  fd;
+	int  priority;
+	char text[];
+};
+
+static struct output terminal_output, file_output, syslog_output;
 
 static struct {
 	pthread_mutex_t lock;
@@ -108,23 +128,64 @@ log_configure(const struct log_opts *opts)
 	return 0;
 }
 
+static int
+submit(const struct output *o, io_task_fn fn, int fd, int priority, const char *text)
+{
+	size_t                          size = strlen(text) + 1;
+	_cleanup_(freep) struct record *r    = malloc(sizeof(*r) + size);
+
+	if (r == NULL)
+		return -ENOMEM;
+	r->fd       = fd;
+	r->priority = priority;
+	memcpy(r->text, text, size);
+	return o->queue != NULL ? io_queue_run(o->queue, fn, r, sizeof(*r) + size, WRITE_WAIT_MS) : fn(r);
+}
+
+static void
+drain_queues(void)
+{
+	const struct output *all[] = {&terminal_output, &file_output, &syslog_output};
+
+	for (size_t i = 0; i < ARRAY_SIZE(all); i++)
+		if (all[i]->queue != NULL)
+			(void)io_queue_wait(all[i]->queue, EXIT_WAIT_MS); /* the rest is lost */
+}
+
+int
+log_use_queues(void)
+{
+	int r = io_queue_new(&terminal_output.queue);
+
+	if (r == 0 && sink.fd >= 0)
+		r = io_queue_new(&file_output.queue);
+	if (r == 0 && sink.opts.syslog)
+		r = io_queue_new(&syslog_output.queue);
+	return r == 0 && atexit(drain_queues) != 0 ? -ENOMEM : r;
+}
+
+/* The descriptor keeps its number, which queued lines name. */
+static int
+reopen_file(const void *data)
+{
+	const struct record  *r  = data;
+	_cleanup_(closep) int fd = open_file(r->text);
+
+	if (fd < 0)
+		return fd;
+	return dup3(fd, r->fd, O_CLOEXEC) < 0 ? -errno : 0;
+}
+
 int
 log_reopen(void)
 {
-	int fd, r = 0;
+	int r = 0;
 
 	pthread_mutex_lock(&sink.lock);
-	if (sink.path != NULL) {
-		fd = open_file(sink.path);
-		if (fd < 0) {
-			r = fd;
-		} else {
-			closep(&sink.fd);
-			sink.fd = fd;
-		}
-	}
+	if (sink.path != NULL)
+		r = submit(&file_output, reopen_file, sink.fd, 0, sink.path);
 	pthread_mutex_unlock(&sink.lock);
-	return r;
+	return r == -EINPROGRESS ? 0 : r;
 }
 
 void
@@ -233,20 +294,32 @@ add_file_line(struct strbuf *b, enum log_level level, const char *text, const ch
 	add_text(b, text);
 }
 
-static void
-write_all(int fd, const struct strbuf *b)
+static int
+write_record(const void *data)
 {
-	size_t done = 0;
+	const struct record *r    = data;
+	size_t               done = 0, len = strlen(r->text);
 
-	while (done < b->len) {
-		ssize_t n = write(fd, b->s + done, b->len - done);
+	if (r->fd == SYSLOG_FD) {
+		syslog(LOG_DAEMON | r->priority, "%s", r->text);
+		return 0;
+	}
+	while (done < len) {
+		ssize_t n = write(r->fd, r->text + done, len - done);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
-			return; /* a log that cannot be written must not stop the program */
+			break; /* a log that cannot be written must not stop the program */
 		done += (size_t)n;
 	}
+	return 0;
+}
+
+static void
+write_line(struct output *o, int fd, int priority, const struct strbuf *b)
+{
+	o->n_dropped += submit(o, write_record, fd, priority, strbuf_str(b)) == -ENOBUFS;
 }
 
 static int
@@ -266,7 +339,7 @@ to_terminal(enum log_level level, const char *file, int line, const char *text)
 		add_detailed_line(&out, level, file, line, text);
 	else
 		add_terminal_line(&out, level, text);
-	write_all(level == LOG_LEVEL_INFO ? STDOUT_FILENO : STDERR_FILENO, &out);
+	write_line(&terminal_output, level == LOG_LEVEL_INFO ? STDOUT_FILENO : STDERR_FILENO, 0, &out);
 }
 
 static void
@@ -281,7 +354,29 @@ to_file(enum log_level level, const char *file, int line, const char *text)
 		add_detailed_line(&out, level, file, line, text);
 	else
 		add_file_line(&out, level, text, name);
-	write_all(sink.fd, &out);
+	write_line(&file_output, sink.fd, 0, &out);
+}
+
+static void
+to_syslog(enum log_level level, const char *file, int line, const char *text)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	escape_add(&out, text);
+	write_line(&syslog_output, SYSLOG_FD, syslog_priority(level), &out);
+}
+
+static void
+report_dropped(struct output *o, void (*to)(enum log_level, const char *, int, const char *))
+{
+	char text[96];
+
+	if (o->n_dropped == 0 || io_queue_wait(o->queue, 0) == -EINPROGRESS)
+		return;
+	(void)snprintf(text, sizeof(text), "%zu lines were dropped while this log could not be written",
+		       o->n_dropped);
+	o->n_dropped = 0;
+	to(LOG_LEVEL_NOTICE, "", 0, text);
 }
 
 bool
@@ -303,19 +398,19 @@ log_result(const char *text)
 static void
 emit(enum log_level level, const char *file, int line, const char *exact, const char *shown)
 {
-	_cleanup_(strbuf_fini) struct strbuf record = STRBUF_INIT;
-	const char			    *text;
+	const char *text;
 
 	pthread_mutex_lock(&sink.lock);
+	report_dropped(&terminal_output, to_terminal);
+	report_dropped(&file_output, to_file);
+	report_dropped(&syslog_output, to_syslog);
 	text = sink.opts.json ? exact : shown;
 	if (sink.opts.terminal && !(level == LOG_LEVEL_INFO && sink.opts.quiet_info))
 		to_terminal(level, file, line, text);
 	if (sink.fd >= 0)
 		to_file(level, file, line, text);
-	if (sink.opts.syslog && level <= LOG_LEVEL_INFO) {
-		escape_add(&record, shown);
-		syslog(LOG_DAEMON | syslog_priority(level), "%s", strbuf_str(&record));
-	}
+	if (sink.opts.syslog && level <= LOG_LEVEL_INFO)
+		to_syslog(level, file, line, shown);
 	pthread_mutex_unlock(&sink.lock);
 }
 

@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 
 #include "common/log.h"
+#include "common/log_queue.h"
 #include "common/names.h"
 #include "common/signal_mask.h"
 #include "common/str.h"
@@ -159,6 +160,9 @@ set_up_logging(const struct cfg_server *cfg, const struct ds_globals *g, struct 
 	if (r < 0)
 		return cli_error_set(e, r, "cannot open control_log_file %s: %s",
 				     cfg->control_log_file, strerror(-r));
+	r = log_use_queues();
+	if (r < 0)
+		return cli_error_set(e, r, "cannot start the threads of the log: %s", strerror(-r));
 	if (opts.file != NULL)
 		log_info("%s logging to file %s", program_invocation_name, opts.file);
 	else

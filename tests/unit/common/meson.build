@@ -11,10 +11,12 @@ unit_tests = [
   'fd_io',
   'file_replace',
   'fs',
+  'fs_flush',
   'fs_tree',
   'host_names',
   'hostset',
   'inherit', 'keyval',
+  'io_queue',
   'log',
   'logmask',
   'manual',
@@ -32,4 +34,4 @@ unit_tests = [
   'timestamp',
   'uuid',
 ]
-unit_wraps = {'fs_tree': ['statx']}
+unit_wraps = {'fs_flush': ['fsync'], 'fs_tree': ['statx']}

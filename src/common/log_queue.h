@@ -1,0 +1,8 @@
+/* For a daemon that must go on while its log cannot be written. */
+#pragma once
+
+/*
+ * From now on other threads write the lines, and a caller waits only briefly. Lines for a sink that
+ * hangs are kept up to a limit, and then counted. Call it once, after the last log_configure().
+ */
+int log_use_queues(void);
