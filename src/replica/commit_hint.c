@@ -32,7 +32,7 @@ struct record {
 static int
 open_hint(const char *dir, int flags)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX + sizeof("/metadata.commit")];
 
 	(void)snprintf(path, sizeof(path), "%s/metadata.commit", dir);
 	return open(path, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, REP_FILE_MODE);
@@ -59,18 +59,36 @@ rep_commit_hint_read(const char *dir, struct rep_commit_hint *ret)
 	return 0;
 }
 
-void
-rep_commit_hint_write(const char *dir, int *fd, struct rep_commit_hint hint)
-{
-	struct record r = {.index = htole64(hint.index), .term = htole64(hint.term)};
+struct task {
+	struct record record;
+	char          dir[PATH_MAX];
+};
 
-	memcpy(r.magic, MAGIC, sizeof(r.magic));
-	r.crc = checksum(&r);
-	if (*fd < 0) {
-		*fd = open_hint(dir, O_WRONLY | O_CREAT);
-		if (*fd >= 0)
-			(void)fchmod(*fd, REP_FILE_MODE); /* whatever the umask */
+static int
+write_hint(const void *data)
+{
+	const struct task    *t  = data;
+	_cleanup_(closep) int fd = open_hint(t->dir, O_WRONLY);
+
+	if (fd < 0) {
+		fd = open_hint(t->dir, O_WRONLY | O_CREAT);
+		if (fd >= 0)
+			(void)fchmod(fd, REP_FILE_MODE); /* whatever the umask */
 	}
-	if (*fd < 0 || pwrite(*fd, &r, sizeof(r), 0) < 0)
-		log_trace("cannot write the commit hint in %s: %s", dir, strerror(errno));
+	return fd < 0 || pwrite(fd, &t->record, sizeof(t->record), 0) < 0 ? -errno : 0;
+}
+
+bool
+rep_commit_hint_write(struct rep_gate *gate, const char *dir, struct rep_commit_hint hint)
+{
+	struct task t = {.record = {.index = htole64(hint.index), .term = htole64(hint.term)}};
+	int         r;
+
+	memcpy(t.record.magic, MAGIC, sizeof(t.record.magic));
+	t.record.crc = checksum(&t.record);
+	(void)snprintf(t.dir, sizeof(t.dir), "%s", dir);
+	r = rep_gate_run(gate, write_hint, &t, sizeof(t));
+	if (r < 0 && r != -EBUSY)
+		log_trace("cannot write the commit hint in %s: %s", dir, strerror(-r));
+	return r != -EBUSY;
 }

@@ -3,6 +3,8 @@
 
 #include <stdint.h>
 
+#include "replica/disk_gate.h"
+
 struct rep_commit_hint {
 	uint64_t index;
 	uint64_t term;
@@ -10,5 +12,5 @@ struct rep_commit_hint {
 
 /* -ENOENT: there is none. -EBADMSG: it is damaged. */
 int rep_commit_hint_read(const char *dir, struct rep_commit_hint *ret);
-/* Best effort and not flushed. *fd starts negative and keeps the file open; the caller closes it. */
-void rep_commit_hint_write(const char *dir, int *fd, struct rep_commit_hint hint);
+/* Best effort and not flushed. Returns false if the gate is closed. */
+bool rep_commit_hint_write(struct rep_gate *gate, const char *dir, struct rep_commit_hint hint);

@@ -26,14 +26,14 @@ struct digest {
 };
 
 struct rep_divergence {
-	struct raft_io inner; /* the functions that it wraps */
-	int            hint_fd;
-	uint64_t       committed;     /* highest entry known to be committed */
-	uint64_t       followed_term; /* the last one in which it may have acknowledged entries */
-	uint64_t       next_append;   /* index of the next entry that libraft stores */
-	uint64_t       conflict;      /* lowest committed entry that the leader has contradicted */
-	uint64_t       conflict_term; /* of that leader */
-	struct digest  digests[DIGESTS];
+	struct raft_io         inner;     /* the functions that it wraps */
+	struct rep_commit_hint unwritten; /* index 0: none */
+	uint64_t               committed; /* highest entry known to be committed */
+	uint64_t      followed_term; /* the last one in which it may have acknowledged entries */
+	uint64_t      next_append;   /* index of the next entry that libraft stores */
+	uint64_t      conflict;      /* lowest committed entry that the leader has contradicted */
+	uint64_t      conflict_term; /* of that leader */
+	struct digest digests[DIGESTS];
 };
 
 /* ---- the local log ---- */
@@ -131,7 +131,6 @@ rep_divergence_attach(struct rep_node *n)
 	if (d == NULL)
 		return -ENOMEM;
 	d->inner           = n->rio.io;
-	d->hint_fd         = -EBADF;
 	n->divergence      = d;
 	n->rio.io.load     = load;
 	n->rio.io.truncate = truncate_log;
@@ -142,8 +141,6 @@ rep_divergence_attach(struct rep_node *n)
 void
 rep_divergence_free(struct rep_divergence *d)
 {
-	if (d != NULL)
-		closep(&d->hint_fd);
 	free(d);
 }
 
@@ -169,16 +166,18 @@ rep_divergence_note_commit(struct rep_node *n)
 	struct rep_divergence *d     = n->divergence;
 	uint64_t               index = n->raft.commit_index;
 
-	if (d == NULL || n->starting || n->failed || index <= d->committed)
+	if (d == NULL || n->starting || n->failed ||
+	    (index <= d->committed && d->unwritten.index == 0))
 		return;
 	/* An entry can be committed before it is stored here. The hint must fit either log. */
 	if (index > n->raft.last_stored && term_at(n, index) != term_at(n, n->raft.last_stored))
 		index = n->raft.last_stored;
-	if (index <= d->committed)
-		return;
-	d->committed = index;
-	rep_commit_hint_write(n->dir, &d->hint_fd,
-			      (struct rep_commit_hint){.index = index, .term = term_at(n, index)});
+	if (index > d->committed) {
+		d->committed = index;
+		d->unwritten = (struct rep_commit_hint){.index = index, .term = term_at(n, index)};
+	}
+	if (d->unwritten.index != 0 && rep_commit_hint_write(n->gate, n->dir, d->unwritten))
+		d->unwritten.index = 0;
 }
 
 /* ---- comparison ---- */

@@ -4,6 +4,8 @@
  */
 #include <dirent.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "replica/replica_private.h"
@@ -31,21 +33,43 @@ rep_modes_set(const char *dir)
 	(void)closedir(d); /* opened for reading */
 }
 
+static int
+set_modes(const void *dir)
+{
+	rep_modes_set(dir);
+	return 0;
+}
+
 void
-rep_modes_check(struct rep_modes *m, const char *dir, uint64_t now_ms)
+rep_modes_set_gated(struct rep_gate *gate, const char *dir)
+{
+	(void)rep_gate_run(gate, set_modes, dir, strlen(dir) + 1); /* else the files stay private */
+}
+
+/* A number that changes with the directory. */
+static int
+read_stamp(const void *dir)
 {
 	struct stat st;
-	bool        changed;
+
+	return stat(dir, &st) == 0 ? (int)((st.st_mtim.tv_sec ^ st.st_mtim.tv_nsec) & INT_MAX)
+				   : -errno;
+}
+
+void
+rep_modes_check(struct rep_modes *m, struct rep_gate *gate, const char *dir, uint64_t now_ms)
+{
+	int stamp;
 
 	if (now_ms < m->due_ms)
 		return;
 	m->due_ms = now_ms + CHECK_MS;
-	if (stat(dir, &st) != 0)
+	stamp     = rep_gate_run(gate, read_stamp, dir, strlen(dir) + 1);
+	if (stamp < 0)
 		return;
-	changed = st.st_mtim.tv_sec != m->mtime.tv_sec || st.st_mtim.tv_nsec != m->mtime.tv_nsec;
 	/* Twice for each change: a second file may have followed within one tick of the clock. */
-	if (changed || m->changed)
-		rep_modes_set(dir);
-	m->changed = changed;
-	m->mtime   = st.st_mtim;
+	if (stamp != m->stamp || m->changed)
+		rep_modes_set_gated(gate, dir);
+	m->changed = stamp != m->stamp;
+	m->stamp   = stamp;
 }

@@ -1,9 +1,11 @@
 room_sources = files(
   'batch.c',
+  'commands.c',
   'commit_hint.c',
   'dir.c',
   'dir_scan.c',
   'dir_seed.c',
+  'disk_gate.c',
   'divergence.c',
   'file_modes.c',
   'group.c',

@@ -258,13 +258,32 @@ take_message(struct rep_node *n, struct raft_message *m)
 		rio->recv(&rio->io, &next);
 }
 
+/* What libraft may do to the disk when it gets the message. */
+static enum rep_access
+access_for(const struct rep_node *n, const struct raft_message *m)
+{
+	switch (m->type) {
+	case RAFT_APPEND_ENTRIES:
+		if (m->append_entries.term > n->raft.current_term)
+			return REP_ACCESS_FLUSH;
+		return m->append_entries.n_entries > 0 ? REP_ACCESS_WRITE : REP_ACCESS_NONE;
+	case RAFT_APPEND_ENTRIES_RESULT:
+		return m->append_entries_result.term > n->raft.current_term ? REP_ACCESS_FLUSH
+									    : REP_ACCESS_NONE;
+	case RAFT_REQUEST_VOTE:
+		return m->request_vote.pre_vote ? REP_ACCESS_NONE : REP_ACCESS_FLUSH;
+	default:
+		return REP_ACCESS_FLUSH;
+	}
+}
+
 static void
 on_message(struct raft_io *io, struct raft_message *m)
 {
 	struct rep_node *n       = container_of(container_of(io, struct rep_io, io), struct rep_node, rio);
 	bool             had_log = n->raft.configuration.n > 0;
 
-	if (n->failed || rep_divergence_intercept(n, m)) {
+	if (n->failed || !rep_gate_is_open(n->gate, access_for(n, m)) || rep_divergence_intercept(n, m)) {
 		drop(m);
 		return;
 	}

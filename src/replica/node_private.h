@@ -18,6 +18,8 @@ struct rep_request {
 	void                *arg;
 	uint64_t             server;   /* of a change: whom to make a voter next; 0: nothing */
 	uint64_t             begun_ms; /* on the node's own clock */
+	struct raft_buffer   command;  /* until libraft has it; empty for a barrier */
+	struct rep_request  *next_held;
 	struct rep_request  *next;
 	struct rep_request **link;
 };
@@ -42,6 +44,8 @@ struct rep_node {
 	struct rep_links   *links;
 	struct rep_io       rio;
 	struct rep_modes    modes;
+	struct rep_gate    *gate; /* NULL with a host */
+	struct rep_request *held; /* while the gate is closed; the oldest first */
 	struct rep_divergence *divergence; /* NULL: the leader is not checked */
 	uint64_t            lost_first, lost_last; /* for on_diverged; 0: it is not due */
 	struct raft_fsm     fsm;
@@ -83,6 +87,12 @@ const struct raft_server *rep_find_server(const struct rep_node *n, uint64_t id)
 int rep_may_submit(const struct rep_node *n);
 /* Stops the replica at once; on_diverged follows when libraft has closed. */
 void rep_node_diverge(struct rep_node *n, uint64_t first, uint64_t last);
+
+/* ---- commands.c ---- */
+/* After the commit of q: extends the time in which nobody else can lead. */
+void rep_confirm(struct rep_node *n, const struct rep_request *q);
+/* In a round of the loop: submits the held requests, or cancels them if the leadership has ended. */
+void rep_release_held(struct rep_node *n);
 
 /* ---- messages.c ---- */
 /* Before raft_start(): messages of other replicas pass through here. */

@@ -67,6 +67,7 @@ rep_request_free(struct rep_request *q)
 	*q->link = q->next;
 	if (q->next != NULL)
 		q->next->link = q->link;
+	raft_free(q->command.base);
 	free(q);
 }
 
@@ -117,17 +118,6 @@ static unsigned
 heartbeat_ms(const struct rep_node *n)
 {
 	return n->opts.heartbeat_ms != 0 ? n->opts.heartbeat_ms : DEFAULT_HEARTBEAT_MS;
-}
-
-/*
- * An entry was committed: a majority has heard of this leader since the request began, and votes for no
- * other within the election timeout. Half of it leaves room for clocks.
- */
-static void
-confirm(struct rep_node *n, const struct rep_request *q)
-{
-	if (n->raft.transfer == NULL)
-		n->confirmed_ms = MAX(n->confirmed_ms, q->begun_ms + rep_election_ms(n) / 2);
 }
 
 static void
@@ -270,7 +260,7 @@ on_own_barrier(struct raft_barrier *req, int status)
 	struct rep_node    *n = q->n;
 
 	if (status == 0)
-		confirm(n, q);
+		rep_confirm(n, q);
 	rep_request_free(q);
 	n->electing = false;
 	if (status != 0 || n->closing || n->failed || raft_state(&n->raft) != RAFT_LEADER)
@@ -309,6 +299,7 @@ lose_leadership(struct rep_node *n)
 	/* libraft would refuse the barrier of the next election, or abort. */
 	raft_set_capacity_threshold(&n->raft, 0);
 	n->opts.on_leadership(false, n->opts.arg);
+	rep_release_held(n);
 }
 
 static void start_closing(struct rep_node *n);
@@ -345,8 +336,8 @@ look(void *arg)
 	rep_divergence_note_commit(n);
 	if (n->opts.host != NULL)
 		rep_seat_finish_requests(&n->raft);
-	else
-		rep_modes_check(&n->modes, n->dir, rep_clock_ms());
+	else if (rep_gate_is_open(n->gate, REP_ACCESS_NONE))
+		rep_modes_check(&n->modes, n->gate, n->dir, rep_clock_ms());
 	if (n->rio.waits && raft_last_applied(&n->raft) > 0) {
 		rep_guard_waits_no_more(n->dir);
 		n->rio.waits = false;
@@ -368,6 +359,7 @@ look(void *arg)
 		lose_leadership(n); /* lost and won again within one round */
 	if (n->leader_term == 0 && !n->electing && !n->closing)
 		start_election_barrier(n);
+	rep_release_held(n);
 	rep_tell_lost(n);
 }
 
@@ -382,6 +374,7 @@ on_round(uv_prepare_t *watch)
 static void
 node_free(struct rep_node *n)
 {
+	(void)rep_gate_free(n->gate);
 	rep_unlockp(&n->lock);
 	rep_links_release(n->links);
 	rep_divergence_free(n->divergence);
@@ -428,7 +421,8 @@ on_raft_closed(struct raft *r)
 
 	close_io(n);
 	if (n->opts.host == NULL)
-		rep_modes_set(n->dir);
+		rep_modes_set_gated(n->gate, n->dir);
+	n->held = NULL;
 	while (n->requests != NULL) /* libraft has answered all it will answer */
 		rep_request_finish(n->requests, -ECANCELED, NULL);
 	n->raft_closed = true;
@@ -505,6 +499,8 @@ open_files(struct rep_node *n, struct fault *f)
 		r = check_dir(n, f);
 	if (r == 0)
 		r = rep_guard_ensure(n->dir);
+	if (r == 0)
+		r = rep_gate_new(n->dir, &n->gate);
 	if (r < 0)
 		return r;
 	rv = raft_uv_init(&n->rio.io, loop_uv(n->l), n->dir, rep_links_uv(n->links));
@@ -654,83 +650,6 @@ rep_node_close(struct rep_node *n, loop_fn done, void *arg)
 		q->cb = NULL; /* libraft's own answer goes nowhere */
 		cb(-ECANCELED, NULL, q->arg);
 	}
-}
-
-/* ---- commands ---- */
-
-static void
-on_applied(struct raft_apply *req, int status, void *result)
-{
-	struct rep_request *q = container_of(req, struct rep_request, raft.apply);
-
-	if (status == 0)
-		confirm(q->n, q);
-	rep_request_finish(q, rep_errno(q->n, status), result);
-}
-
-static void
-on_barrier(struct raft_barrier *req, int status)
-{
-	struct rep_request *q = container_of(req, struct rep_request, raft.barrier);
-
-	if (status == 0)
-		confirm(q->n, q);
-	rep_request_finish(q, rep_errno(q->n, status), NULL);
-}
-
-int
-rep_may_submit(const struct rep_node *n)
-{
-	if (n->closing || n->failed)
-		return -ESHUTDOWN;
-	return n->leader_term != 0 ? 0 : -EAGAIN;
-}
-
-int
-rep_node_apply(struct rep_node *n, const void *cmd, size_t len, rep_apply_cb cb, void *arg)
-{
-	struct raft_buffer  buf = {.len = rep_command_size(len)};
-	struct rep_request *q;
-	int                 r = rep_may_submit(n);
-
-	if (r < 0)
-		return r;
-	if (len > REP_COMMAND_MAX)
-		return -E2BIG;
-	buf.base = raft_malloc(buf.len);
-	q        = rep_request_new(n, cb, arg);
-	if (buf.base == NULL || q == NULL) {
-		raft_free(buf.base);
-		if (q != NULL)
-			rep_request_free(q);
-		return -ENOMEM;
-	}
-	rep_command_pack(buf.base, cmd, len);
-	r = raft_apply(&n->raft, &q->raft.apply, &buf, 1, on_applied);
-	if (r == 0)
-		return 0;
-	rep_request_free(q);
-	if (r == RAFT_NOTLEADER || r == RAFT_NOSPACE)
-		raft_free(buf.base); /* after any other error libraft has freed it */
-	return rep_errno(n, r);
-}
-
-int
-rep_node_barrier(struct rep_node *n, rep_apply_cb cb, void *arg)
-{
-	struct rep_request *q;
-	int                 r = rep_may_submit(n);
-
-	if (r < 0)
-		return r;
-	q = rep_request_new(n, cb, arg);
-	if (q == NULL)
-		return -ENOMEM;
-	r = raft_barrier(&n->raft, &q->raft.barrier, on_barrier);
-	if (r == 0)
-		return 0;
-	rep_request_free(q);
-	return rep_errno(n, r);
 }
 
 /* ---- looking at it ---- */

@@ -6,6 +6,7 @@
 #include <raft.h>
 #include <raft/uv.h>
 
+#include "replica/disk_gate.h"
 #include "replica/replica.h"
 
 #define REP_SEGMENT_BYTES MIB /* prepared ahead; two of them, and the one in use */
@@ -132,14 +133,16 @@ int rep_guard_check(const char *dir, const uint8_t content[REP_METADATA_BYTES]);
 
 struct rep_modes {
 	uint64_t        due_ms;
-	struct timespec mtime; /* of the directory at the last check */
+	int             stamp; /* of the directory at the last check */
 	bool            changed;
 };
 
 /* Gives REP_FILE_MODE to the files that libraft has created in dir. */
 void rep_modes_set(const char *dir);
 /* The same if dir has changed; cheap enough for every round of the loop. */
-void rep_modes_check(struct rep_modes *m, const char *dir, uint64_t now_ms);
+void rep_modes_check(struct rep_modes *m, struct rep_gate *gate, const char *dir, uint64_t now_ms);
+/* rep_modes_set() from the loop. */
+void rep_modes_set_gated(struct rep_gate *gate, const char *dir);
 
 /* ---- links ---- */
 struct rep_links;

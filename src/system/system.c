@@ -16,6 +16,7 @@
 #include "common/str.h"
 #include "common/version.h"
 
+#include "replica/disk_gate.h"
 #include "replica/progress.h"
 #include "replica/upstream_files.h"
 #include "system/db_private.h"
@@ -357,16 +358,23 @@ sys_db_submit_take(struct sys_db *db, struct sys_op *op)
 	return 0;
 }
 
+static int
+check_space(const void *dir)
+{
+	struct statvfs vfs;
+
+	return statvfs(dir, &vfs) == 0 && (uint64_t)vfs.f_bavail * vfs.f_frsize < MIB ? -ENOSPC : 0;
+}
+
 static void
 on_stall(struct loop_timer *timer, void *arg)
 {
 	struct sys_db *db = arg;
 	struct fault   f  = FAULT_INIT;
-	struct statvfs vfs;
 	int            err = -ETIMEDOUT;
 
 	(void)timer;
-	if (statvfs(db->dir, &vfs) == 0 && (uint64_t)vfs.f_bavail * vfs.f_frsize < MIB) {
+	if (rep_node_run_on_disk(db->node, check_space) == -ENOSPC) {
 		err = why(db, -ENOSPC, &f);
 	} else if (others_are_full(db, &f)) {
 		err = -ENOSPC; /* libraft counts the reserve of a replica that is down */

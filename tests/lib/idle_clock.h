@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
@@ -42,4 +43,12 @@ IDLE_CLOCK_EXPORT int
 epoll_wait(int epfd, struct epoll_event *events, int maxevents, int timeout)
 {
 	return epoll_pwait(epfd, events, maxevents, timeout, NULL);
+}
+
+/* The clock stands still while the loop waits for another thread. */
+IDLE_CLOCK_EXPORT int
+pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *mutex, clockid_t clock_id,
+		       const struct timespec *abstime)
+{
+	return pthread_cond_wait(cond, mutex);
 }
