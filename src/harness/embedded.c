@@ -51,11 +51,15 @@ har_embedded_is_marked(const char *path)
 	return path != NULL && file_starts_with(path, ENGINE_SYSDB_MAGIC);
 }
 
+/* Requests ask this, and must not wait for the disk. It cannot change while the engine runs. */
 bool
 har_embedded_owns_storage(const struct har_instance *i)
 {
-	_cleanup_(freep) char *path = har_embedded_mark_path(i);
+	_cleanup_(freep) char *path = NULL;
 
+	if (i->state == HAR_STATE_READY)
+		return i->is_embedded;
+	path = har_embedded_mark_path(i);
 	return har_embedded_is_marked(path);
 }
 

@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 
 #include "common/inherit.h"
+#include "harness/embedded.h"
 #include "harness/harness_private.h"
 #include "loop/adopt.h"
 
@@ -283,8 +284,9 @@ har_instance_restore(struct har_instance *i, const Handover__Engine *saved, stru
 		return fault_plain(f, r, "engine %u (pid %d) cannot be taken over: %s", i->idx,
 				   saved->process->pid, strerror(-r));
 	har_faults_examine(i);
-	i->was_ready = saved->phase == HANDOVER__ENGINE__PHASE__READY;
-	i->state     = i->was_ready ? HAR_STATE_READY : HAR_STATE_JOINING;
+	i->is_embedded = har_embedded_owns_storage(i);
+	i->was_ready   = saved->phase == HANDOVER__ENGINE__PHASE__READY;
+	i->state       = i->was_ready ? HAR_STATE_READY : HAR_STATE_JOINING;
 	return 0;
 }
 

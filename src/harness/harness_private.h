@@ -62,6 +62,7 @@ struct har_instance {
 	struct har_set_up     *set_up; /* of this process, set_up.c */
 	struct rank_key        rank_key; /* see har_embedded_set_key() */
 	uint64_t               last_start; /* see har_embedded_set_last_start() */
+	bool                   is_embedded; /* while it is ready: har_embedded_owns_storage() */
 	struct start_history   starts;
 	struct har_join_result joined;
 	struct har_faults      faults;
@@ -158,6 +159,7 @@ struct har_work {
 	unsigned                idx;
 	char                   *superblock_path;
 	char                   *system;
+	char                   *socket_dir;
 	char                   *fault_domain;
 	struct har_superblock   sb; /* in and out */
 	bool                    has_superblock;

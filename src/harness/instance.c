@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "common/corrections_report.h"
+#include "common/io_queue.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
@@ -108,6 +109,14 @@ end_stopping(struct har_instance *i)
 	start_if_wanted(i);
 }
 
+#define UNLINK_WAIT_MS 500
+
+static int
+unlink_path(const void *path)
+{
+	return unlink(path) == 0 ? 0 : -errno;
+}
+
 /* The engine leaves its listener behind; only a file in our own socket directory is removed. */
 static void
 remove_socket(struct har_instance *i)
@@ -119,7 +128,8 @@ remove_socket(struct har_instance *i)
 	if (path == NULL || strncmp(path, dir, len) != 0 || path[len] != '/' ||
 	    strchr(path + len + 1, '/') != NULL)
 		return;
-	(void)unlink(path); /* the engine may have removed it itself */
+	/* the engine may have removed it itself */
+	(void)io_queue_run_once(unlink_path, path, strlen(path) + 1, UNLINK_WAIT_MS);
 }
 
 static void
@@ -447,8 +457,9 @@ become_ready(struct har_instance *i)
 {
 	const struct har_callbacks *cb = &i->h->opts.cb;
 
-	i->replace   = false;
-	i->was_ready = true;
+	i->replace     = false;
+	i->was_ready   = true;
+	i->is_embedded = har_embedded_owns_storage(i);
 	set_state(i, HAR_STATE_READY);
 	if (cb->on_ready != NULL)
 		cb->on_ready(i, cb->arg);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/advice.h"
+#include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
@@ -21,6 +22,7 @@ static void
 work_free(struct har_work *w)
 {
 	free(w->superblock_path);
+	free(w->socket_dir);
 	free(w->system);
 	free(w->fault_domain);
 	free(w);
@@ -89,6 +91,8 @@ run_prepare(struct har_work *w)
 {
 	int r;
 
+	/* The launch writes there on the loop. If that would hang, this thread waits instead. */
+	(void)fs_check_failed(w->socket_dir);
 	clean_up(w);
 	r = stor_engine_mount(w->storage, w->idx, &w->f);
 	if (r == 0)
@@ -185,11 +189,12 @@ har_work_start(struct har_instance *i, enum work_kind kind,
 	w->storage         = h->opts.storage;
 	w->idx             = i->idx;
 	w->superblock_path = strdup(i->superblock_path);
+	w->socket_dir      = strdup(h->opts.cfg->socket_dir);
 	w->system          = strdup(h->opts.cfg->name);
 	w->fault_domain    = strdup(h->fault_domain);
 	w->sb              = i->sb;
 	w->done            = done;
-	if (w->superblock_path == NULL || w->system == NULL || w->fault_domain == NULL) {
+	if (w->superblock_path == NULL || w->socket_dir == NULL || w->system == NULL || w->fault_domain == NULL) {
 		work_free(w);
 		return -ENOMEM;
 	}

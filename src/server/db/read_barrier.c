@@ -21,7 +21,7 @@
 /* A gRPC call, or else a callback. */
 struct deferred_read {
 	struct rpc_call *call;
-	loop_fn          fn;
+	srv_caught_up_fn fn;
 	void            *arg;
 };
 
@@ -114,7 +114,7 @@ finish_batch(struct srv_read_barrier *b, bool redirect)
 		struct deferred_read read = b->calls.v[0];
 
 		if (read.call == NULL)
-			read.fn(read.arg);
+			read.fn(!redirect && !str_empty(leader), read.arg);
 		else if (redirect)
 			rpc_call_fail(read.call, &status);
 		else
@@ -222,7 +222,7 @@ srv_db_defer_read(struct srv_db *s, struct rpc_call *call)
 }
 
 bool
-srv_db_catch_up(struct srv_db *s, loop_fn fn, void *arg)
+srv_db_catch_up(struct srv_db *s, srv_caught_up_fn fn, void *arg)
 {
 	return defer(s, (struct deferred_read){.fn = fn, .arg = arg});
 }

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/names.h"
 #include "drpc/hold.h"
+#include "harness/embedded.h"
 #include "server/pools/pool_private.h"
 #include "shared/check_engine.pb-c.h"
 #include "srv/srv.pb-c.h"
@@ -21,7 +22,9 @@ all_pools(const struct srv_pools *s)
 
 /* ---- where a pool's service is ---- */
 
-typedef void (*lookup_fn)(struct srv_pools *s, struct drpc_call *call, bool final);
+enum attempt { FIRST, CAUGHT_UP, STILL_BEHIND };
+
+typedef void (*lookup_fn)(struct srv_pools *s, struct drpc_call *call, enum attempt attempt);
 
 struct lookup {
 	struct srv_pools *s;
@@ -30,18 +33,29 @@ struct lookup {
 };
 
 static void
-repeat_lookup(void *arg)
+repeat_lookup(bool is_current, void *arg)
 {
 	struct lookup *l = arg;
 
-	l->fn(l->s, l->call, true);
+	l->fn(l->s, l->call, is_current ? CAUGHT_UP : STILL_BEHIND);
 	free(l);
 }
 
 /*
- * A follower may not have applied the pool's creation yet. Returns whether fn runs again later. If not,
- * the answer is DER_NONEXIST, on which libdaos asks another replica.
+ * A replica with a closed or outdated database cannot tell. libdaos asks another replica only after
+ * DER_NONEXIST, and the embedded engine's client only after other errors.
  */
+static int32_t
+not_found(const struct srv_pools *s, enum attempt attempt)
+{
+	const struct har_instance *engine = srv_ready_engine(s);
+
+	if (attempt == CAUGHT_UP || !srv_db_is_replica(s->database) || srv_db_if_leading(s->database) != NULL)
+		return -DER_NONEXIST;
+	return engine != NULL && har_embedded_owns_storage(engine) ? -DER_AGAIN : -DER_NONEXIST;
+}
+
+/* A follower may not have applied the pool's creation yet. Returns whether fn runs again later. */
 static bool
 defer_lookup(struct srv_pools *s, struct drpc_call *call, lookup_fn fn)
 {
@@ -57,7 +71,7 @@ defer_lookup(struct srv_pools *s, struct drpc_call *call, lookup_fn fn)
 }
 
 static void
-find_by_uuid(struct srv_pools *s, struct drpc_call *call, bool final)
+find_by_uuid(struct srv_pools *s, struct drpc_call *call, enum attempt attempt)
 {
 	struct sys_pools    all  = all_pools(s);
 	Srv__GetPoolSvcResp resp = SRV__GET_POOL_SVC_RESP__INIT;
@@ -73,19 +87,19 @@ find_by_uuid(struct srv_pools *s, struct drpc_call *call, bool final)
 	} else {
 		p = sys_pools_by_uuid(&all, &uuid);
 		if (p == NULL || p->state != SYS_POOL_READY) {
-			resp.status = -DER_NONEXIST;
+			resp.status = not_found(s, attempt);
 		} else {
 			resp.svcreps   = p->replicas;
 			resp.n_svcreps = p->n_replicas;
 		}
-		if (resp.status == 0 || final || !defer_lookup(s, call, find_by_uuid))
+		if (resp.status == 0 || attempt != FIRST || !defer_lookup(s, call, find_by_uuid))
 			drpc_call_reply(call, &resp.base);
 	}
 	srv__get_pool_svc_req__free_unpacked(req, NULL);
 }
 
 static void
-find_by_label(struct srv_pools *s, struct drpc_call *call, bool final)
+find_by_label(struct srv_pools *s, struct drpc_call *call, enum attempt attempt)
 {
 	struct sys_pools         all  = all_pools(s);
 	Srv__PoolFindByLabelResp resp = SRV__POOL_FIND_BY_LABEL_RESP__INIT;
@@ -97,13 +111,13 @@ find_by_label(struct srv_pools *s, struct drpc_call *call, bool final)
 		return;
 	p = sys_pools_by_label(&all, req->label);
 	if (p == NULL || p->state != SYS_POOL_READY) {
-		resp.status = -DER_NONEXIST;
+		resp.status = not_found(s, attempt);
 	} else {
 		resp.uuid      = (char *)(uintptr_t)p->uuid.s;
 		resp.svcreps   = p->replicas;
 		resp.n_svcreps = p->n_replicas;
 	}
-	if (resp.status == 0 || final || !defer_lookup(s, call, find_by_label))
+	if (resp.status == 0 || attempt != FIRST || !defer_lookup(s, call, find_by_label))
 		drpc_call_reply(call, &resp.base);
 	srv__pool_find_by_label_req__free_unpacked(req, NULL);
 }
@@ -111,13 +125,13 @@ find_by_label(struct srv_pools *s, struct drpc_call *call, bool final)
 void
 srv_upcall_get_pool_svc(struct drpc_call *call, void *arg)
 {
-	find_by_uuid(arg, call, false);
+	find_by_uuid(arg, call, FIRST);
 }
 
 void
 srv_upcall_find_label(struct drpc_call *call, void *arg)
 {
-	find_by_label(arg, call, false);
+	find_by_label(arg, call, FIRST);
 }
 
 /* ---- lists ---- */
