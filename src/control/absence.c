@@ -46,6 +46,22 @@ add_ranks(const struct rank_set *ranks, struct strbuf *out)
 			    one ? "rank" : "ranks", text, one ? "does" : "do");
 }
 
+static void
+add_first_disk(const Health__SystemFacts *facts, struct strbuf *out)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__HostFacts *host = facts->hosts[i]->facts;
+
+		for (size_t k = 0; host != NULL && k < host->n_failures; k++) {
+			if (host->failures[k]->kind != HEALTH__SERVER_FAILURE__KIND__DISK)
+				continue;
+			strbuf_addf(out, "%s%s: %s", out->len > 0 ? "; " : "",
+				    facts->hosts[i]->address, host->failures[k]->text);
+			return;
+		}
+	}
+}
+
 void
 ctl_absence_describe(const Health__SystemFacts *facts, enum ctl_absence_scope scope,
 		     struct strbuf *out)
@@ -72,6 +88,7 @@ ctl_absence_describe(const Health__SystemFacts *facts, enum ctl_absence_scope sc
 	if (r == 0) {
 		add_servers(hosts, &unreachable, out);
 		add_ranks(&down, out);
+		add_first_disk(facts, out);
 	}
 	hostset_free(hosts);
 }

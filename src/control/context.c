@@ -22,6 +22,7 @@
 #define SILENT_MS        2000 /* then a host that does not connect is named in the progress */
 #define SLOW_MS          11000
 #define SILENT_CHECK_MS  500
+#define DISK_CHECK_MS    5000
 
 /* The summary without its own `failed to load config from FILE: `, which the caller says in other words. */
 static const char *
@@ -485,19 +486,45 @@ wait_for_replicas(struct daosctl *c, struct hosts_wait *w, const char *const *ho
 	return w->done;
 }
 
+/* Asks the hosts that have not answered whether a file system holds them up. */
 static void
-wait_naming_silent_hosts(struct daosctl *c, const struct ctl_fanout *fanout, const bool *done)
+find_hung_disk(struct daosctl *c, const struct hosts_wait *w, const char *const *hosts, size_t n,
+	       char text[CTL_DISK_TEXT_SIZE])
 {
-	uint64_t begin_ms = loop_now_ms(c->loop);
+	struct ctl_survey_opts opts = {.question = CTL_ASK_STATUS, .limit_ms = SILENT_MS};
+	struct ctl_survey     *s;
+
+	if (ctl_survey_new(c->client, &opts, &s) < 0)
+		return;
+	for (size_t i = 0; i < n; i++)
+		if (!w->answered[i])
+			ctl_survey_ask(ctl_survey_add(s, hosts != NULL ? hosts[i] : ctl_client_host(c->client, i)));
+	while (!s->done && !w->done)
+		(void)loop_run_once(c->loop, true);
+	ctl_diagnose_disks(s, text);
+	ctl_survey_free(s);
+}
+
+/* fanout is NULL for a scan, which gives up on silent hosts. Without hosts, the client's are meant. */
+static void
+wait_naming_causes(struct daosctl *c, const struct ctl_fanout *fanout, const struct hosts_wait *w,
+		   const char *const *hosts, size_t n)
+{
+	uint64_t check_ms                 = w->begin_ms + DISK_CHECK_MS;
+	char     disk[CTL_DISK_TEXT_SIZE] = "";
 
 	ctl_progress_begin(c);
-	while (!ctl_run_for(c, SILENT_CHECK_MS, done)) {
-		_cleanup_(freep) char *hosts = ctl_fanout_silent_hosts(fanout, SILENT_MS);
+	while (!ctl_run_for(c, SILENT_CHECK_MS, &w->done)) {
+		_cleanup_(freep) char *silent = fanout != NULL ? ctl_fanout_silent_hosts(fanout, SILENT_MS) : NULL;
 		_cleanup_(freep) char *text =
-		    hosts != NULL ? str_format("no answer from %.400s", hosts) : NULL;
-		bool is_slow = loop_now_ms(c->loop) - begin_ms >= SLOW_MS;
+		    silent != NULL ? str_format("no answer from %.400s", silent) : NULL;
+		bool is_slow = fanout != NULL && loop_now_ms(c->loop) - w->begin_ms >= SLOW_MS;
 
-		ctl_progress_set(c, text == NULL && is_slow ? c->slow_cause : text);
+		ctl_progress_set(c, text ?: disk[0] != '\0' ? disk : is_slow ? c->slow_cause : NULL);
+		if (text == NULL && c->progress != NULL && loop_now_ms(c->loop) >= check_ms) {
+			find_hung_disk(c, w, hosts, n, disk);
+			check_ms = loop_now_ms(c->loop) + DISK_CHECK_MS;
+		}
 	}
 	ctl_progress_end(c);
 }
@@ -562,10 +589,8 @@ ask_hosts(struct daosctl *c, uint64_t limit_ms, bool replicas, const char *metho
 		ctl_error_from_fault(e, &f);
 		return r;
 	}
-	if (is_scan) {
-		ctl_wait(c, &w.done);
-	} else if (!replicas) {
-		wait_naming_silent_hosts(c, fanout, &w.done);
+	if (is_scan || !replicas) {
+		wait_naming_causes(c, is_scan ? NULL : fanout, &w, n_hosts > 0 ? hosts : NULL, n);
 	} else if (!wait_for_replicas(c, &w, hosts, n)) {
 		ctl_fanout_cancel(fanout);
 		time_out_unanswered(&w, method, hosts, n);

@@ -227,6 +227,16 @@ ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_di
 	    leader);
 }
 
+void
+ctl_diagnose_disks(const struct ctl_survey *s, char text[CTL_DISK_TEXT_SIZE])
+{
+	text[0] = '\0';
+	for (size_t i = 0; i < s->hosts.n && text[0] == '\0'; i++)
+		if (!str_empty(s->hosts.v[i]->disk_failure))
+			(void)snprintf(text, CTL_DISK_TEXT_SIZE, "%.100s: %.400s",
+				       s->hosts.v[i]->host, s->hosts.v[i]->disk_failure);
+}
+
 /* A short wait alone would report a busy replica as down, so the leader is a second source. */
 bool
 ctl_replica_is_hung(const struct ctl_survey *s, const struct ctl_host_state *replica)

@@ -3,6 +3,8 @@
 
 #include "control/survey.h"
 
+#define CTL_DISK_TEXT_SIZE 512
+
 /* What a request is waiting for. */
 enum ctl_need {
 	CTL_NEED_LEADER,
@@ -28,5 +30,7 @@ const struct ctl_host_state *ctl_best_informed_host(const struct ctl_survey *s);
 void ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosis *ret);
 /* For a healthy service: changes *ret if the leader that a replica pointed to cannot be reached. */
 void ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_diagnosis *ret);
+/* Names the first host with a file system that hangs or fails. The text is empty if there is none. */
+void ctl_diagnose_disks(const struct ctl_survey *s, char text[CTL_DISK_TEXT_SIZE]);
 /* Whether a replica has ignored the survey, and the leader's heartbeats too. */
 bool ctl_replica_is_hung(const struct ctl_survey *s, const struct ctl_host_state *replica);

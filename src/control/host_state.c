@@ -177,6 +177,7 @@ ctl_host_read_status(struct ctl_host_state *h, const struct ctl_host_reply *r)
 	h->address       = ctl_arena_text(h->memory, m->address);
 	h->db            = states[m->database->state];
 	h->db_cause      = ctl_arena_text(h->memory, m->database->cause);
+	h->disk_failure  = ctl_arena_text(h->memory, m->disk_failure);
 	h->is_superseded = m->database->deserted;
 	h->is_leader     = m->database->is_leader;
 	h->leader_age_ms = m->database->leader_age_ms;

@@ -64,12 +64,18 @@ static void
 report(void *arg)
 {
 	struct ctl_monitor *m = arg;
-	char                text[sizeof(m->trouble) + sizeof(m->absence.text) + 2];
+	char                text[sizeof(m->trouble) + sizeof(m->absence.text) + sizeof(m->disk)];
 
 	if (m->diagnosis.outlook == CTL_OUTLOOK_NO_QUORUM && m->needs_quorum) {
 		ctl_progress_set(m->context, NULL); /* the error will say it */
 	} else if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY) {
-		ctl_progress_set(m->context, m->diagnosis.text);
+		(void)marks_snprintf(text, sizeof(text), "%s%s%s", m->disk,
+				     m->disk[0] != '\0' ? "; " : "", m->diagnosis.text);
+		ctl_progress_set(m->context, text);
+	} else if (m->disk[0] != '\0' && m->absence.text[0] == '\0') {
+		(void)marks_snprintf(text, sizeof(text), "%s%s%s", m->disk,
+				     m->trouble[0] != '\0' ? "; " : "", m->trouble);
+		ctl_progress_set(m->context, text);
 	} else if (m->pool_is_busy && m->absence.text[0] != '\0') {
 		ctl_progress_set(m->context, m->absence.text);
 	} else {
@@ -134,6 +140,7 @@ apply_survey(struct ctl_monitor *m, const struct ctl_survey *survey)
 	bool had_cause = m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY;
 	bool searching = m->call != NULL && !m->reached_service;
 
+	ctl_diagnose_disks(survey, m->disk);
 	ctl_diagnose(survey, m->need, &m->diagnosis);
 	if (m->diagnosis.outlook == CTL_OUTLOOK_HEALTHY)
 		ctl_diagnose_route(survey, m->leader, &m->diagnosis);

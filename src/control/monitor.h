@@ -20,6 +20,7 @@ struct ctl_monitor {
 	char                 host[272];     /* the latest that answered */
 	char                 leader[272];   /* to which it pointed, if it did */
 	char                 trouble[1024]; /* the failure that is waited out */
+	char                 disk[CTL_DISK_TEXT_SIZE];
 	struct ctl_diagnosis diagnosis;
 	struct ctl_absence   absence;
 };

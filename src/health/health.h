@@ -77,6 +77,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_REBUILDING, WARN)                                                                   \
 	X(POOL_NEARLY_FULL, WARN)                                                                  \
 	X(POOL_NOT_READY, WARN)                                                                    \
+	X(POOL_CLEANUP_FULL, WARN)                                                                 \
 	X(POOL_UNLISTED, WARN)                                                                     \
 	X(CERT_EXPIRING, WARN)                                                                     \
 	X(CERT_CA_MIXED, WARN)                                                                     \

@@ -8,6 +8,7 @@
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
 #include "server/engines/engines.h"
+#include "server/host/failures.h"
 
 static Health__Engine__State
 engine_state(const struct srv_ctl *s, unsigned index)
@@ -126,6 +127,8 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 	resp.n_replicas = n_voters > 0 ? n_voters : s->host->net.replicas.n;
 	resp.database   = &db;
 	resp.engines    = engine_list;
+
+	resp.disk_failure = TEXT(srv_failure_text(SRV_FAILURE_DISK));
 	fn(&resp, arg);
 }
 

@@ -81,9 +81,14 @@ static const char *
 find_obstacle(const struct srv_reexec *x)
 {
 	const struct srv_modules *m = x->deps.modules;
-	static char               buf[64];
+	static char               buf[sizeof(x->obstacle)];
+	const char               *slow = srv_health_slow_path(m->health);
 	const char               *activity;
 
+	if (slow != NULL) { /* an exec waits for all threads */
+		(void)snprintf(buf, sizeof(buf), "the file system of %.100s does not answer", slow);
+		return buf;
+	}
 	if (srv_ctl_is_formatting(m->ctl))
 		return "storage is being formatted";
 	activity = engine_activity(x, buf, sizeof(buf));

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/fs.h"
+#include "common/fs_probe.h"
 #include "common/inherit.h"
 #include "common/log.h"
 #include "common/service_notify.h"
@@ -216,17 +217,41 @@ reload_certificates(struct srv_server *s)
 				fault_format(&f, text, sizeof(text)));
 		return;
 	}
-	sec_log_client_expiry(&s->host.cfg->transport_config);
 	log_info("certificates reloaded");
+}
+
+/* On a worker, so that the reload waits for a file system that hangs and the loop does not. */
+static void
+await_certificate_files(void *arg)
+{
+	const struct cfg_transport *t = &((struct srv_server *)arg)->host.cfg->transport_config;
+
+	(void)fs_probe_read(t->ca_cert); /* the reload reports errors */
+	(void)fs_probe_read(t->cert);
+	(void)fs_probe_read(t->key);
+	sec_log_client_expiry(t);
+}
+
+static void
+on_certificate_files(void *arg)
+{
+	struct srv_server *s = arg;
+
+	if (!s->host.stopping)
+		reload_certificates(s);
 }
 
 static void
 on_hangup(int signum, void *arg)
 {
+	struct srv_server *s = arg;
+
 	srv_failure_clear(SRV_FAILURE_LOG_FILE);
 	if (log_reopen() < 0)
 		srv_failure_log(SRV_FAILURE_LOG_FILE, "the log file could not be opened again");
-	reload_certificates(arg);
+	if (s->tls != NULL && !s->host.stopping &&
+	    loop_work_submit(s->host.loop, await_certificate_files, on_certificate_files, s) < 0)
+		reload_certificates(s);
 }
 
 /* ---- start ---- */

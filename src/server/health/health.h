@@ -67,6 +67,9 @@ int srv_health_read(struct srv_health *s, srv_health_fn fn, void *arg);
 typedef void (*srv_health_facts_fn)(const Health__SystemFacts *facts, void *arg);
 int srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg);
 
+/* A path whose file system has kept a thread waiting for a second or more, or NULL. */
+const char *srv_health_slow_path(const struct srv_health *s);
+
 /* Calls fn for the server, CA and client certificate of this host that expire first. No I/O. */
 typedef void (*srv_health_cert_fn)(const Health__Certificate *cert, void *arg);
 void srv_health_certificates(struct srv_health *s, srv_health_cert_fn fn, void *arg);

@@ -12,6 +12,7 @@
 #include "server/db/db.h"
 #include "server/discovery/discovery.h"
 #include "server/events/events.h"
+#include "server/health/disks.h"
 #include "server/health/health.h"
 #include "server/host/host.h"
 #include "server/poolhistory/poolhistory.h"
@@ -132,6 +133,7 @@ struct srv_health {
 	struct srv_engine_silence silences[HAR_INSTANCES_MAX];
 	struct srv_client_certs   client_certs;
 	bool                      scanning;
+	struct srv_disks         *disks;
 
 	/* hosts.c, pools.c */
 	VEC(struct srv_health_host *) hosts;        /* by address */

@@ -140,7 +140,7 @@ add_trust(const struct srv_health *s, Health__HostFacts *facts)
 }
 
 static void
-add_copy(const struct srv_health *s, struct sys_db *db, struct host_message *m)
+add_copy(const struct srv_health *s, struct sys_db *db, bool disk_answers, struct host_message *m)
 {
 	struct rep_info info;
 
@@ -153,7 +153,7 @@ add_copy(const struct srv_health *s, struct sys_db *db, struct host_message *m)
 	if (sys_db_checksum(db, &m->copy.checksum) == 0)
 		m->copy.checksum_kind = sys_db_checksum_kind();
 	m->copy.has_space_figures =
-	    sys_db_space(db, &m->copy.free_bytes, &m->copy.reserve_bytes) == 0;
+	    disk_answers && sys_db_space(db, &m->copy.free_bytes, &m->copy.reserve_bytes) == 0;
 	m->copy.silent_replicas   = (char **)(uintptr_t)m->silent_replicas;
 	m->copy.n_silent_replicas = srv_db_silent_replicas(s->deps.database, m->silent_replicas,
 							   ARRAY_SIZE(m->silent_replicas));
@@ -257,13 +257,13 @@ add_storage_errors(const struct srv_pool_dirs *dirs, struct host_message *m)
 
 /* An idle replica keeps running on a failed file system, but it can store no vote and no change. */
 static void
-add_database_failure(const struct srv_pool_dirs *dirs, struct host_message *m)
+add_database_failure(int error, struct host_message *m)
 {
-	if (dirs->raft_failure == 0 || m->facts.database->state != HEALTH__DATABASE__STATE__RUNNING)
+	if (error == 0 || m->facts.database->state != HEALTH__DATABASE__STATE__RUNNING)
 		return;
 	(void)snprintf(m->database_cause, sizeof(m->database_cause),
 		       "the file system of control_raft has failed: %s",
-		       strerror(-dirs->raft_failure));
+		       error == -ETIMEDOUT ? "it hangs" : strerror(-error));
 	m->failed_database       = *m->facts.database;
 	m->failed_database.state = HEALTH__DATABASE__STATE__FAILED;
 	m->failed_database.cause = m->database_cause;
@@ -334,6 +334,8 @@ add_failures(struct host_message *m)
 	    [SRV_FAILURE_GROUP_UPDATE]  = HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE,
 	    [SRV_FAILURE_FABRIC_SPLIT]  = HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT,
 	    [SRV_FAILURE_KEEPALIVE]     = HEALTH__SERVER_FAILURE__KIND__KEEPALIVE,
+	    [SRV_FAILURE_DISK]          = HEALTH__SERVER_FAILURE__KIND__DISK,
+	    [SRV_FAILURE_POOL_CLEANUP]  = HEALTH__SERVER_FAILURE__KIND__POOL_CLEANUP,
 	};
 
 	m->facts.failures = m->failure_list;
@@ -372,9 +374,10 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		m.facts.engine_pools   = probe->pools->list;
 		m.facts.n_engine_pools = probe->pools->n;
 		add_storage_errors(probe->pools, &m);
-		add_database_failure(probe->pools, &m);
+		add_database_failure(probe->pools->raft_failure, &m);
 		add_misplaced_database(probe->pools, &m);
 	}
+	add_database_failure(srv_disks_database_error(s->disks), &m);
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
 	m.facts.follows               = srv_db_describe(s->deps.database).followed.id;
 	m.facts.follows_number        = srv_db_describe(s->deps.database).followed.number;
@@ -385,7 +388,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	add_volatile_storage(s, probe->pools, &m);
 	m.facts.crash = TEXT(recent_crash(s));
 	if (db != NULL)
-		add_copy(s, db, &m);
+		add_copy(s, db, probe->pools != NULL, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);
 	report_certificates(s, add_certificate, &m);
 	add_trust(s, &m.facts);
@@ -482,7 +485,12 @@ query_engine(struct srv_health *s, size_t index)
 	q->owner = s;
 	q->index = (unsigned)index;
 	q->rank = ping.rank = har_instance_rank(instance);
-	q->for_devices      = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
+	/* Such an engine may answer a ping, but it serves no pool. */
+	if (srv_disks_engine_error(s->disks, q->index) == -ETIMEDOUT) {
+		(void)snprintf(q->error, sizeof(q->error), "its storage hangs");
+		return;
+	}
+	q->for_devices = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
 	r = har_instance_call(instance, q->for_devices ? DRPC_MGMT_SMD_DEVS : DRPC_MGMT_PING_RANK,
 			      q->for_devices ? NULL : &ping.base, 2ULL * PROBE_MS, on_engine_reply,
 			      q, &q->call);

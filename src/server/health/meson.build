@@ -1,5 +1,7 @@
 room_sources = files(
   'client_certs.c',
+  'disk_probe.c',
+  'disks.c',
   'hosts.c',
   'local.c',
   'module.c',

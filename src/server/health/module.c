@@ -73,7 +73,7 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	*ret = s;
 
 	srv_pools_set_locator(deps->pools, srv_inventory_ask, s);
-	r = srv_schedule_init(s) ?: srv_relist_init(s);
+	r = srv_schedule_init(s) ?: srv_relist_init(s) ?: srv_disks_new(&s->deps, &s->disks);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
@@ -106,6 +106,7 @@ srv_health_detach(struct srv_health *s)
 		return;
 	s->detached = true;
 	srv_local_finish(s);
+	s->disks = srv_disks_free(s->disks);
 	srv_schedule_fini(s);
 	srv_relist_fini(s);
 	srv_hosts_clear(s);
@@ -130,6 +131,12 @@ srv_health_keep_current(struct srv_health *s)
 	s->keep_current = true;
 	srv_client_certs_scan(s);
 	srv_schedule_background(s);
+}
+
+const char *
+srv_health_slow_path(const struct srv_health *s)
+{
+	return srv_disks_slow_path(s->disks);
 }
 
 struct reader {

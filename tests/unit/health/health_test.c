@@ -1298,6 +1298,10 @@ lasting_failures_of_a_server_are_reported(void **state)
 	assert_string_equal(problems(), "FABRIC_SPLIT");
 	failure.kind = HEALTH__SERVER_FAILURE__KIND__KEEPALIVE;
 	assert_string_equal(problems(), "KEEPALIVE_FAILED");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__DISK;
+	assert_string_equal(problems(), "STORAGE_FAILED");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__POOL_CLEANUP;
+	assert_string_equal(problems(), "POOL_CLEANUP_FULL");
 }
 
 static bool
