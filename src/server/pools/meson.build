@@ -11,6 +11,7 @@ room_sources = files(
   'pool_import.c',
   'pool_leader.c',
   'pool_left.c',
+  'pool_left_prune.c',
   'pool_lock.c',
   'pool_map.c',
   'pool_name.c',

@@ -13,7 +13,6 @@
 #include "server/pools/pool_private.h"
 
 #define AGAIN_MS 5000
-#define LEFT_MAX 4096 /* pools; beyond, an administrator has to look */
 
 static size_t
 drop_held(const struct sys_db *db, struct sys_group_member *group, size_t n)
@@ -125,7 +124,7 @@ srv_pool_note_left(struct srv_pools *s, const struct uuid *pool, const char *ran
 	if (str_empty(ranks))
 		return 0;
 	sys_db_attrs(srv_db_get(s->database), SYS_ATTR_POOL_LEFT, count, &n);
-	if (n >= LEFT_MAX) {
+	if (n >= SRV_POOL_LEFT_MAX) {
 		log_error(
 		    "pool %s: ranks %s were away when it was destroyed and may keep parts of it: "
 		    "%zu pools wait for such ranks already",
@@ -318,6 +317,7 @@ srv_pool_check_left(struct srv_pools *s)
 	struct search    x = {0};
 	struct srv_left *l;
 
+	srv_pool_prune_left(s);
 	/* Engines have to know the ranks first: the end of a group update asks again. */
 	if (srv_db_if_leading(s->database) == NULL || s->left != NULL ||
 	    srv_group_update_pending(s->group) || srv_ready_engine(s) == NULL)

@@ -63,6 +63,7 @@ struct srv_pools {
 	VEC(struct srv_search *) searches; /* see pool_leader.c */
 	struct srv_left   *left;           /* see pool_left.c */
 	struct loop_timer *left_timer;
+	bool               is_pruning;
 	VEC(struct srv_props_call *) props_calls; /* oldest first; see upcall_props.c */
 	struct ctl_ms_call *props_request;
 	srv_pool_map_fn     on_map_request;
@@ -222,6 +223,13 @@ int srv_pool_note_left(struct srv_pools *s, const struct uuid *pool, const char 
 bool srv_pool_is_left(const struct srv_pools *s, const struct uuid *pool);
 /* The leader tells those that are back; others do nothing. */
 void srv_pool_check_left(struct srv_pools *s);
+
+/* ---- pool_left_prune.c ---- */
+
+#define SRV_POOL_LEFT_MAX 4096 /* pools; beyond, an administrator has to look */
+
+/* Reports a full table. A leader also deletes the records whose ranks were all removed. */
+void srv_pool_prune_left(struct srv_pools *s);
 
 /* ---- pool_leader.c ---- */
 
