@@ -33,3 +33,6 @@ fake_libfabric = shared_module('fake_libfabric', 'fake_libfabric.c', name_prefix
 
 # crash_injector.so: see the head of its source.
 crash_injector = shared_module('crash_injector', 'crash_injector.c', name_prefix: '', override_options: ['b_sanitize=none'])
+
+# disk_steps.so: see the head of its source.
+disk_steps = shared_module('disk_steps', 'disk_steps.c', name_prefix: '', override_options: ['b_sanitize=none'])

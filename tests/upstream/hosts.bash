@@ -131,11 +131,17 @@ create_pool() {
 
 # new_drive I SLOT [SIZE]: a blank drive takes the slot.
 new_drive() {
-	local image loop device
+	local image
 	image=$(mktemp "$H/$1/drive.XXXXXX")
 	truncate -s "${3:-24G}" "$image"
-	loop=$(losetup --find --show "$image")
+	attach_drive "$1" "$2" "$image"
 	rm "$image"
+}
+
+# attach_drive I SLOT IMAGE
+attach_drive() {
+	local loop device
+	loop=$(losetup --find --show "$3")
 	# The kernel detaches an open device at its last close, however the test ends.
 	exec {device}<"$loop"
 	losetup --detach "$loop"

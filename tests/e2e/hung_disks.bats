@@ -1,0 +1,92 @@
+#!/usr/bin/env bats
+# File systems that hang or fail under a running server.
+load lib
+load disks
+
+setup_file() { export AGENT_KEY=rsa:2048; }
+setup() { need_disks; }
+teardown() { end_hosts_on_disks; }
+
+is_healthy() { normal_build dmg system health >/dev/null; }
+# reports HOST TEXT
+reports() {
+	dmg_json system health 2>/dev/null | jq -e --arg host "$NET.$1" --arg text "$2" \
+		'any(.response.problems[]; .id == "STORAGE_FAILED" and (.hosts | contains($host)) and (.summary | contains($text)))' >/dev/null
+}
+start_system() {
+	each_host start_server
+	dmg storage format --wait
+	wait_until 30 is_healthy
+}
+
+@test "a replica whose drive hangs is reported, does not count, and answers through commits and an election" {
+	new_hosts 3
+	new_disk sick "$H/3/scm0"
+	start_system
+	dmg system replica transfer "$NET.3:$PORT"
+	hang_disk sick
+	wait_until 60 reports 3 "hangs under scm_mount ($H/3/scm0)"
+	wait_until 30 has_leader 3
+	dmg system set-attr a:1
+	dmg system events
+	wait_until 20 reports 3 "the database"
+	run dmg system ok-to-stop "$NET.2"
+	[[ $status != 0 && $output == *"1 of 3 replicas"* ]]
+	wait_until 20 dmg system ok-to-stop "$NET.3"
+	thaw_disks
+	wait_until 60 is_healthy
+}
+
+@test "the only replica answers while its file system is frozen, and commands say what they wait for" {
+	new_hosts 1 1
+	new_disk sick "$H/1/scm0"
+	start_system
+	dmg system stop
+	freeze "$H/1/scm0"
+	dmg system start >"$H/start.out" 2>&1 3>&- &
+	dmg system set-attr a:1 >"$H/change.out" 2>&1 3>&- &
+	wait_until 60 reports 1 "hangs under scm_mount"
+	wait_until 30 grep "file system" "$H/change.out"
+	wait_until 30 grep "file system" "$H/start.out"
+	dmg system query
+	thaw_disks
+	dmg system set-attr a:2
+}
+
+@test "a server works on while all its other file systems are frozen" {
+	new_hosts 1 1
+	mv "$H/1/certs" "$H/1/conf" "$BATS_TEST_TMPDIR"
+	dirs=("$H"/1/{log,run,state,backups,certs,conf})
+	new_disk sick "${dirs[@]}"
+	cp -rp "$BATS_TEST_TMPDIR"/{certs,conf} "$H/1"
+	on 1 config_line "ms_backup_dir: $H/1/backups"
+	STATE_DIRECTORY=$H/1/state start_system
+	dmg system stop # an engine would block on its own log
+	for dir in "${dirs[@]}"; do
+		freeze "$dir"
+	done
+	kill -HUP "${HOSTS[1]}"
+	dmg system start >"$H/start.out" 2>&1 3>&- &
+	for name in socket_dir control_log_file 'the state directory' ms_backup_dir; do
+		wait_until 60 reports 1 "$name ("
+	done
+	dmg system set-attr a:1
+	dmg system backup "$H/backup"
+	thaw_disks
+	wait_until 60 is_healthy
+	on 1 wait_until 20 server_said "the file system hangs under"
+}
+
+@test "a replica whose file system has failed does not deny that a pool exists" {
+	new_hosts 2 1
+	new_disk sick "$H/1/scm0"
+	start_system
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.2:$PORT\").rank")
+	dmg pool create --scm-size 32MB --ranks "$rank" tank
+	find_tank() { "$LIB/srv_upcall" "$H/1/run/daos_server.sock" 305 '{"label": "tank"}'; }
+	cannot_find_tank() { [[ $(find_tank) == *status=* ]]; }
+	loop_fs shutdown "$H/1/scm0"
+	run dmg system set-attr a:1
+	wait_until 20 cannot_find_tank
+	[ "$(find_tank)" = ' status=-1013' ] # DER_AGAIN, on which the client asks the next replica
+}
