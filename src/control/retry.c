@@ -267,7 +267,8 @@ static bool
 pool_may_recover(const struct rpc_status *s)
 {
 	static const int32_t passing[] = {-DER_TIMEDOUT, -DER_GRPVER,  -DER_AGAIN,
-					  -DER_OOG,      -DER_UNREACH, -DER_EXCLUDED};
+					  -DER_OOG,      -DER_UNREACH, -DER_EXCLUDED,
+					  -DER_HG /* as from a stale connection */};
 
 	if (is_fault(s, FAULT_SYSTEM_POOL_LOCKED) ||
 	    is_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED))

@@ -32,6 +32,7 @@ enum outcome {
 	OUT_BAD_HOST,
 	OUT_LATE,
 	OUT_POOL_BUSY,
+	OUT_POOL_STALE_CONNECTION,
 	OUT_POOL_LOCKED,
 	OUT_POOL_GONE,
 	OUT_WRONG_SYSTEM,
@@ -98,6 +99,9 @@ make(enum outcome o, struct rpc_status *s)
 	case OUT_POOL_BUSY:
 		rpc_status_from_daos(s, -DER_AGAIN);
 		break;
+	case OUT_POOL_STALE_CONNECTION:
+		rpc_status_from_daos(s, -DER_HG);
+		break;
 	case OUT_POOL_GONE:
 		rpc_status_from_daos(s, -DER_NONEXIST);
 		break;
@@ -154,6 +158,8 @@ test_reaction_to_one_failure(void **state)
 	    {OUT_BAD_HOST, CTL_JOIN_RETRY, CTL_VERDICT_STOP, all},
 	    {OUT_POOL_BUSY, 0, CTL_VERDICT_STOP, all},
 	    {OUT_POOL_BUSY, CTL_RETRY_POOL, CTL_VERDICT_REPEAT, all},
+	    {OUT_POOL_STALE_CONNECTION, 0, CTL_VERDICT_STOP, all},
+	    {OUT_POOL_STALE_CONNECTION, CTL_RETRY_POOL, CTL_VERDICT_REPEAT, all},
 	    {OUT_POOL_LOCKED, 0, CTL_VERDICT_STOP, all},
 	    {OUT_POOL_LOCKED, CTL_RETRY_POOL, CTL_VERDICT_REPEAT, all},
 	    {OUT_POOL_GONE, CTL_RETRY_POOL, CTL_VERDICT_STOP, all},
