@@ -40,12 +40,13 @@ ctl_call_start(struct ctl_client *c, const struct ctl_call_opts *opts, struct ct
 						       .on_result   = on_result,
 						       .on_done     = free,
 						       .arg         = call},
-			     &call->fanout, NULL);
+			     ret != NULL ? &call->fanout : NULL, NULL);
 	if (r < 0) {
 		free(call);
 		return r;
 	}
-	*ret = call;
+	if (ret != NULL)
+		*ret = call;
 	return 0;
 }
 

@@ -16,6 +16,7 @@ struct ctl_call_opts {
 	void                             *arg;
 };
 
+/* A caller that takes *ret must cancel the call before the client ends. For NULL, see unowned.h. */
 int ctl_call_start(struct ctl_client *c, const struct ctl_call_opts *opts, struct ctl_call **ret);
 /* Ends it without the callback. Accepts NULL and returns NULL. */
 struct ctl_call *ctl_call_cancel(struct ctl_call *call);

@@ -26,7 +26,7 @@ struct ctl_client {
 	size_t                 n_learned;
 	unsigned               hosts_version;
 	struct ctl_kept_list  *kept;
-	struct ctl_unowned    *unowned;
+	struct ctl_unowned    *unowned, *owned;
 	uint64_t               linger_ms;
 	char                  *preferred;
 	char                   memo_name[32]; /* of the preferred host in the session file */
@@ -59,6 +59,8 @@ ctl_client_free(struct ctl_client *c)
 		return NULL;
 	while (c->unowned != NULL)
 		ctl_unowned_remove(c->unowned);
+	while (c->owned != NULL)
+		ctl_unowned_remove(c->owned);
 	(void)loop_timer_free(c->standby);
 	(void)ctl_kept_list_free(c->kept);
 	free(c->preferred);
@@ -205,14 +207,32 @@ ctl_client_candidates_max(const struct ctl_client *c)
 	return c->n_learned > 0 ? CTL_MS_CANDIDATES_MAX : CTL_MS_CANDIDATES;
 }
 
+static void
+list_request(struct ctl_unowned **list, struct ctl_unowned *u)
+{
+	u->next = *list;
+	u->link = list;
+	if (u->next != NULL)
+		u->next->link = &u->next;
+	*list = u;
+}
+
 void
 ctl_unowned_add(struct ctl_client *c, struct ctl_unowned *u)
 {
-	u->next = c->unowned;
-	u->link = &c->unowned;
-	if (u->next != NULL)
-		u->next->link = &u->next;
-	c->unowned = u;
+	list_request(&c->unowned, u);
+}
+
+void
+ctl_owned_add(struct ctl_client *c, struct ctl_unowned *u)
+{
+	list_request(&c->owned, u);
+}
+
+bool
+ctl_client_has_requests(const struct ctl_client *c)
+{
+	return c->unowned != NULL || c->owned != NULL;
 }
 
 void

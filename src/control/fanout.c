@@ -173,10 +173,12 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 		return r;
 	}
 	fo->unowned.fail = fail_rest;
-	if (ret != NULL)
+	if (ret != NULL) {
 		*ret = fo;
-	else
+		ctl_owned_add(c, &fo->unowned);
+	} else {
 		ctl_unowned_add(c, &fo->unowned);
+	}
 	return 0;
 }
 

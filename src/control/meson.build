@@ -14,6 +14,7 @@ room_sources = files(
   'erase.c',
   'error.c',
   'event_filter.c',
+  'delay.c',
   'events.c',
   'exclude.c',
   'fanout.c',

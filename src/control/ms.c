@@ -348,9 +348,11 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 	}
 	loop_timer_start(call->deadline, call->opts.total_ms, 0);
 	call->unowned.fail = fail_unowned;
-	if (ret != NULL)
+	if (ret != NULL) {
 		*ret = call;
-	else
+		ctl_owned_add(c, &call->unowned);
+	} else {
 		ctl_unowned_add(c, &call->unowned);
+	}
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include "common/pci.h"
 #include "common/str.h"
 #include "common/vec.h"
+#include "control/delay.h"
 #include "control/retry.h"
 #include "ctl/smd.pb-c.h"
 #include "server/ctl/ctl_private.h"
@@ -32,7 +33,6 @@ struct target {
 	const char           *uuid;
 	const Ctl__SmdDevice *device;
 	unsigned              tries;
-	struct loop_timer    *pause;
 	int32_t               status;
 	Ctl__DevManageResp   *resp;
 	Ctl__SmdDevice        named; /* stands in when the engine names no device */
@@ -58,7 +58,6 @@ op_free(struct manage_op *op)
 	vec_foreach (&op->targets, t) {
 		if ((*t)->resp != NULL)
 			ctl__dev_manage_resp__free_unpacked((*t)->resp, NULL);
-		(void)loop_timer_free((*t)->pause);
 		free((*t)->pci_addr);
 		free(*t);
 	}
@@ -143,7 +142,7 @@ finish(struct manage_op *op)
 static int ask(struct target *t);
 
 static void
-try_again(struct loop_timer *timer, void *arg)
+try_again(void *arg)
 {
 	struct target    *t  = arg;
 	struct manage_op *op = t->op;
@@ -164,9 +163,8 @@ repeat(struct target *t)
 	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE || t->status != -DER_BUSY ||
 	    t->tries >= REPLACE_TRIES)
 		return false;
-	if (t->pause == NULL && loop_timer_new(op->s->loop, try_again, t, &t->pause) < 0)
+	if (ctl_delay(op->s->client, ctl_retry_delay_ms(t->tries, 0), try_again, t) < 0)
 		return false;
-	loop_timer_start(t->pause, ctl_retry_delay_ms(t->tries, 0), 0);
 	ctl__dev_manage_resp__free_unpacked(t->resp, NULL);
 	t->resp = NULL;
 	return true;

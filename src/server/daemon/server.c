@@ -3,6 +3,7 @@
  * only what is quick happens before the port listens; the end takes them apart in the order of the
  * same section.
  */
+#include <assert.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -575,6 +576,8 @@ take_down(struct srv_server *s)
 	s->checkpoint = srv_checkpoint_free(s->checkpoint);
 	srv_reexec_stop(s->reexec);
 	srv_modules_detach(&s->modules);
+	/* A request that its owner has not cancelled would keep the I/O threads running. */
+	assert(s->client == NULL || !ctl_client_has_requests(s->client));
 	s->client         = ctl_client_free(s->client);
 	s->drpc           = drpc_server_free(s->drpc, true);
 	s->rpc            = rpc_server_free(s->rpc);

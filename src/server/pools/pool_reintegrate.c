@@ -10,6 +10,7 @@
 #include "common/der.h"
 #include "common/str.h"
 #include "control/call.h"
+#include "control/delay.h"
 #include "embedded/pool_ext.h"
 #include "harness/embedded.h"
 #include "health/drive_targets.h"
@@ -29,7 +30,6 @@ struct reintegration {
 	uint64_t             start_ms;
 	bool                 is_embedded; /* it has no faults, even if its host does not say so */
 	Health__HostFactsReq facts_req;
-	struct loop_timer   *retry;
 
 	struct health_gate_input      state;
 	bool                          may_skip; /* it was sent with a warning */
@@ -38,13 +38,12 @@ struct reintegration {
 	struct strbuf                 left_out; /* why targets stay out; empty: none do */
 };
 
-static void ask_host(struct loop_timer *timer, void *arg);
+static void ask_host(void *arg);
 
 static void
 reintegration_free(struct reintegration *x)
 {
 	mgmt__pool_reint_req__free_unpacked(x->req, NULL);
-	loop_timer_free(x->retry);
 	health_blocked_targets_fini(&x->blocked);
 	strbuf_fini(&x->left_out);
 	free(x);
@@ -274,10 +273,9 @@ wait_or_refuse(struct reintegration *x, const Health__HostFacts *facts)
 	char reason[200];
 
 	/* An engine that moves data can be too busy to list its drives. */
-	if (may_pass && time_for_host_ms(x) > RETRY_MS && !is_abandoned(x)) {
-		loop_timer_start(x->retry, RETRY_MS, 0);
+	if (may_pass && time_for_host_ms(x) > RETRY_MS && !is_abandoned(x) &&
+	    ctl_delay(x->s->client, RETRY_MS, ask_host, x) == 0)
 		return;
-	}
 	(void)marks_snprintf(
 	    reason, sizeof(reason),
 	    "rank %u %s; " MARK_FIX "find the cause: " CMD("dmg system health"), x->req->rank,
@@ -328,7 +326,7 @@ on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 }
 
 static void
-ask_host(struct loop_timer *timer, void *arg)
+ask_host(void *arg)
 {
 	struct reintegration    *x = arg;
 	const struct sys_member *m =
@@ -340,11 +338,10 @@ ask_host(struct loop_timer *timer, void *arg)
 				     .limit_ms = x->is_embedded ? OPTIONAL_MS : time_for_host_ms(x),
 				     .cb       = on_facts,
 				     .arg      = x};
-	struct ctl_call     *call;
 
 	if (m == NULL)
 		send_to_pool(x); /* which refuses it */
-	else if (ctl_call_start(x->s->client, &opts, &call) < 0)
+	else if (ctl_call_start(x->s->client, &opts, NULL) < 0)
 		wait_or_refuse(x, NULL);
 }
 
@@ -363,10 +360,9 @@ srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
 	x->is_embedded = engine != NULL && har_embedded_owns_storage(engine);
 	health__host_facts_req__init(&x->facts_req);
 	if (x->req == NULL || srv_pool_name_by_uuid(s, &x->req->base) < 0 ||
-	    loop_timer_new(s->loop, ask_host, x, &x->retry) < 0) {
+	    ctl_delay(s->client, 0, ask_host, x) < 0) {
 		reintegration_free(x);
 		return -ENOMEM;
 	}
-	loop_timer_start(x->retry, 0, 0);
 	return 0;
 }
