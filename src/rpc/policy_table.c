@@ -90,7 +90,7 @@ const struct rpc_policy rpc_policies[] = {
 	/* Sites keep anything in attributes, so a viewer does not get them. */
 	MGMT(SystemGetAttr,             ADMIN,          REPLICA, REFUSED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	MGMT(SystemGetProp,             READER | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
-	MGMT(SystemQuery,               READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NEEDS_RANK | RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(SystemQuery,               READER | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NEEDS_RANK | RPC_POLICY_WARN_STALE, NO_AUDIT),
 	MGMT(SystemRebuildManage,       ADMIN,          LEADER,  REFUSED, ONCE,     RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("system_rebuild")),
 	MGMT(SystemSelfHealEval,        ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("system_self_heal_eval")),
 	MGMT(SystemSetAttr,             ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_attr")),

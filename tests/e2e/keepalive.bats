@@ -30,14 +30,14 @@ is_probed() { [[ $(accepted) == *keepalive* ]]; }
 warns() { [[ $(dmg system health) == *"KEEPALIVE_FAILED"*"$1"* ]]; }
 does_not_warn() { ! warns ''; }
 
-# A peer of the engine. When it ends, its socket vanishes without a FIN, as at a power cut.
+# connect_peer [ADDRESS]: a peer of the engine. When it ends, its socket vanishes without a FIN, as at a power cut.
 connect_peer() {
 	python3 -c 'import signal, socket, sys
 TCP_REPAIR = 19
-peer = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+peer = socket.create_connection(("127.0.0.1", int(sys.argv[1])), source_address=(sys.argv[2], 0))
 peer.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
 print("connected", flush=True)
-signal.pause()' "$FABRIC_PORT" >"$H/peer" 3>&- &
+signal.pause()' "$FABRIC_PORT" "${1:-127.0.0.1}" >"$H/peer" 3>&- &
 	PEER=$!
 	wait_until 20 grep -qs connected "$H/peer"
 }
@@ -111,6 +111,30 @@ sys.exit(1)' "$(engine_pids)" "$(ss -Htnp state established "sport = :$FABRIC_PO
 	wait_until 20 pause_connection
 	wait_until 60 grep -q 'had stopped reading 1 of its connections' "$H/log/server.log"
 	has_no_connection
+}
+
+# Each pass turns keep-alive on again. The third or fourth would reset a blocked connection.
+survives_a_pause() {
+	wait_until 20 is_probed
+	wait_until 20 pause_connection
+	for _ in 1 2 3 4 5; do
+		turn_keepalive_off
+		wait_until 20 is_probed
+	done
+}
+
+@test "a client's paused connection is not reset" {
+	start_unprivileged
+	connect_peer 127.0.0.77
+	survives_a_pause
+}
+
+@test "a reexec starts no resets" {
+	start_unprivileged
+	wait_until 20 engines_ready 1
+	connect_peer
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	survives_a_pause
 }
 
 @test "health names an engine that the server cannot protect, while it runs" {

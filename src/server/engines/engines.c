@@ -219,7 +219,7 @@ srv_engines_join(struct srv_engines *s, struct har_instance *i)
 static void
 on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 {
-	srv_keepalive_watch(arg, har_instance_index(i));
+	srv_keepalive_note(arg, har_instance_index(i), SRV_PACE_START);
 	srv_engines_join(arg, i);
 }
 
@@ -306,7 +306,7 @@ srv_engines_note_event(struct srv_engines *s, const struct srv_event *e)
 	if (i == NULL)
 		return;
 	if (e->id == SRV_EVENT_SWIM_RANK_DEAD)
-		srv_keepalive_note_death(s, har_instance_index(i));
+		srv_keepalive_note(s, har_instance_index(i), SRV_PACE_DEATH);
 	if (e->severity == SRV_SEV_ERROR && str_empty(error->text))
 		srv_cause_set(error, e->msg ?: "");
 	srv_drives_on_event(s, har_instance_index(i), e);

@@ -9,6 +9,8 @@
 #include "server/engines/blocked.h"
 #include "server/engines/drive_record.h"
 #include "server/engines/engines.h"
+#include "server/engines/pace.h"
+#include "server/engines/sockets.h"
 #include "server/events/events.h"
 #include "server/host/cause.h"
 #include "server/host/host.h"
@@ -32,12 +34,14 @@ struct srv_crash_series {
 };
 
 struct srv_keepalive {
-	bool is_running, is_due; /* a pass over the engine's sockets, and another after it */
-	int  error;              /* of the latest */
+	bool is_running; /* a pass over the engine's sockets */
+	int  error;      /* of the latest */
 
-	uint64_t           repeat_end_ms; /* until then, a timer repeats the pass */
-	uint64_t           watch_end_ms;  /* until then, passes look for blocked connections */
-	struct srv_blocked blocked;
+	struct srv_pace     pace;
+	struct srv_sockets  sockets;
+	struct srv_blocked  blocked;
+	char               *uris;  /* see srv_blocked_opts */
+	struct ctl_ms_call *query; /* for them */
 };
 
 /* The drives of one engine since its latest start; see drives.h. */
@@ -109,10 +113,8 @@ void srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_e
 /* ---- keepalive.c ---- */
 int  srv_keepalive_init(struct srv_engines *s);
 void srv_keepalive_fini(struct srv_engines *s);
-/* Protects the sockets of an engine that has started or was taken over. Does not wait. */
-void srv_keepalive_watch(struct srv_engines *s, unsigned idx);
-/* The same for an engine that has reported another rank dead. */
-void srv_keepalive_note_death(struct srv_engines *s, unsigned idx);
+/* Starts the passes over the engine's sockets that the event calls for. Does not wait. */
+void srv_keepalive_note(struct srv_engines *s, unsigned idx, enum srv_pace_event event);
 /* After the engine's exit. */
 void srv_keepalive_forget(struct srv_engines *s, unsigned idx);
 

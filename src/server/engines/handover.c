@@ -68,10 +68,11 @@ void
 srv_engines_announce(struct srv_engines *s)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
-		struct har_instance *engine = har_harness_get(s->harness, i);
+		struct har_instance *engine     = har_harness_get(s->harness, i);
+		bool                 is_joining = har_instance_state(engine) == HAR_STATE_JOINING;
 
-		srv_keepalive_watch(s, (unsigned)i);
-		if (har_instance_state(engine) == HAR_STATE_JOINING)
+		srv_keepalive_note(s, (unsigned)i, is_joining ? SRV_PACE_START : SRV_PACE_TAKEOVER);
+		if (is_joining)
 			srv_engines_join(s, engine);
 		if (har_instance_state(engine) != HAR_STATE_READY)
 			continue;

@@ -8,127 +8,43 @@
  * A connection with unacknowledged data is not probed, and TCP's next retransmission can be two minutes
  * away. So a pass resets such a connection once its peer has been silent for a minute.
  *
- * Accepted sockets inherit the option from their listener, but outgoing ones cannot. A timer repeats
- * the pass for some minutes after a report of a dead rank, and after the engine's start. After a
- * start, it also resets the connections that the engine has stopped reading (blocked.h).
+ * Accepted sockets inherit the option from their listener, but outgoing ones cannot, so the passes
+ * repeat (pace.h). After an engine's start, they also reset the connections that it has stopped
+ * reading (blocked.h).
  */
-#include <dirent.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
-#include <unistd.h>
+#include <time.h>
 
 #include "common/log.h"
 #include "common/str.h"
+#include "control/ms.h"
 #include "harness/embedded.h"
-#include "server/engines/connection.h"
+#include "mgmt/system.pb-c.h"
 #include "server/engines/engines_private.h"
-#include "server/engines/pidfd.h"
 #include "server/host/failures.h"
 
-/*
- * A reset ends a stale connection, so silence need not. It takes 15 minutes of it, as long as TCP
- * retransmits data, and a shorter outage closes nothing. The peer's kernel answers the probes.
- */
-#define IDLE_S     30
-#define INTERVAL_S 10
-#define PROBES     90
-/* By then TCP has closed all connections to a dead host. */
-#define OUTAGE_MS ((IDLE_S + INTERVAL_S * PROBES) * 1000ULL)
-/* The default crt_timeout. An answered probe leaves at most IDLE_S of it before the outage. */
+/* The default crt_timeout. An answered probe leaves at most half of it before the outage. */
 #define UNANSWERED_MS 60000
-
-/* Peers reply within a crt_timeout, and Mercury tries to send a reply for two more minutes. */
-#define WATCH_MS          300000
-#define WATCH_INTERVAL_MS 5000
+#define QUERY_MS      10000
 
 /* One pass over the sockets of an engine. */
 struct pass {
-	struct srv_engines *s;
-	unsigned            idx;
-	pid_t               pid;
-	struct sockaddr_un  listener; /* the engine's, for dRPC */
-	uint64_t            now_ms;
-	bool                is_watched;
-	struct srv_blocked  blocked;                 /* the engine's, while the pass runs */
-	int                 n_blocked, n_unanswered; /* connections that were reset */
-	int                 error;
+	struct srv_engines  *s;
+	unsigned             idx;
+	pid_t                pid;
+	struct sockaddr_un   listener; /* the engine's, for dRPC */
+	uint64_t             now_ms, cpu_us;
+	struct srv_pass_plan plan;
+	char                *uris;
+	struct srv_sockets   sockets;                 /* the engine's, while the pass runs */
+	struct srv_blocked   blocked;                 /* likewise */
+	int                  n_blocked, n_unanswered; /* connections that were reset */
+	int                  error;
 };
 
 /* ---- on a worker ---- */
-
-static int
-get_option(int fd, int name)
-{
-	int       value = 0;
-	socklen_t len   = sizeof(value);
-
-	return getsockopt(fd, SOL_SOCKET, name, &value, &len) == 0 ? value : 0;
-}
-
-static int
-set_option(int fd, int level, int name, int value)
-{
-	return setsockopt(fd, level, name, &value, sizeof(value)) == 0 ? 0 : -errno;
-}
-
-/* Returns 1 for a TCP listener. The idle time comes last: only then does the past silence count. */
-static int
-protect_socket(struct pass *p, int pidfd, int number)
-{
-	_cleanup_(closep) int fd = srv_pidfd_getfd(pidfd, number);
-	int                   r  = 0;
-
-	if (fd < 0)
-		return errno == EBADF ? 0 : -errno; /* the engine has closed it meanwhile */
-	if (get_option(fd, SO_PROTOCOL) != IPPROTO_TCP)
-		return 0;
-	if (get_option(fd, SO_KEEPALIVE) == 0)
-		r = set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, INTERVAL_S)
-			?: set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, PROBES)
-			?: set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1)
-			?: set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, IDLE_S);
-	if (r == 0 && srv_connection_is_unanswered(fd, UNANSWERED_MS)) {
-		r = srv_connection_reset(fd);
-		p->n_unanswered += r == 0;
-	}
-	return r ?: get_option(fd, SO_ACCEPTCONN) != 0;
-}
-
-/* Returns the number of the process's TCP listeners. */
-static int
-protect_process(struct pass *p, pid_t pid)
-{
-	_cleanup_(closep) int pidfd = srv_pidfd_open(pid);
-	char                  path[32];
-	DIR                  *dir;
-	int                   listeners = 0;
-
-	(void)snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-	dir = pidfd >= 0 ? opendir(path) : NULL;
-	if (dir == NULL)
-		return -errno;
-	for (const struct dirent *e; listeners >= 0 && (e = readdir(dir)) != NULL;) {
-		char     target[sizeof("socket:")] = "";
-		char     link[sizeof(path) + sizeof("/4294967295")];
-		uint32_t number;
-		int      r;
-
-		if (str_to_u32(e->d_name, 10, &number) < 0)
-			continue;
-		(void)snprintf(link, sizeof(link), "%s/%u", path, number);
-		if (readlink(link, target, sizeof(target) - 1) < 0)
-			r = errno == ENOENT ? 0 : -errno;
-		else
-			r = str_eq(target, "socket:") ? protect_socket(p, pidfd, (int)number) : 0;
-		listeners = r < 0 ? r : listeners + r;
-	}
-	(void)closedir(dir);
-	return listeners;
-}
 
 /* Returns the pid of the process that listens there. */
 static pid_t
@@ -145,22 +61,55 @@ find_owner(const struct sockaddr_un *listener)
 	return peer.pid > 0 ? peer.pid : -ESRCH;
 }
 
+static int
+survey(struct pass *p)
+{
+	uint32_t limit_ms = p->plan.resets_unanswered ? UNANSWERED_MS : 0;
+	int      r        = srv_sockets_survey(&p->sockets, p->pid, limit_ms, p->now_ms);
+
+	/* A process without a listener may be a wrapper around the engine. */
+	if (r >= 0 && !p->sockets.has_listener) {
+		pid_t pid = find_owner(&p->listener);
+
+		r = pid < 0 ? pid : srv_sockets_survey(&p->sockets, pid, limit_ms, p->now_ms);
+	}
+	p->n_unanswered = r;
+	if (r < 0 || !p->plan.resets_blocked) {
+		srv_blocked_fini(&p->blocked);
+		return r;
+	}
+	p->n_blocked = srv_blocked_reset(&p->blocked,
+					 &(struct srv_blocked_opts){.pid      = p->sockets.pid,
+								    .epolls   = p->sockets.epolls.v,
+								    .n_epolls = p->sockets.epolls.n,
+								    .uris     = p->uris,
+								    .now_ms   = p->now_ms});
+	return p->n_blocked;
+}
+
+static uint64_t
+thread_cpu_us(void)
+{
+	struct timespec t = {0};
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t); /* Linux has this clock */
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
 static void
 run_pass(void *arg)
 {
-	struct pass *p   = arg;
-	pid_t        pid = p->pid;
-	int          r   = protect_process(p, pid);
+	struct pass *p        = arg;
+	uint64_t     start_us = thread_cpu_us();
+	int          r        = 0;
 
-	/* A process without a listener may be a wrapper around the engine. */
-	if (r == 0) {
-		pid = find_owner(&p->listener);
-		r   = pid < 0 ? pid : protect_process(p, pid);
-	}
-	if (r > 0 && p->is_watched)
-		r = p->n_blocked = srv_blocked_reset(&p->blocked, pid, p->now_ms);
+	if (p->plan.kind == SRV_PASS_SURVEY)
+		r = survey(p);
+	else if (p->sockets.followed.n > 0)
+		r = p->n_unanswered = srv_sockets_follow_up(&p->sockets, UNANSWERED_MS, p->now_ms);
 	p->error =
 	    r == -ESRCH || r == -ENOENT || r == -ECONNREFUSED ? 0 : MIN(r, 0); /* it has ended */
+	p->cpu_us = thread_cpu_us() - start_us;
 }
 
 /* ---- on the loop ---- */
@@ -187,21 +136,63 @@ report(struct srv_engines *s)
 	srv_failure_clear(SRV_FAILURE_KEEPALIVE);
 }
 
-static void start_pass(struct srv_engines *s, unsigned idx);
+/* Replicas of earlier releases refuse the query. After other failures, the next survey asks again. */
+static void
+on_members(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
+{
+	_cleanup_(strbuf_fini) struct strbuf uris = STRBUF_INIT;
+	const Mgmt__SystemQueryResp         *resp = (const Mgmt__SystemQueryResp *)msg;
+	struct srv_keepalive                *k    = arg;
+
+	k->query = NULL;
+	for (size_t i = 0; resp != NULL && i < resp->n_members; i++)
+		strbuf_addf(&uris, "%s ", resp->members[i]->fabric_uri);
+	if (strbuf_error(&uris) == 0 && (uris.len > 0 || status->code == RPC_PERMISSION_DENIED))
+		k->uris = strdup(strbuf_str(&uris));
+}
+
+/* One answer is enough: a rank that replies to the engine's earlier process is a member already. */
+static void
+ask_for_uris(struct srv_engines *s, struct srv_keepalive *k)
+{
+	Mgmt__SystemQueryReq req  = MGMT__SYSTEM_QUERY_REQ__INIT;
+	struct ctl_ms_opts   opts = {.method   = "SystemQuery",
+				     .req      = &req.base,
+				     .total_ms = QUERY_MS,
+				     .cb       = on_members,
+				     .arg      = k};
+
+	if (k->uris == NULL && k->query == NULL)
+		(void)ctl_ms_call(s->client, &opts, &k->query); /* the next survey tries again */
+}
+
+static void
+keep_results(struct pass *p)
+{
+	struct srv_engines   *s = p->s;
+	struct srv_keepalive *k = &s->keepalive[p->idx];
+
+	k->sockets = p->sockets;
+	k->blocked = p->blocked;
+	/* The engines of a host share one budget. */
+	srv_pace_charge(&k->pace, p->cpu_us * har_harness_count(s->harness), p->now_ms);
+	if (k->blocked.suspects.n > 0) {
+		srv_pace_note(&k->pace, SRV_PACE_SUSPECT, p->now_ms);
+		ask_for_uris(s, k);
+	}
+	if (p->plan.kind == SRV_PASS_SURVEY || p->error < 0)
+		k->error = p->error;
+	report(s);
+}
 
 static void
 finish_pass(void *arg)
 {
 	_cleanup_(freep) struct pass *p = arg;
 	struct srv_engines           *s = p->s;
-	struct srv_keepalive         *k = &s->keepalive[p->idx];
 
-	k->is_running = false;
-	k->blocked    = p->blocked;
-	if (s->harness == NULL) {
-		srv_blocked_fini(&k->blocked);
-		return;
-	}
+	s->keepalive[p->idx].is_running = false;
+	free(p->uris);
 	if (p->n_blocked > 0)
 		log_notice(
 		    "engine %u had stopped reading %d of its connections, so they were reset",
@@ -209,46 +200,74 @@ finish_pass(void *arg)
 	if (p->n_unanswered > 0)
 		log_info("engine %u got no answer on %d of its connections, so they were reset",
 			 p->idx, p->n_unanswered);
-	if (har_instance_pid(har_harness_get(s->harness, p->idx)) == p->pid) {
-		k->error = p->error;
-		report(s);
+	if (s->harness != NULL && har_instance_pid(har_harness_get(s->harness, p->idx)) == p->pid) {
+		keep_results(p);
+	} else {
+		srv_sockets_fini(&p->sockets);
+		srv_blocked_fini(&p->blocked);
 	}
-	if (k->is_due)
-		start_pass(s, p->idx);
+}
+
+static int
+submit_pass(struct srv_engines *s, unsigned idx, struct srv_pass_plan plan)
+{
+	const struct har_instance *engine = har_harness_get(s->harness, idx);
+	struct srv_keepalive      *k      = &s->keepalive[idx];
+	struct pass               *p      = malloc(sizeof(*p));
+
+	if (p == NULL)
+		return -ENOMEM;
+	*p = (struct pass){.s                   = s,
+			   .idx                 = idx,
+			   .pid                 = har_instance_pid(engine),
+			   .listener.sun_family = AF_UNIX,
+			   .now_ms              = loop_now_ms(s->loop),
+			   .plan                = plan,
+			   .uris = plan.resets_blocked && k->uris != NULL ? strdup(k->uris) : NULL,
+			   .sockets = k->sockets,
+			   .blocked = k->blocked};
+	(void)snprintf(p->listener.sun_path, sizeof(p->listener.sun_path), "%s",
+		       har_instance_notify(engine)->drpc_path);
+	if (loop_work_submit(s->loop, run_pass, finish_pass, p) < 0) {
+		free(p->uris);
+		free(p);
+		return -ENOMEM;
+	}
+	k->is_running = true;
+	k->sockets    = (struct srv_sockets){0};
+	k->blocked    = (struct srv_blocked){0};
+	return 0;
+}
+
+static bool
+has_tcp_sockets(const struct srv_engines *s, unsigned idx)
+{
+	const struct har_instance *engine = har_harness_get(s->harness, idx);
+
+	return har_instance_notify(engine) != NULL && har_instance_pid(engine) > 0 &&
+	       strstr(s->cfg->fabric.provider ?: "", "ofi+tcp") != NULL;
 }
 
 static void
-start_pass(struct srv_engines *s, unsigned idx)
+advance(struct srv_engines *s, unsigned idx)
 {
-	const struct har_instance *engine = har_harness_get(s->harness, idx);
-	const struct har_notify   *notify = har_instance_notify(engine);
-	struct srv_keepalive      *k      = &s->keepalive[idx];
-	struct pass               *p;
+	struct srv_keepalive *k = &s->keepalive[idx];
+	struct srv_pass_plan  plan;
 
-	k->is_due = k->is_running;
-	if (k->is_running || notify == NULL || har_instance_pid(engine) <= 0 ||
-	    strstr(s->cfg->fabric.provider ?: "", "ofi+tcp") == NULL)
-		return;
-	p = malloc(sizeof(*p));
-	if (p != NULL) {
-		*p = (struct pass){.s                   = s,
-				   .idx                 = idx,
-				   .pid                 = har_instance_pid(engine),
-				   .listener.sun_family = AF_UNIX,
-				   .now_ms              = loop_now_ms(s->loop),
-				   .is_watched          = loop_now_ms(s->loop) < k->watch_end_ms,
-				   .blocked             = k->blocked};
-		(void)snprintf(p->listener.sun_path, sizeof(p->listener.sun_path), "%s",
-			       notify->drpc_path);
-		k->is_running = loop_work_submit(s->loop, run_pass, finish_pass, p) == 0;
-	}
-	if (k->is_running) {
-		k->blocked = (struct srv_blocked){0};
+	if (!has_tcp_sockets(s, idx) ||
+	    (!k->is_running && !srv_pace_is_active(&k->pace, loop_now_ms(s->loop)))) {
+		srv_sockets_fini(&k->sockets);
 		return;
 	}
-	free(p);
-	k->error = -ENOMEM;
-	report(s);
+	if (!loop_timer_active(s->watch_timer))
+		loop_timer_start(s->watch_timer, SRV_PACE_TICK_MS, 0);
+	if (k->is_running)
+		return;
+	plan = srv_pace_next(&k->pace, loop_now_ms(s->loop));
+	if (plan.kind != SRV_PASS_NONE && submit_pass(s, idx, plan) < 0) {
+		k->error = -ENOMEM;
+		report(s);
+	}
 }
 
 static void
@@ -256,36 +275,19 @@ on_watch_timer(struct loop_timer *t, void *arg)
 {
 	struct srv_engines *s = arg;
 
-	for (unsigned i = 0; i < har_harness_count(s->harness); i++) {
-		if (loop_now_ms(s->loop) >= s->keepalive[i].repeat_end_ms)
-			continue;
-		loop_timer_start(t, WATCH_INTERVAL_MS, 0);
-		start_pass(s, i);
-	}
-}
-
-static void
-repeat_passes(struct srv_engines *s, unsigned idx, uint64_t duration_ms)
-{
-	struct srv_keepalive *k = &s->keepalive[idx];
-
-	k->repeat_end_ms = MAX(k->repeat_end_ms, loop_now_ms(s->loop) + duration_ms);
-	if (!loop_timer_active(s->watch_timer))
-		loop_timer_start(s->watch_timer, WATCH_INTERVAL_MS, 0);
-	start_pass(s, idx);
+	for (unsigned i = 0; i < har_harness_count(s->harness); i++)
+		advance(s, i);
 }
 
 void
-srv_keepalive_note_death(struct srv_engines *s, unsigned idx)
+srv_keepalive_note(struct srv_engines *s, unsigned idx, enum srv_pace_event event)
 {
-	repeat_passes(s, idx, OUTAGE_MS);
-}
-
-void
-srv_keepalive_watch(struct srv_engines *s, unsigned idx)
-{
-	s->keepalive[idx].watch_end_ms = loop_now_ms(s->loop) + WATCH_MS;
-	repeat_passes(s, idx, WATCH_MS);
+	if (!has_tcp_sockets(s, idx))
+		return;
+	srv_pace_note(&s->keepalive[idx].pace, event, loop_now_ms(s->loop));
+	/* Deaths come in bursts, which share the next tick's survey. */
+	if (event != SRV_PACE_DEATH || !loop_timer_active(s->watch_timer))
+		advance(s, idx);
 }
 
 int
@@ -294,19 +296,27 @@ srv_keepalive_init(struct srv_engines *s)
 	return loop_timer_new(s->loop, on_watch_timer, s, &s->watch_timer);
 }
 
+static void
+clear(struct srv_keepalive *k)
+{
+	(void)ctl_ms_cancel(k->query);
+	free(k->uris);
+	srv_sockets_fini(&k->sockets);
+	srv_blocked_fini(&k->blocked);
+	*k = (struct srv_keepalive){.is_running = k->is_running};
+}
+
 void
 srv_keepalive_fini(struct srv_engines *s)
 {
 	s->watch_timer = loop_timer_free(s->watch_timer);
 	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
-		srv_blocked_fini(&s->keepalive[i].blocked);
+		clear(&s->keepalive[i]);
 }
 
 void
 srv_keepalive_forget(struct srv_engines *s, unsigned idx)
 {
-	s->keepalive[idx].error         = 0;
-	s->keepalive[idx].watch_end_ms  = 0;
-	s->keepalive[idx].repeat_end_ms = 0;
+	clear(&s->keepalive[idx]);
 	report(s);
 }

@@ -7,7 +7,9 @@ room_sources = files(
   'handover.c',
   'keepalive.c',
   'module.c',
+  'pace.c',
   'restart.c',
+  'sockets.c',
   'upcall.c',
   'upcall_security.c',
 )

@@ -32,7 +32,9 @@ static const struct allowed exceptions[] = {
     {ADMIN | SERVER, "mgmt.MgmtSvc",
      " PoolDrain PoolReintegrate PoolRebuildStart PoolRebuildStop PoolSelfHealEval SystemGetProp "
      /* beyond DAOS 2.8: the leader tells the other replicas */
-     "SystemErase "},
+     "SystemErase "
+     /* and a server tells engines from clients by the ranks' fabric addresses */
+     "SystemQuery "},
 };
 
 static bool

@@ -15,6 +15,7 @@
 
 static struct srv_blocked blocked;
 static int                epoll, peer, accepted;
+static const char        *uris;
 
 static void
 poll_for(uint32_t events)
@@ -30,6 +31,7 @@ set_up(void **state)
 	struct sockaddr_in    address  = {AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	socklen_t             len      = sizeof(address);
 
+	uris  = "ofi+tcp://10.0.0.1:31416 ofi+tcp://127.0.0.1:31416";
 	peer  = socket(AF_INET, SOCK_STREAM, 0);
 	epoll = epoll_create1(0);
 	assert_true(listener >= 0 && peer >= 0 && epoll >= 0);
@@ -60,7 +62,8 @@ check_at(uint64_t now_ms)
 
 	if (copy < 0)
 		skip(); /* some containers forbid the call */
-	return srv_blocked_reset(&blocked, getpid(), now_ms);
+	return srv_blocked_reset(&blocked,
+				 &(struct srv_blocked_opts){getpid(), &epoll, 1, uris, now_ms});
 }
 
 static void
@@ -103,10 +106,51 @@ a_read_or_a_poll_begins_the_limit_again(void **state)
 	assert_int_equal(check_at(4 * LIMIT), 1);
 }
 
+static void
+a_client_keeps_its_connection(void **state)
+{
+	uris = "ofi+tcp://127.0.0.11:31416";
+	assert_int_equal(check_at(0), 0);
+	assert_int_equal(check_at(100 * LIMIT), 0);
+	assert_int_equal(blocked.suspects.n, 0);
+}
+
+static void
+a_reset_waits_for_the_answer_about_the_ranks(void **state)
+{
+	uris = NULL;
+	assert_int_equal(check_at(0), 0);
+	assert_int_equal(check_at(LIMIT), 0);
+	uris = "";
+	assert_int_equal(check_at(LIMIT), 1);
+}
+
+static void
+a_paused_connection_that_was_in_use_shows_a_busy_engine(void **state)
+{
+	char block[KIB] = "";
+
+	for (size_t n = 0; n <= SRV_BLOCKED_READ_MAX; n += sizeof(block)) {
+		assert_int_equal(write(accepted, block, sizeof(block)), sizeof(block));
+		assert_int_equal(recv(peer, block, sizeof(block), MSG_WAITALL), sizeof(block));
+	}
+	assert_int_equal(epoll_ctl(epoll, EPOLL_CTL_ADD, peer, &(struct epoll_event){0}), 0);
+	assert_int_equal(check_at(0), 0);
+	assert_int_equal(check_at(LIMIT), 0);
+	assert_int_equal(epoll_ctl(epoll, EPOLL_CTL_DEL, peer, NULL), 0);
+	assert_int_equal(check_at(2 * LIMIT), 0);
+	assert_int_equal(check_at(3 * LIMIT), 1);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_setup_teardown(a_client_keeps_its_connection, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(a_reset_waits_for_the_answer_about_the_ranks, set_up,
+					    tear_down),
+	    cmocka_unit_test_setup_teardown(a_paused_connection_that_was_in_use_shows_a_busy_engine,
+					    set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(a_connection_that_stays_paused_is_reset_at_both_ends,
 					    set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(a_process_that_is_only_slow_keeps_its_connection,

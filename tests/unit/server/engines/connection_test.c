@@ -12,9 +12,13 @@
 
 #include <cmocka.h>
 
+#include "server/engines/pidfd.h"
+#include "server/engines/sockets.h"
+
 #define POLL_MS 20
 
-static int own, peer;
+static int                own, peer;
+static struct srv_sockets sockets;
 
 static int
 set_up(void **state)
@@ -37,6 +41,7 @@ set_up(void **state)
 static int
 tear_down(void **state)
 {
+	srv_sockets_fini(&sockets);
 	return close(own) | close(peer);
 }
 
@@ -97,10 +102,66 @@ a_peer_that_does_not_read_still_answers(void **state)
 	assert_false(srv_connection_is_unanswered(own, 0));
 }
 
+static void
+a_reset_leaves_an_end_of_file_that_no_send_consumes(void **state)
+{
+	struct pollfd ended = {own, POLLIN, 0};
+	char          byte;
+
+	assert_int_equal(srv_connection_reset(own), 0);
+	assert_int_equal(send(own, "request", 7, MSG_NOSIGNAL), -1);
+	assert_int_equal(poll(&ended, 1, 0), 1);
+	assert_true(ended.revents & POLLIN);
+	assert_int_equal(read(own, &byte, 1), 0);
+}
+
+static int
+survey(uint32_t limit_ms)
+{
+	_cleanup_(closep) int pidfd = srv_pidfd_open(getpid());
+	_cleanup_(closep) int copy  = srv_pidfd_getfd(pidfd, pidfd);
+
+	if (copy < 0)
+		skip(); /* some containers forbid the call */
+	return srv_sockets_survey(&sockets, getpid(), limit_ms, 0);
+}
+
+static void
+a_follow_up_resets_what_became_unanswered_after_the_survey(void **state)
+{
+	struct srv_sockets untouched = {0};
+
+	assert_int_equal(survey(1), 0);
+	silence_peer();
+	assert_int_equal(srv_sockets_follow_up(&sockets, 1, 1), 0);
+	assert_int_equal(write(own, "request", 7), 7);
+	while (!srv_connection_is_unanswered(own, 1))
+		assert_stays_open();
+	assert_int_equal(srv_sockets_survey(&untouched, getpid(), 0, 2), 0);
+	srv_sockets_fini(&untouched);
+	assert_int_equal(srv_sockets_follow_up(&sockets, 1, 2), 1);
+}
+
+static void
+a_follow_up_forgets_a_peer_that_answers(void **state)
+{
+	assert_int_equal(survey(INT32_MAX), 0);
+	assert_int_equal(srv_sockets_follow_up(&sockets, INT32_MAX, 0), 0);
+	assert_true(sockets.followed.n >= 2);
+	assert_int_equal(srv_sockets_follow_up(&sockets, INT32_MAX, INT32_MAX), 0);
+	assert_int_equal(sockets.followed.n, 0);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_setup_teardown(a_reset_leaves_an_end_of_file_that_no_send_consumes,
+					    set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(
+		a_follow_up_resets_what_became_unanswered_after_the_survey, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(a_follow_up_forgets_a_peer_that_answers, set_up,
+					    tear_down),
 	    cmocka_unit_test_setup_teardown(
 		data_to_a_silent_peer_is_unanswered_and_a_reset_reports_an_error, set_up,
 		tear_down),

@@ -2,5 +2,6 @@ unit_tests = [
   'blocked',
   'connection',
   'drive_record',
+  'pace',
   'restart',
 ]
