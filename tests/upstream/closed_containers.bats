@@ -38,7 +38,7 @@ start_pool() {
 }
 
 @test "the rebuild that reopens containers ends although the excluded hosts had lost power" {
-	start_pool 5 rd_fac:1
+	SITE_BUFFERS=1 start_pool 5 rd_fac:1
 	fill tank coded EC_2P1GX --dir-oclass RP_2G1
 	ranks=$(rank_of 4),$(rank_of 5)
 	cut_power 4 5

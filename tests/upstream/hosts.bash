@@ -23,6 +23,7 @@ logged() { grep -qs "$1" "$H"/log/*; }
 #   ENGINES          of each host. The slots of the second engine are e1-ssd0 and so on.
 #   METADATA_DEVICE  if set, control_metadata is on a drive in the slot `metadata`
 #   UNCORRECTED      if set, the engines run without this project's corrections
+#   SITE_BUFFERS     if set, engines and clients have upstream's network buffers
 # The embedded engine keeps its pools on the ramdisk, which upstream's server discards if there is control_metadata.
 new_site() {
 	local i replicas
@@ -30,6 +31,7 @@ new_site() {
 	TIERS=${LAYOUT:-$([ "$2" = embedded ] && echo ramdisk || echo wal,meta,data:ssd0,ssd1)}
 	N_TARGETS=${TARGETS:-$(has_drives && echo 2 || echo 1)}
 	N_ENGINES=${ENGINES:-1}
+	[ -z "${SITE_BUFFERS:-}" ] || SMALL_BUFFERS=
 	[ -n "${CERTS:-}" ] || "$TOP/scripts/make-certificates" --key rsa:2048 "$BATS_FILE_TMPDIR/certs"
 	new_hosts "$1" "$1"
 	mount --bind --make-shared "$H" "$H" # the test sees the ramdisks, and they outlive their server
@@ -93,7 +95,7 @@ configure_engine() {
 		  log_mask: INFO
 		  env_pass_through: [LD_LIBRARY_PATH]
 		  env_vars: ['LD_PRELOAD=$PROGRAMS/no_hugepages.so${ENGINE_PRELOAD:+:$ENGINE_PRELOAD}', DAOS_TARGET_OVERSUBSCRIBE=1,
-		    DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, DAOS_DMA_INIT_PCT=2, ${SMALL_BUFFERS// /, }]
+		    DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, DAOS_DMA_INIT_PCT=2${SMALL_BUFFERS:+, ${SMALL_BUFFERS// /, }}]
 		  storage:
 		  - class: ram
 		    scm_size: 4
@@ -353,9 +355,9 @@ end_site() {
 
 start_agent() {
 	[ -z "${AGENT_PID:-}" ] || return 0
-	export DAOS_AGENT_DRPC_DIR=$H D_LOG_FILE=$H/client.log D_POLL_TIMEOUT=1000
+	export DAOS_AGENT_DRPC_DIR=$H D_LOG_FILE=$H/client.log
 	# shellcheck disable=SC2086,SC2163 # a list of assignments
-	export $SMALL_BUFFERS
+	export D_POLL_TIMEOUT=1000 $SMALL_BUFFERS
 	rm -f "$H/daos_agent.sock"
 	"${AGENT:-$UPSTREAM_BIN/daos_agent}" -o "$H/conf/agent.yml" -s "$H" -l "$H/agent.log" >/dev/null 2>&1 3>&- &
 	AGENT_PID=$!
