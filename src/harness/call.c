@@ -27,6 +27,7 @@ struct har_call {
 	enum purpose                      purpose;
 	bool                              cancelled;
 	bool                              posted;
+	bool                              released; /* see har_call_release_place() */
 	har_reply_cb                      cb;
 	void                             *arg;
 	struct drpc_request              *request;
@@ -208,10 +209,20 @@ start(struct har_call *c)
 					  (int)c->method, i->idx, strerror(-r)));
 }
 
+static size_t
+places_taken(const struct har_instance *i)
+{
+	size_t n = 0;
+
+	vec_foreach (&i->running, c)
+		n += !(*c)->released;
+	return n;
+}
+
 static void
 pump(struct har_instance *i)
 {
-	while (i->running.n < HAR_CALLS_AT_ONCE && i->calls.n > 0) {
+	while (i->calls.n > 0 && places_taken(i) < HAR_CALLS_AT_ONCE) {
 		struct har_call *c = i->calls.v[0];
 
 		vec_remove(&i->calls, 0);
@@ -224,8 +235,9 @@ pump(struct har_instance *i)
 static int
 enqueue_take(struct har_instance *i, enum purpose purpose, struct har_call *c, struct har_call **ret)
 {
-	int r = i->calls.n >= HAR_CALL_QUEUE_MAX ? -ENOBUFS
-						 : vec_reserve(&i->running, HAR_CALLS_AT_ONCE);
+	int r = i->calls.n >= HAR_CALL_QUEUE_MAX
+		    ? -ENOBUFS
+		    : vec_reserve(&i->running, i->running.n + i->calls.n + 1);
 
 	c->i       = i;
 	c->purpose = purpose;
@@ -304,7 +316,8 @@ is_query(const struct har_call *c)
 {
 	return c->method == DRPC_MGMT_PING_RANK || c->method == DRPC_MGMT_SMD_DEVS ||
 	       c->method == DRPC_MGMT_BIO_HEALTH || c->method == DRPC_MGMT_POOL_QUERY ||
-	       c->method == DRPC_MGMT_POOL_GET_PROP;
+	       c->method == DRPC_MGMT_POOL_GET_PROP || c->method == DRPC_MGMT_POOL_QUERY_TARGET ||
+	       c->method == DRPC_MGMT_POOL_GET_ACL || c->method == DRPC_MGMT_LIST_CONTAINERS;
 }
 
 bool
@@ -449,6 +462,16 @@ instance_call_cancel(struct har_call *c)
 		drpc_request_cancel(c->request);
 	call_free(c);
 	pump(i);
+}
+
+void
+har_call_release_place(struct har_call *c)
+{
+	struct har_call *at_engine = c->inner != NULL ? c->inner : c;
+
+	at_engine->released = true;
+	if (at_engine->i != NULL)
+		pump(at_engine->i);
 }
 
 void

@@ -291,6 +291,8 @@ int har_harness_call(struct har_harness *h, enum drpc_mgmt_method method,
 		     struct har_call **ret);
 /* Ends it without the callback; the engine sees its connection closed. */
 void har_call_cancel(struct har_call *c);
+/* For a call that may wait for minutes: it no longer counts towards HAR_CALLS_AT_ONCE. */
+void har_call_release_place(struct har_call *c);
 /*
  * The other engines take this one for dead, though its process runs: it may hang. Harness calls that wait for it
  * end with -EHOSTDOWN, and new ones pass it over until it is started again.

@@ -32,6 +32,7 @@ room_sources = files(
   'replicas.c',
   'report.c',
   'reservations.c',
+  'survey_cache.c',
   'target_survey.c',
   'verdict.c',
   'view.c',

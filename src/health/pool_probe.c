@@ -223,27 +223,19 @@ choose_step(struct health_pool_probe *p)
 	return STEP_NONE;
 }
 
-/*
- * A space query waits for every rank in use, and upstream's engine repeats it for minutes. Each try
- * is answered after its timeout, which can block a connection: see "Late replies" in engine-faults.md.
- */
+/* The receiver may be upstream's server or an earlier release, which pass such a query on. */
 static void
 fail_if_rank_is_down(struct health_pool_probe *p)
 {
-	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set down = RANK_SET_INIT;
 	char                                     cause[32];
 
-	if (p->status.single_copy || health_used_ranks(&p->status, &used) < 0)
+	if (p->status.single_copy ||
+	    health_blocking_ranks(&p->status, p->runs, p->runs_arg, &down) < 0 ||
+	    rank_set_empty(&down))
 		return;
-	rank_set_foreach(&used, rank)
-	{
-		if (rank_set_has(&p->survey.dead, (uint32_t)rank) ||
-		    (p->runs != NULL && !p->runs((uint32_t)rank, p->runs_arg))) {
-			(void)snprintf(cause, sizeof(cause), "rank %u is down", (unsigned)rank);
-			health_pool_probe_fail(p, cause);
-			return;
-		}
-	}
+	(void)snprintf(cause, sizeof(cause), "rank %u is down", down.v[0].lo);
+	health_pool_probe_fail(p, cause);
 }
 
 bool
@@ -262,7 +254,8 @@ health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *
 						    &mgmt__pool_query_target_resp__descriptor};
 	} else if (p->step == STEP_TARGETS) {
 		*ret = (struct health_pool_request){"PoolQueryTarget", &p->targets.base,
-						    &mgmt__pool_query_target_resp__descriptor};
+						    &mgmt__pool_query_target_resp__descriptor,
+						    p->status.single_copy ? 0 : p->details.version};
 	} else if (p->step == STEP_PROPERTIES) {
 		*ret = (struct health_pool_request){"PoolGetProp", &p->get_prop.base,
 						    &mgmt__pool_get_prop_resp__descriptor};

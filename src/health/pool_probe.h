@@ -7,6 +7,7 @@
 #include "common/ranks.h"
 #include "common/util.h"
 #include "health/facts.pb-c.h"
+#include "health/pool_usage.h"
 #include "mgmt/pool.pb-c.h"
 
 #define HEALTH_POOL_TIERS 2
@@ -28,6 +29,7 @@ struct health_pool_request {
 	const char                       *method;  /* of MgmtSvc */
 	const ProtobufCMessage           *message; /* valid until the next call on the probe */
 	const ProtobufCMessageDescriptor *response;
+	uint32_t survey_version; /* if not 0, the answer holds while the map has this version */
 };
 
 /* Copies its arguments. Without service ranks, the receiver of the requests must fill them in. */
@@ -37,7 +39,6 @@ struct health_pool_probe *health_pool_probe_free(struct health_pool_probe *p);
 /* Adds to what is asked, at any time. facts is a mask of enum health_pool_facts. */
 void health_pool_probe_want(struct health_pool_probe *p, unsigned facts);
 /* Tells which ranks can be asked about their targets and their space. */
-typedef bool (*health_rank_runs_fn)(uint32_t rank, const void *arg);
 void health_pool_probe_ranks_run(struct health_pool_probe *p, health_rank_runs_fn fn,
 				 const void *arg);
 /* Before the first request: also asks whether these ranks are being reintegrated. -ENOMEM. */

@@ -110,6 +110,43 @@ health_out_targets(const Health__PoolStatus *status, uint32_t rank, struct rank_
 		   ?: rank_set_add_range(ret, 0, n - 1) ?: health_ranks_remove(ret, &in_use);
 }
 
+/* Each other disabled rank has at least one target out. */
+static uint32_t
+max_out_of_disabled(const Health__PoolStatus *status, const struct rank_set *disabled)
+{
+	size_t n = rank_set_count(disabled);
+
+	return status->disabled_targets >= n ? (uint32_t)(status->disabled_targets + 1 - n)
+					     : UINT32_MAX;
+}
+
+uint32_t
+health_max_targets_out(const Health__PoolStatus *status, uint32_t rank)
+{
+	RANKS(disabled);
+
+	if (parse(&disabled, status->disabled_ranks) < 0)
+		return UINT32_MAX;
+	return rank_set_has(&disabled, rank) ? max_out_of_disabled(status, &disabled) : 0;
+}
+
+int
+health_blocking_ranks(const Health__PoolStatus *status, health_rank_runs_fn runs, const void *arg,
+		      struct rank_set *ret)
+{
+	RANKS(used);
+	RANKS(disabled);
+	int r = parse(ret, status->dead_ranks)
+		    ?: health_whole_ranks(status, &used) ?: parse(&disabled, status->disabled_ranks);
+
+	if (r == 0 && max_out_of_disabled(status, &disabled) < health_targets_per_rank(status))
+		r = rank_set_merge(&used, &disabled);
+	for (uint64_t rank = 0; r == 0 && runs != NULL && rank_set_next(&used, &rank); rank++)
+		if (!runs((uint32_t)rank, arg))
+			r = rank_set_add(ret, (uint32_t)rank);
+	return r;
+}
+
 Health__PoolStatus
 health_status_of_query(const Mgmt__PoolQueryResp *resp)
 {

@@ -30,5 +30,16 @@ const char *health_partial_targets(const Health__PoolStatus *status, uint32_t ra
 /* The indexes of a rank's targets that are out. -ENODATA: they are not known. */
 int health_out_targets(const Health__PoolStatus *status, uint32_t rank, struct rank_set *ret);
 
+/* An upper limit for the number of a rank's targets that are out. */
+uint32_t health_max_targets_out(const Health__PoolStatus *status, uint32_t rank);
+
+typedef bool (*health_rank_runs_fn)(uint32_t rank, const void *arg);
+/*
+ * The ranks for which a query of the space would certainly wait in vain, with upstream's engine:
+ * those in use that do not run, and the dead ones that the pool has not evicted. runs may be NULL.
+ */
+int health_blocking_ranks(const Health__PoolStatus *status, health_rank_runs_fn runs,
+			  const void *arg, struct rank_set *ret);
+
 /* The ranks and target counts of an engine's answer. The result borrows its texts. */
 Health__PoolStatus health_status_of_query(const Mgmt__PoolQueryResp *resp);

@@ -119,13 +119,14 @@ static int
 new_pools(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_pools_deps deps = {
-	    .host     = o->host,
-	    .client   = o->client,
-	    .names    = m->names,
-	    .engines  = m->engines,
-	    .harness  = srv_engines_harness(m->engines),
-	    .database = m->database,
-	    .group    = m->group,
+	    .host      = o->host,
+	    .client    = o->client,
+	    .names     = m->names,
+	    .engines   = m->engines,
+	    .harness   = srv_engines_harness(m->engines),
+	    .database  = m->database,
+	    .group     = m->group,
+	    .poolquery = m->poolquery,
 	};
 
 	return srv_pools_new(&deps, &m->pools);
@@ -298,6 +299,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_admission(m, o);
 	if (r == 0)
+		r = new_poolquery(m, o);
+	if (r == 0)
 		r = new_pools(m, o);
 	if (r == 0)
 		r = new_ctl(m, o);
@@ -305,8 +308,6 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 		r = new_mgmt(m, o);
 	if (r == 0)
 		r = srv_backup_new(o->host, m->database, m->eventlog, &m->backup);
-	if (r == 0)
-		r = new_poolquery(m, o);
 	if (r == 0)
 		r = new_poolhistory(m, o);
 	if (r == 0)
@@ -363,10 +364,10 @@ srv_modules_detach(struct srv_modules *m)
 	srv_export_detach(m->exporter);
 	srv_health_detach(m->health);
 	srv_poolhistory_detach(m->poolhistory);
-	srv_poolquery_detach(m->poolquery);
 	srv_backup_detach(m->backup);
 	srv_revocation_detach(m->revocation);
 	srv_availability_detach(m->availability);
+	srv_poolquery_detach(m->poolquery);
 	srv_eventlog_detach(m->eventlog);
 	srv_discovery_detach(m->discovery);
 	srv_engines_detach(m->engines);
@@ -386,13 +387,13 @@ srv_modules_fini(struct srv_modules *m)
 	m->exporter    = srv_export_free(m->exporter);
 	m->health      = srv_health_free(m->health);
 	m->poolhistory = srv_poolhistory_free(m->poolhistory);
-	m->poolquery   = srv_poolquery_free(m->poolquery);
 
 	m->backup     = srv_backup_free(m->backup);
 	m->checker    = srv_checker_free(m->checker);
 	m->mgmt       = srv_mgmt_free(m->mgmt);
 	m->ctl        = srv_ctl_free(m->ctl);
 	m->pools      = srv_pools_free(m->pools);
+	m->poolquery  = srv_poolquery_free(m->poolquery);
 	m->admission  = srv_admission_free(m->admission);
 	m->group      = srv_group_free(m->group);
 	m->revocation = srv_revocation_free(m->revocation);

@@ -4,7 +4,6 @@
  * while nothing has changed.
  */
 #include "common/str.h"
-#include "harness/embedded.h"
 #include "health/pool_usage.h"
 #include "server/poolquery/poolquery_private.h"
 
@@ -90,15 +89,7 @@ compare_uuid(const void *key, const void *element)
 static bool
 is_watched(struct srv_poolquery *s, const struct srv_polled_pool *pool)
 {
-	struct har_instance *engine = har_harness_get(s->deps.harness, 0);
-
-	if (!pool->ready || pool->single_copy)
-		return false;
-	if (!s->knows_engine && engine != NULL) {
-		s->is_embedded  = har_embedded_owns_storage(engine);
-		s->knows_engine = true;
-	}
-	return !s->is_embedded;
+	return pool->ready && !pool->single_copy && !srv_poolquery_is_embedded(s);
 }
 
 static struct srv_polled_pool *

@@ -1,13 +1,13 @@
-/* Every query that the server itself makes of a pool. None has an effect on leadership. */
+/* Every request that only reads a listed pool. None has an effect on leadership. */
 #pragma once
 
 #include "common/uuid.h"
+#include "harness/harness.h"
 #include "health/pool_probe.h"
 
 #define SRV_POOL_QUERY_REQUEST_MS 8000
 
 struct ctl_client;
-struct har_harness;
 struct rpc_server;
 struct srv_db;
 struct srv_host;
@@ -28,6 +28,19 @@ int srv_poolquery_register(struct srv_poolquery *s, struct rpc_server *rpc);
 void                  srv_poolquery_detach(struct srv_poolquery *s);
 struct srv_poolquery *srv_poolquery_free(struct srv_poolquery *s);
 
+/*
+ * As har_harness_call(), for a PoolQuery, PoolQueryTarget, PoolGetProp, PoolGetACL or ListContainers
+ * with the pool's UUID and service ranks. It may be called at any rate. A request that needs a rank
+ * that stays down ends with FAULT_SERVER_POOL_INVALID_RANKS.
+ */
+struct srv_pool_read;
+int srv_pool_read_start(struct srv_poolquery *s, const ProtobufCMessage *req, uint64_t time_ms,
+			har_reply_cb cb, void *arg, struct srv_pool_read **ret);
+/* Ends it without the callback. Accepts NULL. */
+void srv_pool_read_cancel(struct srv_pool_read *r);
+/* Whether queries have long had no answer, although no rank of the pool is known to be down. */
+bool srv_poolquery_is_silent(struct srv_poolquery *s, const struct uuid *uuid);
+
 typedef void (*srv_pool_query_cb)(void *arg);
 
 /* A probe on its way. The caller zeroes it once, may reuse it, and touches only the probe. */
@@ -40,7 +53,7 @@ struct srv_pool_query {
 	void                 *arg;
 	uint64_t              started_ms;
 	bool                  shared; /* the poller has seen its map */
-	struct har_call      *call;
+	struct srv_pool_read *call;
 	/* While no engine runs here, the requests go through the hosts of the service ranks. */
 	struct ctl_call *relay;
 	char             relay_method[32];

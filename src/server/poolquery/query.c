@@ -15,26 +15,12 @@
 
 static void relay_next(struct srv_pool_query *q);
 
-enum drpc_mgmt_method
-srv_pool_query_method(const ProtobufCMessage *request)
-{
-	if (request->descriptor == &mgmt__pool_get_prop_req__descriptor)
-		return DRPC_MGMT_POOL_GET_PROP;
-	if (request->descriptor == &mgmt__pool_query_target_req__descriptor)
-		return DRPC_MGMT_POOL_QUERY_TARGET;
-	if (request->descriptor == &mgmt__list_cont_req__descriptor)
-		return DRPC_MGMT_LIST_CONTAINERS;
-	return DRPC_MGMT_POOL_QUERY;
-}
-
 static const struct sys_pool *
 find_record(const struct srv_pool_query *q)
 {
-	const struct srv_db *database = q->owner->deps.database;
+	const struct sys_db *db = srv_poolquery_db(q->owner);
 
-	return srv_db_state(database) == SRV_DB_RUNNING
-		   ? sys_db_pool(srv_db_get(database), &q->pool)
-		   : NULL;
+	return db != NULL ? sys_db_pool(db, &q->pool) : NULL;
 }
 
 /* Only for a pool that find_record() has just found. */
@@ -44,6 +30,23 @@ find_member(const struct srv_pool_query *q, uint32_t rank)
 	return sys_db_member(srv_db_get(q->owner->deps.database), rank);
 }
 
+/* Also answers the next requests, as far as earlier probes have sent them for the same map. */
+static void
+take_answer(struct srv_pool_query *q, const ProtobufCMessage *resp)
+{
+	struct srv_known_pool     *pool = srv_known_pool_find(q->owner, &q->pool);
+	struct health_pool_request request;
+
+	if (pool != NULL && health_pool_probe_next(q->probe, &request))
+		health_survey_cache_add(&pool->survey, &request, resp);
+	while (resp != NULL) {
+		health_pool_probe_answer(q->probe, resp);
+		resp = pool != NULL && health_pool_probe_next(q->probe, &request)
+			   ? health_survey_cache_find(&pool->survey, &request)
+			   : NULL;
+	}
+}
+
 static void
 on_relayed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
@@ -51,7 +54,7 @@ on_relayed(const struct rpc_status *status, const ProtobufCMessage *resp, void *
 
 	q->relay = NULL;
 	if (resp != NULL) {
-		health_pool_probe_answer(q->probe, resp);
+		take_answer(q, resp);
 		srv_pool_query_continue(q);
 		return;
 	}
@@ -114,7 +117,7 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 	if (err == 0 && health_pool_probe_next(q->probe, &request))
 		resp = protobuf_c_message_unpack(request.response, NULL, len, body);
 	if (resp != NULL)
-		health_pool_probe_answer(q->probe, resp);
+		take_answer(q, resp);
 	else
 		health_pool_probe_fail(q->probe, err < 0 ? f->description
 							 : "the engine's answer cannot be read");
@@ -134,9 +137,8 @@ srv_pool_query_continue(struct srv_pool_query *q)
 		srv_poller_share(q, map);
 	}
 	while (q->probe != NULL && health_pool_probe_next(q->probe, &request)) {
-		int r = har_harness_call(q->owner->deps.harness,
-					 srv_pool_query_method(request.message), request.message,
-					 SRV_POOL_QUERY_REQUEST_MS, on_reply, q, &q->call);
+		int r = srv_pool_read_start(q->owner, request.message, SRV_POOL_QUERY_REQUEST_MS,
+					    on_reply, q, &q->call);
 
 		if (r == 0)
 			return;
@@ -148,10 +150,8 @@ srv_pool_query_continue(struct srv_pool_query *q)
 static bool
 rank_runs(uint32_t rank, const void *arg)
 {
-	const struct srv_poolquery *s = arg;
-	const struct sys_member    *m = srv_db_state(s->deps.database) == SRV_DB_RUNNING
-					    ? sys_db_member(srv_db_get(s->deps.database), rank)
-					    : NULL;
+	const struct sys_db     *db = srv_poolquery_db(arg);
+	const struct sys_member *m  = db != NULL ? sys_db_member(db, rank) : NULL;
 
 	return m != NULL && (m->state & SYS_MEMBERS_AVAILABLE) != 0;
 }
@@ -193,8 +193,7 @@ srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const st
 void
 srv_pool_query_cancel(struct srv_pool_query *q)
 {
-	if (q->call != NULL)
-		har_call_cancel(TAKE_PTR(q->call));
+	srv_pool_read_cancel(TAKE_PTR(q->call));
 	ctl_call_cancel(TAKE_PTR(q->relay));
 	q->probe = health_pool_probe_free(q->probe);
 }

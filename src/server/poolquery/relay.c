@@ -7,7 +7,7 @@
 struct srv_relay {
 	struct srv_poolquery             *owner;
 	struct rpc_call                  *call;
-	struct har_call                  *engine_call;
+	struct srv_pool_read             *engine_call;
 	const ProtobufCMessageDescriptor *response;
 };
 
@@ -45,8 +45,8 @@ start(struct srv_poolquery *s, struct rpc_call *call, const ProtobufCMessage *re
 		return -ENOMEM;
 	*relay = (struct srv_relay){.owner = s, .call = call, .response = method->output};
 
-	r = har_harness_call(s->deps.harness, srv_pool_query_method(req), req,
-			     SRV_POOL_QUERY_REQUEST_MS, on_reply, relay, &relay->engine_call);
+	r = srv_pool_read_start(s, req, SRV_POOL_QUERY_REQUEST_MS, on_reply, relay,
+				&relay->engine_call);
 	if (r < 0)
 		s->relays.n--;
 	else
@@ -70,7 +70,7 @@ srv_relays_clear(struct srv_poolquery *s)
 	vec_foreach (&s->relays, relay) {
 		struct fault f = FAULT_INIT;
 
-		har_call_cancel((*relay)->engine_call);
+		srv_pool_read_cancel((*relay)->engine_call);
 		srv_call_fail((*relay)->call, -ESHUTDOWN, &f);
 		free(*relay);
 	}

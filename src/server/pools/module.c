@@ -83,6 +83,8 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	s->database = deps->database;
 	s->group    = deps->group;
 
+	s->poolquery = deps->poolquery;
+
 	r = srv_pools_init(s);
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_pool_forget_extents, s);

@@ -311,6 +311,16 @@ fill_svc_ranks(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMes
 	return srv_set_ranks(field, n_field, ranks, n);
 }
 
+/* Other reads may wait for service ranks that restart, but not for the end of a hold. */
+static bool
+hurries(const struct pool_call *c, const struct sys_pool *p)
+{
+	for (size_t i = 0; c->m->reads && i < p->n_replicas; i++)
+		if (sys_db_rank_state(srv_db_get(c->s->database), p->replicas[i]) == SYS_RANK_HELD)
+			return true;
+	return c->m->hurries;
+}
+
 static int
 prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 {
@@ -351,7 +361,7 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 		srv_error_status(r, &f, ret);
 	if (r == -ENOENT)
 		ret->cause = RPC_CAUSE_SILENT_POOL;
-	return r == 0 && c->m->hurries ? srv_pool_check_quorum(c->s, p, ret) : r;
+	return r == 0 && hurries(c, p) ? srv_pool_check_quorum(c->s, p, ret) : r;
 }
 
 void
@@ -408,7 +418,7 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	call_free(c);
 }
 
-/* The client has gone. What changes nothing ends then, so that it keeps no place at the engine. */
+/* The client has gone. What changes nothing ends then. */
 static void
 given_up(void *arg)
 {
@@ -472,8 +482,10 @@ srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_sta
 				return r;
 			}
 			note_extension(c);
-			r = srv_engine_call(s, c->m->drpc, c->req, grpc->output, o->time_ms,
-					    answered, c, &c->engine);
+			r = c->m->reads ? srv_engine_read(s, c->req, grpc->output, o->time_ms,
+							  answered, c, &c->engine)
+					: srv_engine_call(s, c->m->drpc, c->req, grpc->output,
+							  o->time_ms, answered, c, &c->engine);
 			if (r == 0 && c->m->reads && o->caller != NULL)
 				rpc_call_on_cancel(o->caller, given_up, c);
 		}

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/message_marks.h"
 #include "embedded/pool_ext.h"
+#include "server/poolquery/poolquery.h"
 #include "server/pools/pool_private.h"
 
 struct srv_engine_request {
@@ -17,6 +18,7 @@ struct srv_engine_request {
 	srv_engine_cb                     cb;
 	void                             *arg;
 	struct har_call                  *call;
+	struct srv_pool_read             *read; /* instead of the call */
 };
 
 static void
@@ -60,10 +62,31 @@ srv_engine_call(struct srv_pools *s, enum drpc_mgmt_method method, const Protobu
 	return r;
 }
 
+int
+srv_engine_read(struct srv_pools *s, const ProtobufCMessage *req,
+		const ProtobufCMessageDescriptor *resp, uint64_t time_ms, srv_engine_cb cb,
+		void *arg, struct srv_engine_request **ret)
+{
+	struct srv_engine_request *c = malloc(sizeof(*c));
+	int                        r;
+
+	if (c == NULL)
+		return -ENOMEM;
+	*c = (struct srv_engine_request){.s = s, .type = resp, .cb = cb, .arg = arg};
+	r  = srv_pool_read_start(s->poolquery, req, time_ms, answered, c, &c->read);
+	if (r < 0)
+		free(c);
+	else
+		*ret = c;
+	return r;
+}
+
 void
 srv_engine_cancel(struct srv_engine_request *r)
 {
-	har_call_cancel(r->call);
+	if (r->call != NULL)
+		har_call_cancel(r->call);
+	srv_pool_read_cancel(r->read);
 	free(r);
 }
 

@@ -50,6 +50,7 @@ struct srv_pools {
 	struct har_harness      *harness;
 	struct srv_db           *database;
 	struct srv_group        *group;
+	struct srv_poolquery    *poolquery;
 
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch *watches;
@@ -98,6 +99,10 @@ void srv_pool_forget_extents(void *arg);
 
 /* ---- pool_engine.c ---- */
 
+/* srv_engine_call() for a request that only reads a listed pool: see srv_pool_read_start(). */
+int srv_engine_read(struct srv_pools *s, const ProtobufCMessage *req,
+		    const ProtobufCMessageDescriptor *resp, uint64_t time_ms, srv_engine_cb cb,
+		    void *arg, struct srv_engine_request **ret);
 /* The first engine of this host that is ready, or NULL. */
 struct har_instance *srv_ready_engine(const struct srv_pools *s);
 

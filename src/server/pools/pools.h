@@ -21,6 +21,7 @@ struct srv_engines;
 struct srv_group;
 struct srv_host;
 struct srv_names;
+struct srv_poolquery;
 struct srv_pools;
 struct sys_host_view;
 
@@ -33,6 +34,7 @@ struct srv_pools_deps {
 	struct har_harness    *harness;
 	struct srv_db         *database;
 	struct srv_group      *group;
+	struct srv_poolquery  *poolquery;
 };
 
 int srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret);

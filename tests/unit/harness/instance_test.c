@@ -818,6 +818,28 @@ test_calls_that_are_given_up_leave_their_places(void **state)
 	tear_down(&fx);
 }
 
+static void
+test_released_calls_leave_their_places(void **state)
+{
+	struct fixture   fx;
+	struct har_call *calls[HAR_CALLS_AT_ONCE];
+
+	set_up(&fx, fake_engine(), "listen; notify; serve 2; mute", 0, 0);
+	har_harness_start(fx.h);
+	run_until_count(&fx, &fx.n_ready, 1);
+	for (size_t i = 0; i < ARRAY_SIZE(calls); i++)
+		assert_int_equal(
+		    har_harness_call(fx.h, DRPC_MGMT_PING_RANK, NULL, 0, never, &fx, &calls[i]), 0);
+	assert_int_equal(
+	    har_harness_call(fx.h, DRPC_MGMT_PING_RANK, NULL, 200, on_reply, &fx, NULL), 0);
+	har_call_release_place(calls[0]);
+	run_until(&fx, &fx.replied);
+	assert_int_equal(fx.reply_err, -ETIMEDOUT);
+	for (size_t i = 0; i < ARRAY_SIZE(calls); i++)
+		har_call_cancel(calls[i]);
+	tear_down(&fx);
+}
+
 static uint64_t
 stored_system_id(struct fixture *fx)
 {
@@ -887,6 +909,7 @@ main(void)
 	    cmocka_unit_test(test_a_call_that_is_not_answered_times_out),
 	    cmocka_unit_test(test_calls_do_not_wait_for_an_engine_taken_for_dead),
 	    cmocka_unit_test(test_calls_that_are_given_up_leave_their_places),
+	    cmocka_unit_test(test_released_calls_leave_their_places),
 	    cmocka_unit_test(test_join_records_the_system_id),
 	    cmocka_unit_test(test_running_engine_gets_a_system_id_while_it_is_stopped),
 	};

@@ -131,12 +131,29 @@ a_stopped_rank_with_a_target_in_use_is_not_asked(void **state)
 	assert_ranks(&survey.partial, "2");
 }
 
+static void
+only_a_rank_that_is_certainly_asked_blocks_a_query(void **state)
+{
+	_cleanup_(rank_set_fini) struct rank_set down   = RANK_SET_INIT;
+	Health__PoolStatus                       status = status_with(TARGETS);
+
+	assert_int_equal(health_blocking_ranks(&status, is_rank_3, NULL, &down), 0);
+	assert_ranks(&down, "0-2");
+	status = status_with(TARGETS + 1); /* rank 2 may be wholly out */
+	assert_int_equal(health_blocking_ranks(&status, is_rank_3, NULL, &down), 0);
+	assert_ranks(&down, "0-1");
+	status.dead_ranks = TEXT("2");
+	assert_int_equal(health_blocking_ranks(&status, NULL, NULL, &down), 0);
+	assert_ranks(&down, "2");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_rank_is_used_until_all_its_targets_are_known_to_be_out),
 	    cmocka_unit_test(the_targets_of_a_partial_rank_are_not_guessed),
+	    cmocka_unit_test(only_a_rank_that_is_certainly_asked_blocks_a_query),
 	    cmocka_unit_test(a_survey_asks_running_ranks_first),
 	    cmocka_unit_test(a_stopped_rank_with_a_target_in_use_is_not_asked),
 	};
