@@ -254,6 +254,7 @@ struct daosctl_pool_list {
 /*
  * All pools as the management service has them and, with `query`, what each ready one says about itself. Pools are asked
  * at the same time. One that cannot be reached is waited for DAOSCTL_POOL_LIST_MS at most and then has an error.
+ * So has one whose space is not known because a rank is down; its query_mask says what it has all the same.
  */
 #define DAOSCTL_POOL_LIST_MS 10000
 int  daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,

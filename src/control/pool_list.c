@@ -12,6 +12,10 @@
 
 #define WINDOW 32 /* pools asked at the same time */
 
+/* A pool whose space is not known is asked for the rest, but a client may have locked it. */
+#define REST_MASK (DAOSCTL_POOL_REBUILD | DAOSCTL_POOL_DISABLED_ENGINES | DAOSCTL_POOL_DEAD_ENGINES)
+#define REST_MS   1000
+
 /* ---- the list ---- */
 
 static int
@@ -83,7 +87,15 @@ struct query {
 	struct query        *next;
 };
 
+static void ask(struct queries *q, struct daosctl_pool *p);
 static void ask_next(struct queries *q);
+
+static bool
+lacks_only_space(const struct rpc_status *status)
+{
+	return status->detail == RPC_DETAIL_FAULT &&
+	       status->fault.code == FAULT_SERVER_POOL_INVALID_RANKS;
+}
 
 static const char *
 error_text(struct queries *q, const struct rpc_status *status)
@@ -92,6 +104,8 @@ error_text(struct queries *q, const struct rpc_status *status)
 	struct daosctl_error      e;
 
 	ctl_error_from_ms(&e, status, &(struct ctl_sync_opts){0});
+	if (lacks_only_space(status))
+		return ctl_arena_text(q->arena, e.brief);
 	if (e.fault_code != FAULT_CLIENT_RPC_TIMEOUT)
 		return ctl_arena_text(q->arena, e.text);
 	if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
@@ -99,6 +113,14 @@ error_text(struct queries *q, const struct rpc_status *status)
 	return ctl_arena_take(q->arena,
 			      str_format("request timed out after %d s%s%s", DAOSCTL_POOL_LIST_MS / 1000,
 					 m->absence.text[0] != '\0' ? ": " : "", m->absence.text));
+}
+
+/* Upstream's engine sends zeros for what was not asked. */
+static void
+omit_space(struct daosctl_pool *p)
+{
+	p->n_tiers        = 0;
+	p->active_targets = p->total_targets - p->disabled_targets;
 }
 
 static void
@@ -109,11 +131,14 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	struct daosctl_pool *p     = query->pool;
 	struct daosctl_pool  full  = *p;
 	int                  r     = 0;
+	bool                 first = p->error == NULL;
 
 	if (status->code == RPC_OK)
 		r = ctl_pool_take(q->arena, (const Mgmt__PoolQueryResp *)resp, &full);
+	if (!first)
+		omit_space(&full);
 	if (status->code != RPC_OK)
-		p->error = error_text(q, status);
+		p->error = first ? error_text(q, status) : p->error;
 	else if (r != 0)
 		p->error = ctl_arena_text(q->arena, "the answer cannot be read");
 	else if (!str_eq(full.uuid, p->uuid))
@@ -123,6 +148,8 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	q->monitor.progressed |= status->code == RPC_OK;
 	query->call = NULL;
 	q->active--;
+	if (first && p->error != NULL && lacks_only_space(status))
+		ask(q, p);
 	ask_next(q);
 }
 
@@ -139,8 +166,11 @@ ask(struct queries *q, struct daosctl_pool *p)
 {
 	Mgmt__PoolQueryReq m = MGMT__POOL_QUERY_REQ__INIT; /* the service knows what is wanted */
 	struct query      *query = ctl_arena_alloc(q->arena, 1, sizeof(*query));
+	uint64_t           limit = p->error != NULL ? REST_MS : DAOSCTL_POOL_LIST_MS;
 	int                r     = -ENOMEM;
 
+	if (p->error != NULL)
+		m.query_mask = REST_MASK;
 	if (q->cause.code != RPC_OK) {
 		p->error = error_text(q, &q->cause);
 		return;
@@ -153,7 +183,7 @@ ask(struct queries *q, struct daosctl_pool *p)
 				     &(struct ctl_ms_opts){.method   = "PoolQuery",
 							   .req      = &m.base,
 							   .retry    = CTL_RETRY_POOL,
-							   .total_ms = DAOSCTL_POOL_LIST_MS,
+							   .total_ms = limit,
 							   .cb       = answered,
 							   .on_retry = retried,
 							   .arg      = query},

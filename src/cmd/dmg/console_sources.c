@@ -164,7 +164,7 @@ read_ranks(struct dmg_console_reader *reader, struct console_read *read, struct 
 	return 0;
 }
 
-/* The error of all pools that failed, if there are several and it is the same. */
+/* The error of all pools without an answer, if there are several and it is the same. */
 static const char *
 common_error(const struct daosctl_pool_list *list)
 {
@@ -172,7 +172,7 @@ common_error(const struct daosctl_pool_list *list)
 	size_t      n     = 0;
 
 	for (size_t i = 0; i < list->n; i++) {
-		if (list->v[i].error == NULL)
+		if (list->v[i].error == NULL || list->v[i].query_mask != 0)
 			continue;
 		if (n++ > 0 && !str_eq(error, list->v[i].error))
 			return NULL;
@@ -203,8 +203,9 @@ read_pools(struct dmg_console_reader *reader, struct console_read *read, struct 
 		cli_json_object(j);
 		cli_json_key(j, "pool");
 		dmg_json_pool(j, &list.v[i]);
-		cli_json_set_string(
-		    j, "error", error != NULL && common != NULL ? "See the notice above." : error);
+		if (error != NULL && common != NULL && str_eq(error, common))
+			error = "See the notice above.";
+		cli_json_set_string(j, "error", error);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);

@@ -11,6 +11,7 @@
 #include "pool_values.h"
 
 #define NAMES_SHOWN 8 /* of the pools that share an error */
+#define UNKNOWN     "-"
 
 /* The pools that are shown. */
 struct shown {
@@ -43,6 +44,16 @@ has_part(const struct shown *s, enum daosctl_pool_part part)
 	return false;
 }
 
+/* A pool that is shown with an error lacks only its space, and the columns stay in place. */
+static bool
+has_space_columns(const struct shown *s)
+{
+	for (size_t i = 0; i < s->list.n; i++)
+		if (s->list.v[i]->error != NULL)
+			return true;
+	return has_part(s, DAOSCTL_POOL_SPACE);
+}
+
 static bool
 needs_upgrade(const struct daosctl_pool *p)
 {
@@ -67,6 +78,13 @@ put_space(struct cli_table *t, const struct daosctl_pool *p)
 	const struct daosctl_pool_tier none = {0}, *tier = &none;
 	double                         used = 0;
 
+	cli_table_cell(t, 5, "%u/%u", p->disabled_targets, p->total_targets);
+	if (p->error != NULL) {
+		cli_table_cell(t, 1, UNKNOWN);
+		cli_table_cell(t, 3, UNKNOWN);
+		cli_table_cell(t, 4, UNKNOWN);
+		return;
+	}
 	for (size_t i = 0; i < p->n_tiers; i++)
 		if (p->tiers[i].total > 0)
 			tier = &p->tiers[i];
@@ -75,7 +93,6 @@ put_space(struct cli_table *t, const struct daosctl_pool *p)
 	cli_table_cell(t, 1, "%s", dmg_size(tier->total));
 	cli_table_cell(t, 3, "%" PRId64 "%%", (int64_t)used);
 	cli_table_cell(t, 4, "%u%%", tier->imbalance);
-	cli_table_cell(t, 5, "%u/%u", p->disabled_targets, p->total_targets);
 }
 
 static int
@@ -84,7 +101,7 @@ print_short(struct cli_call *call, const struct shown *s, struct cli_error *e)
 	static const char *const plain[] = {"Pool", "State", "UpgradeNeeded?"};
 	static const char *const full[]  = {"Pool",      "Size",     "State",         "Used",
 					    "Imbalance", "Disabled", "UpgradeNeeded?"};
-	bool                     space   = has_part(s, DAOSCTL_POOL_SPACE);
+	bool                     space   = has_space_columns(s);
 	size_t                   n = space ? ARRAY_SIZE(full) - 1 : ARRAY_SIZE(plain) - 1, last = n;
 	_cleanup_(cli_table_freep) struct cli_table *t = NULL;
 
@@ -119,10 +136,13 @@ struct columns {
 	bool        space, rebuild;
 };
 
-/* Three columns for each tier of the first pool. */
+/* Three columns for each tier of the first pool without an error. */
 static void
 add_tier_titles(struct columns *c, const struct shown *s)
 {
+	static const struct daosctl_pool_tier tiers[] = {{.media = "scm"}, {.media = "nvme"}};
+	static const struct daosctl_pool      usual   = {.tiers = tiers, .n_tiers = 2};
+
 	static const char *const   figures[] = {"Size", "Used", "Imbalance"};
 	const struct daosctl_pool *first     = s->list.v[0];
 	bool                       md        = false;
@@ -130,6 +150,10 @@ add_tier_titles(struct columns *c, const struct shown *s)
 
 	for (size_t i = 0; i < s->list.n; i++)
 		md = md || s->list.v[i]->md_on_ssd;
+	for (size_t i = 1; i < s->list.n && first->error != NULL; i++)
+		first = s->list.v[i];
+	if (first->error != NULL)
+		first = &usual;
 	c->n_tiers = MIN(first->n_tiers, (size_t)(COLUMNS_MAX - 8) / 3);
 	for (size_t i = 0; i < 3 * c->n_tiers; i++) {
 		dmg_tier_name(&first->tiers[i / 3], name);
@@ -145,7 +169,7 @@ choose_columns(struct columns *c, const struct shown *s)
 {
 	static const char *const always[] = {"Label", "UUID", "State", "SvcReps"};
 
-	*c = (struct columns){.space   = has_part(s, DAOSCTL_POOL_SPACE),
+	*c = (struct columns){.space   = has_space_columns(s),
 			      .rebuild = has_part(s, DAOSCTL_POOL_REBUILD)};
 	for (; c->n < ARRAY_SIZE(always); c->n++)
 		c->titles[c->n] = always[c->n];
@@ -172,6 +196,8 @@ add_long_row(struct cli_table *t, const struct columns *c, const struct daosctl_
 	for (size_t i = 0; i < c->n_tiers; i++, at += 3) {
 		const struct daosctl_pool_tier *tier = &p->tiers[i];
 
+		for (size_t k = 0; p->error != NULL && k < 3; k++)
+			cli_table_cell(t, at + k, UNKNOWN);
 		if (i >= p->n_tiers)
 			continue;
 		cli_table_cell(t, at, "%s", dmg_size(tier->total));
@@ -280,7 +306,7 @@ is_shown(const struct cli_call *call, const struct dmg_pool_list_args *a,
 {
 	if (a->rebuild_only && (p->rebuild == NULL || str_eq(p->rebuild->state, "idle")))
 		return false;
-	return call->json || p->error == NULL;
+	return call->json || p->error == NULL || p->query_mask != 0;
 }
 
 int

@@ -251,6 +251,28 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 	return dmg_print_text(call, &out, e);
 }
 
+/* Prints what the pool can tell while a rank is down. The command still fails with e. */
+static void
+print_without_space(struct cli_call *call, const struct dmg_pool_query_args *a, struct cli_error *e)
+{
+	struct daosctl_pool_query_req req = {.pool          = a->pool.s,
+					     .health_only   = true,
+					     .enabled_ranks = a->enabled_ranks,
+					     .no_self_heal  = a->no_self_heal};
+	struct daosctl_pool           pool;
+
+	daosctl_set_timeout(dmg_control(call), DMG_NOTICE_QUERY_MS);
+	if (daosctl_pool_query(dmg_control(call), &req, &pool, NULL) != 0)
+		return;
+	/* Upstream's engine sends zeros for what was not asked. */
+	pool.n_tiers        = 0;
+	pool.active_targets = pool.total_targets - pool.disabled_targets;
+	if (!call->json)
+		(void)print_query(call, &pool, e); /* a failure replaces e */
+	cli_print_envelope(call, write_query, &pool, e);
+	daosctl_pool_fini(&pool);
+}
+
 int
 dmg_pool_query(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -269,6 +291,8 @@ dmg_pool_query(struct cli_call *call, void *args, struct cli_error *e)
 		(void)dmg_error(e, r, &error);
 		if (!call->json)
 			cli_error_wrap(e, "pool query failed");
+		if (error.fault_code == FAULT_SERVER_POOL_INVALID_RANKS)
+			print_without_space(call, a, e);
 		return r;
 	}
 	r = call->json ? 0 : print_query(call, &pool, e);
@@ -330,6 +354,11 @@ all_targets(struct cli_call *call, const char *pool, struct rank_set *ret, struc
 	r = daosctl_pool_query(dmg_control(call),
 			       &(struct daosctl_pool_query_req){.pool = pool, .no_self_heal = true},
 			       &p, &error);
+	if (r != 0 && error.fault_code == FAULT_SERVER_POOL_INVALID_RANKS)
+		r = daosctl_pool_query(dmg_control(call),
+				       &(struct daosctl_pool_query_req){
+					   .pool = pool, .health_only = true, .no_self_heal = true},
+				       &p, &error);
 	if (r != 0) {
 		(void)dmg_error(e, r, &error);
 		cli_error_wrap(e, "pool query failed");

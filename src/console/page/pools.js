@@ -14,7 +14,7 @@ function conditions(pool) {
   const hasDisabledTargets = pool.disabled_targets > 0 || pool.state === 'TargetsExcluded';
   const rebuild = pool.rebuild?.derived_state;
   return [
-    pool.error && ['bad', 'No answer'],
+    pool.error && (pool.query_mask ? ['warn', 'Space unknown'] : ['bad', 'No answer']),
     !STATES_SHOWN_OTHERWISE.includes(pool.state) && [['Creating', 'Destroying'].includes(pool.state) ? 'busy' : 'warn', pool.state],
     pool.values?.lost.ranks.length > 0 && ['bad', 'Values lost'],
     pool.values?.unavailable.ranks.length > 0 && ['bad', 'Values unavailable'],
@@ -39,7 +39,7 @@ function renderTier(pool, tier) {
 function renderPool(pool) {
   const states = conditions(pool);
   const details = [
-    pool.total_targets > 0 && `${number(pool.active_targets)} of ${count(pool.total_targets, 'target')} up`,
+    pool.total_targets > 0 && `${number(pool.active_targets)} of ${count(pool.total_targets, 'target')} ${pool.error ? 'enabled' : 'up'}`,
     pool.disabled_ranks?.length > 0 && `${namedRanks(rankSet(pool.disabled_ranks))} disabled`,
     pool.svc_reps && `service on ${namedRanks(rankSet(pool.svc_reps))}`,
   ];
