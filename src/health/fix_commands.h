@@ -117,7 +117,8 @@
 #define HARM_SET_PROP_SELF_HEAL                                                                    \
 	CMD_HARM(EXCLUDE_RANKS, "dmg system set-prop "                                             \
 				"'self_heal:exclude;pool_exclude;pool_rebuild'")
-#define HARM_STOP CMD_HARM(KILL_RANKS, "dmg system stop --force --ranks {ranks}")
+#define HARM_STOP_SYSTEM CMD_HARM(STOP_RANKS, "dmg system stop")
+#define HARM_STOP        CMD_HARM(KILL_RANKS, "dmg system stop --force --ranks {ranks}")
 
 /* Only mentioned */
 #define NAME_CERT_ISSUE       CMD_NAME("daos_server cert issue")

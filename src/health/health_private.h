@@ -247,6 +247,11 @@ enum health_exclusion_cause {
 enum health_exclusion_cause health_exclusion_cause(struct health_run        *run,
 						   const Health__PoolStatus *status, uint32_t rank);
 
+/* ---- pool_silence.c ---- */
+
+void health_check_missing_answers(struct health_run *run, const Health__Pool *pool,
+				  const struct health_pool_loss *loss);
+
 /* ---- pool_storage.c ---- */
 
 void health_check_pool_storage(struct health_run *run, const Health__Pool *pool,

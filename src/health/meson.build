@@ -23,6 +23,7 @@ room_sources = files(
   'planned.c',
   'pool_history.c',
   'pool_probe.c',
+  'pool_silence.c',
   'pool_space.c',
   'pool_storage.c',
   'pool_usage.c',

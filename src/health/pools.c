@@ -484,86 +484,6 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 				    .level   = percent / 5});
 }
 
-static void
-report_unchecked(const struct pool_check *c, enum health_kind kind, const char *what)
-{
-	char summary[HEALTH_TEXT_SIZE];
-
-	(void)marks_snprintf(summary, sizeof(summary), "%s not checked: %s", what,
-			     str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
-	report(c, HEALTH_POOL_UNCHECKED, kind, summary, NULL, FIX(INSPECT, RUN_POOL_QUERY));
-}
-
-static void
-report_unanswered(const struct pool_check *c)
-{
-	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT;
-
-	health_find_needed_ranks(c->run, c->pool, &needed);
-	if (rank_set_empty(&needed))
-		report_unchecked(c, KIND(STATUS_UNKNOWN), "targets and space were");
-	else
-		report(
-		    c, HEALTH_POOL_UNAVAILABLE, KIND(LAST_COPIES),
-		    "the pool does not answer, and was degraded before these ranks went down, so "
-		    "they may hold the last copies of its data",
-		    &needed, FIX_NEEDED);
-}
-
-/* A space query waits for every rank of the pool's group. */
-static bool
-cannot_report_space(const struct pool_check *c)
-{
-	return !rank_set_empty(&c->loss.down) || !rank_set_empty(&c->loss.no_shard) ||
-	       health_rebuild_is_delayed(c->run, c->pool);
-}
-
-/*
- * Upstream's pool service sends its map to a restarted rank only after it has handled all queued
- * deaths, also those of ranks outside the pool. Without `exclude` it never does. Each connect and
- * each space query then fails with DER_GRPVER and is repeated. The way out is safe only while all
- * ranks of the pool run.
- */
-static bool
-may_withhold_map(const struct pool_check *c)
-{
-	const Health__PoolStatus *status = c->pool->status;
-
-	if (status->single_copy || c->pool->policy_overridden)
-		return false;
-	if (!status->self_heal_off || status->excludes)
-		return false;
-	return rank_set_empty(&c->loss.down) && !str_empty(c->pool->error);
-}
-
-static bool
-has_unjoined_rank(const struct health_run *run)
-{
-	for (size_t i = 0; i < run->facts->n_ranks; i++)
-		if (!str_eq(run->facts->ranks[i]->state, "joined"))
-			return true;
-	return false;
-}
-
-static void
-report_missing_space(const struct pool_check *c)
-{
-	if (!may_withhold_map(c))
-		report_unchecked(c, KIND(SPACE_UNKNOWN), "the space was");
-	else if (has_unjoined_rank(c->run))
-		report(c, HEALTH_POOL_UNAVAILABLE, KIND(MAP_WITHHELD),
-		       "new clients cannot connect: its self_heal lacks exclude, so it does not "
-		       "serve a restarted rank while another rank is dead",
-		       NULL,
-		       FIXES(STEP(SET_SELF_HEAL, "while all its ranks run, " FIX_EXCLUDE_BRIEFLY)));
-	else /* The dead rank may have been removed from the system, or the pool may be slow. */
-		report(c, HEALTH_POOL_UNCHECKED, KIND(SPACE_UNKNOWN),
-		       "the space was not checked, and the pool's self_heal lacks exclude", NULL,
-		       FIXES(STEP(INSPECT, RUN_POOL_QUERY),
-			     STEP(SET_SELF_HEAL,
-				  "If that hangs while all its ranks run, " FIX_EXCLUDE_BRIEFLY)));
-}
-
 /* Returns whether the pool can be expected to answer. */
 static bool
 check_service(const struct pool_check *c)
@@ -748,7 +668,7 @@ check_pool(struct pool_check *c)
 		return;
 	check_leader(c);
 	if (status == NULL) {
-		report_unanswered(c);
+		health_check_missing_answers(c->run, c->pool, &c->loss);
 		return;
 	}
 	check_label(c);
@@ -758,10 +678,7 @@ check_pool(struct pool_check *c)
 	check_self_heal(c);
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
-	if (status->n_tiers == 0 && !cannot_report_space(c))
-		report_missing_space(c);
-	else if (!status->has_rd_fac && !status->single_copy)
-		report_unchecked(c, KIND(RD_FAC_UNKNOWN), "the redundancy was");
+	health_check_missing_answers(c->run, c->pool, &c->loss);
 }
 
 static void

@@ -74,6 +74,8 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
 	ret->held              = sys_pool_is_held(record);
 	ret->policy_overridden = sys_db_policy_is_overridden(db, &record->uuid);
+	if (ret->status == NULL || ret->status->n_tiers == 0)
+		ret->silent = srv_poolquery_is_silent(s->deps.poolquery, &pool->uuid);
 	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
 		ret->missing = srv_inventory_lacks(s, sys_db_members(db), record, pool);
 }

@@ -790,6 +790,25 @@ a_pool_without_redundancy_may_wait_for_failed_ranks(void **state)
 }
 
 static void
+a_pool_that_stays_silent_while_its_ranks_run_is_an_error(void **state)
+{
+	s.status.n_tiers = 0;
+	s.pool.error     = TEXT("no answer in time");
+	assert_string_equal(problems(), "POOL_UNCHECKED");
+	s.pool.silent = true;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	assert_true(advises("restart all engines"));
+	s.ranks[14].state = TEXT("stopped");
+	assert_false(advises("restart all engines"));
+	s.ranks[14].state = TEXT("joined");
+
+	s.pool.status = NULL;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	s.hosts[s.ranks[14].host].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	assert_false(advises("restart all engines"));
+}
+
+static void
 a_pool_without_exclude_takes_no_client_while_another_rank_is_dead(void **state)
 {
 	s.status.self_heal_off = true;
@@ -2105,6 +2124,7 @@ main(void)
 	    CASE(closed_containers_are_reopened_before_any_reintegration),
 	    CASE(only_a_reintegration_beyond_the_redundancy_is_questioned),
 	    CASE(a_pool_without_redundancy_may_wait_for_failed_ranks),
+	    CASE(a_pool_that_stays_silent_while_its_ranks_run_is_an_error),
 	    CASE(a_pool_without_exclude_takes_no_client_while_another_rank_is_dead),
 	    CASE(a_pool_that_moves_no_data_can_only_be_held),
 	    CASE(ranks_do_not_return_to_an_incremental_pool),
