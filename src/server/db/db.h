@@ -139,7 +139,7 @@ bool srv_db_group_overrides_config(const struct srv_db *s, struct rep_info *ret)
  * the caller must defer the call. It is later resumed, or redirected to the leader.
  */
 bool srv_db_defer_read(struct srv_db *s, struct rpc_call *call);
-typedef void (*srv_caught_up_fn)(bool is_current, void *arg);
+typedef void (*srv_caught_up_fn)(bool is_behind, void *arg);
 /* The same for other readers. If it returns true, fn runs later, also if the follower stays behind. */
 bool srv_db_catch_up(struct srv_db *s, srv_caught_up_fn fn, void *arg);
 

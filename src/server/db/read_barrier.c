@@ -114,7 +114,7 @@ finish_batch(struct srv_read_barrier *b, bool redirect)
 		struct deferred_read read = b->calls.v[0];
 
 		if (read.call == NULL)
-			read.fn(!redirect && !str_empty(leader), read.arg);
+			read.fn(redirect, read.arg);
 		else if (redirect)
 			rpc_call_fail(read.call, &status);
 		else

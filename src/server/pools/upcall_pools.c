@@ -22,7 +22,7 @@ all_pools(const struct srv_pools *s)
 
 /* ---- where a pool's service is ---- */
 
-enum attempt { FIRST, CAUGHT_UP, STILL_BEHIND };
+enum attempt { FIRST, REPEATED, STILL_BEHIND };
 
 typedef void (*lookup_fn)(struct srv_pools *s, struct drpc_call *call, enum attempt attempt);
 
@@ -33,11 +33,11 @@ struct lookup {
 };
 
 static void
-repeat_lookup(bool is_current, void *arg)
+repeat_lookup(bool is_behind, void *arg)
 {
 	struct lookup *l = arg;
 
-	l->fn(l->s, l->call, is_current ? CAUGHT_UP : STILL_BEHIND);
+	l->fn(l->s, l->call, is_behind ? STILL_BEHIND : REPEATED);
 	free(l);
 }
 
@@ -50,7 +50,8 @@ not_found(const struct srv_pools *s, enum attempt attempt)
 {
 	const struct har_instance *engine = srv_ready_engine(s);
 
-	if (attempt == CAUGHT_UP || !srv_db_is_replica(s->database) || srv_db_if_leading(s->database) != NULL)
+	if (!srv_db_is_replica(s->database) ||
+	    (srv_db_state(s->database) == SRV_DB_RUNNING && attempt != STILL_BEHIND))
 		return -DER_NONEXIST;
 	return engine != NULL && har_embedded_owns_storage(engine) ? -DER_AGAIN : -DER_NONEXIST;
 }
