@@ -33,7 +33,7 @@ reports_only() {
 	[ "$(sed -n 's/^\[[A-Z]*\] \([A-Z_]*\).*/\1/p' "$H/report" | sort -u | xargs)" = "$*" ]
 }
 
-daos() { timeout 180 "$UPSTREAM_BIN/daos" "$@"; }
+daos() { timeout "${DAOS_LIMIT_S:-180}" "$UPSTREAM_BIN/daos" "$@"; }
 # fill POOL CONTAINER CLASS [OPTION...]: a new container with a file that has parts on all ranks.
 fill() {
 	[ -e "$H/value" ] || head -c 8M /dev/urandom >"$H/value"
