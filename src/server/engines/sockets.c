@@ -82,14 +82,15 @@ survey_socket(struct visit *v, int number)
 }
 
 static int
-survey_descriptor(struct visit *v, int dir, const char *name)
+survey_descriptor(struct visit *v, DIR *dir, const char *name)
 {
 	char     target[sizeof(EPOLL_LINK)] = "";
+	int      fd                         = dirfd(dir);
 	uint32_t number;
 
 	if (str_to_u32(name, 10, &number) < 0)
 		return 0;
-	if (readlinkat(dir, name, target, sizeof(target) - 1) < 0)
+	if (fd < 0 || readlinkat(fd, name, target, sizeof(target) - 1) < 0)
 		return errno == ENOENT ? 0 : -errno;
 	if (strncmp(target, SOCKET_LINK, strlen(SOCKET_LINK)) == 0)
 		return survey_socket(v, (int)number);
@@ -112,7 +113,7 @@ srv_sockets_survey(struct srv_sockets *s, pid_t pid, uint32_t limit_ms, uint64_t
 	srv_sockets_fini(s);
 	s->pid = pid;
 	for (const struct dirent *e; r == 0 && (e = readdir(dir)) != NULL;)
-		r = survey_descriptor(&v, dirfd(dir), e->d_name);
+		r = survey_descriptor(&v, dir, e->d_name);
 	(void)closedir(dir);
 	return r ?: v.n_reset;
 }
