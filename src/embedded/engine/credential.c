@@ -8,7 +8,7 @@
 #include "engine/pools.h"
 #include "engine/server_query.h"
 
-#define VALIDATE_MS 5000
+#define VALIDATE_MS 12000 /* outlasts the recovery from a crash on a busy host */
 
 struct validation {
 	eng_identity_cb cb;
