@@ -20,7 +20,11 @@ timed() {
 	"${@:2}"
 	echo "# $1: $(($(now_ms) - start)) ms at a load of $(cut -d ' ' -f 1 /proc/loadavg)" >&3
 }
-upstream_dmg() { timeout 60 "$UPSTREAM_BIN/dmg" -o "$H/conf/control.yml" "$@"; }
+# With a host in its list that is off, it can print that error instead of the answer.
+upstream_dmg() {
+	sed "s/^hostlist.*/hostlist: [$(addresses 3)]/" "$H/conf/control.yml" >"$H/conf/replicas.yml"
+	timeout 60 "$UPSTREAM_BIN/dmg" -o "$H/conf/replicas.yml" "$@"
+}
 each_pool() { for name in "${POOLS[@]}"; do "$1" "$name" "${@:2}" || return; done; }
 takes_client() { daos pool query "$1" >/dev/null; }
 reports() { [[ $(dmg system health 2>&1 | tee "$H/report" | tr -s '\n ' ' ') == *"$1"* ]]; }
