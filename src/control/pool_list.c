@@ -6,6 +6,7 @@
 #include <daos_control/pool.h>
 #include <string.h>
 
+#include "common/unknown_space.h"
 #include "control/control_private.h"
 #include "control/monitor.h"
 #include "control/pool_wire.h"
@@ -94,7 +95,8 @@ static bool
 lacks_only_space(const struct rpc_status *status)
 {
 	return status->detail == RPC_DETAIL_FAULT &&
-	       status->fault.code == FAULT_SERVER_POOL_INVALID_RANKS;
+	       status->fault.code == FAULT_SERVER_POOL_INVALID_RANKS &&
+	       strstr(status->fault.description, UNKNOWN_SPACE_TEXT) != NULL;
 }
 
 static const char *

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/unknown_space.h"
 #include "control/message.h"
 #include "harness/embedded.h"
 #include "health/pool_usage.h"
@@ -143,7 +144,7 @@ refuse(struct srv_pool_read *r, const struct rank_set *down)
 	struct fault           f     = FAULT_INIT;
 	bool                   one   = rank_set_count(down) == 1;
 	int                    err   = fault_set(&f, FAULT_SERVER_POOL_INVALID_RANKS,
-						 "the space is not known while %s %s %s down", one ? "rank" : "ranks",
+						 UNKNOWN_SPACE_TEXT " while %s %s %s down", one ? "rank" : "ranks",
                             ranks ?: "?", one ? "is" : "are");
 
 	fault_resolve(&f, "to leave out the space, use " CMD_NAME("dmg pool query --health-only"));
