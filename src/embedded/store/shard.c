@@ -4,6 +4,7 @@
  */
 #include <endian.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -499,6 +500,9 @@ reserve(const struct shard *s, const char *pool_dir)
 	return r < 0 ? r : fs_fsync_dir(pool_dir);
 }
 
+/* No target may remove a pool's empty directory while another is about to put its file there. */
+static pthread_rwlock_t pool_dirs_lock = PTHREAD_RWLOCK_INITIALIZER;
+
 int
 shard_create(const char *dir, const struct smd_shard *row, struct fault *f)
 {
@@ -509,7 +513,8 @@ shard_create(const char *dir, const struct smd_shard *row, struct fault *f)
 	if (r < 0)
 		return fault_plain(f, r, "out of memory");
 	pool_dir = strndup(s->path, (size_t)(strrchr(s->path, '/') - s->path));
-	r        = pool_dir != NULL ? fs_mkdir_all(pool_dir, DIR_MODE) : -ENOMEM;
+	pthread_rwlock_rdlock(&pool_dirs_lock);
+	r = pool_dir != NULL ? fs_mkdir_all(pool_dir, DIR_MODE) : -ENOMEM;
 	if (r == 0)
 		r = fs_fsync_dir(dir);
 	if (r == 0 && unlink(s->path) != 0 && errno != ENOENT)
@@ -518,6 +523,7 @@ shard_create(const char *dir, const struct smd_shard *row, struct fault *f)
 		r = check_space(dir, s->scm_bytes);
 	if (r == 0)
 		r = open_env(s, MDB_CREATE);
+	pthread_rwlock_unlock(&pool_dirs_lock);
 	if (r == 0)
 		r = reserve(s, pool_dir);
 	if (r < 0)
@@ -537,7 +543,9 @@ shard_remove(const char *dir, const uint8_t pool[16], unsigned target)
 	if (unlink(path) != 0 && errno != ENOENT)
 		return -errno;
 	*strrchr(path, '/') = '\0';
+	pthread_rwlock_wrlock(&pool_dirs_lock);
 	(void)rmdir(path); /* other targets, or the pool service, may still have files there */
+	pthread_rwlock_unlock(&pool_dirs_lock);
 	/* The caller drops the row next, and with it the reason to repeat this after a power cut. */
 	r = fs_fsync_dir(path);
 	return r == -ENOENT ? fs_fsync_dir(dir) : r;

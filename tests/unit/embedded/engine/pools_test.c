@@ -319,8 +319,10 @@ bad_pools_leave_nothing(void **state)
 	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_CREATE, &req.base), -1019);
 	req            = pool_create_req();
 	req.tier_bytes = huge;
-	r              = cluster_status(c, 0, DRPC_MGMT_POOL_CREATE, &req.base);
-	assert_int_equal(r, -1007);
+	for (int i = 0; i < 40; i++) { /* one target cleans up while another still creates */
+		r = cluster_status(c, 0, DRPC_MGMT_POOL_CREATE, &req.base);
+		assert_int_equal(r, -1007);
+	}
 	create(c); /* nothing of them is in the way */
 	cluster_free(c);
 }
