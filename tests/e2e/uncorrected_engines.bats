@@ -113,6 +113,9 @@ warns() {
 		[[ $(finding) == *'wrong blocks'*'daos container check pond CONTAINER'* ]]
 		dmg pool acknowledge pond
 	done
+	answer PoolQuery '{"_same_uuid": 1, "total_targets": 4, "total_engines": 2, "enabled_ranks": "0-1", "rebuild": {"state": "DONE"}}'
+	warns '' pool reintegrate pond --ranks 0 # which is in the pool
+	[ -z "$(finding)" ]
 }
 
 @test "an engine without the faults gets no refusal and no warning" {

@@ -140,6 +140,7 @@ struct srv_pool_opts {
 	struct rpc_call *caller; /* that cb answers: gone, it ends what only reads. May be NULL */
 	srv_pool_cb      cb;
 	void            *arg;
+	bool            *is_no_op; /* set before cb if the map shows that no data moves. May be NULL */
 };
 /*
  * Resolves the pool, fills the request in and has it answered by the pool's service. If this fails

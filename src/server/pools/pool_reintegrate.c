@@ -212,9 +212,15 @@ check_leader(const Health__PoolStatus *status, void *arg)
 {
 	struct reintegration *x = arg;
 
-	if (status != NULL)
-		x->state.leads_pool =
-		    health_leads_refill(status, x->req->rank) && returns_any_target(x->req, status);
+	if (status != NULL) {
+		bool returns = returns_any_target(x->req, status);
+
+		x->state.leads_pool = returns && health_leads_refill(status, x->req->rank);
+		/* A rebuild can be that of an earlier request, whose answer was lost. */
+		if (x->o.is_no_op != NULL)
+			*x->o.is_no_op =
+			    !returns && status->rebuild == HEALTH__POOL_STATUS__REBUILD__IDLE;
+	}
 	if (health_gate_decide(x->state).verdict <= HEALTH_GATE_WARN)
 		send_to_pool(x);
 	else if (status == NULL)

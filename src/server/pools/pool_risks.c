@@ -15,6 +15,7 @@ struct movement {
 	struct srv_pools *s;
 	struct uuid       pool;
 	ProtobufCMessage *resp;
+	bool              is_no_op;
 	srv_pool_cb       cb;
 	void             *arg;
 };
@@ -123,7 +124,7 @@ on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 {
 	struct movement *m = arg;
 
-	if (failed == NULL && !m->s->host->stopping)
+	if (failed == NULL && !m->is_no_op && !m->s->host->stopping)
 		m->resp = srv_dup_message(resp);
 	if (m->resp == NULL || srv_pools_poll_hosts(m->s, on_writes, m) < 0)
 		finish(m, failed, resp);
@@ -157,10 +158,11 @@ srv_pool_command(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_
 		srv_error_status(-ENOMEM, &(struct fault)FAULT_INIT, ret);
 		return -ENOMEM;
 	}
-	*m          = (struct movement){.s = s, .pool = pool, .cb = o->cb, .arg = o->arg};
-	watched.cb  = on_answer;
-	watched.arg = m;
-	r           = srv_pool_call(s, &watched, ret);
+	*m               = (struct movement){.s = s, .pool = pool, .cb = o->cb, .arg = o->arg};
+	watched.cb       = on_answer;
+	watched.arg      = m;
+	watched.is_no_op = &m->is_no_op;
+	r                = srv_pool_call(s, &watched, ret);
 	if (r < 0)
 		free(m);
 	return r;
