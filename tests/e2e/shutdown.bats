@@ -12,7 +12,8 @@ setup() {
 	printf '  - class: file\n    bdev_list: [%s]\n    bdev_size: 1\n' "$H/aio0" >>"$H/conf/server.yml"
 	start_server --auto-format
 	await_ranks 1
-	local storm=("$BUILD_DIR/tests/bench/storm" --server "127.0.0.1:$PORT" --state "$H/storm" --host-port "$(free_port)"
+	OTHER=127.1.0.1:$(free_port)
+	local storm=("$BUILD_DIR/tests/bench/storm" --server "127.0.0.1:$PORT" --state "$H/storm" --host-port "${OTHER#*:}"
 		--ca "$H/certs/daosCA.crt" --cert "$H/certs/server.crt" --key "$H/certs/server.key" --engines 1)
 	"${storm[@]}" --hosts 1 join
 	"${storm[@]}" --delay-ms 600000 --facts-delay-ms 600000 hosts >"$H/hosts" 3>&- &
@@ -69,20 +70,60 @@ exits_cleanly() {
 
 is_connected() { [[ $(ss -Htnp state established "dport = :$PORT") == *"pid=$CLIENT,"* ]]; }
 
-@test "requests that wait for another host" {
-	new_pool tank
-	answer PoolQuery '{"_same_uuid": 1, "total_targets": 2, "disabled_targets": 1, "total_engines": 2,
-		"enabled_ranks": "0", "disabled_ranks": "1", "rebuild": {"state": "DONE"}}'
-	for request in 'pool reintegrate tank --ranks 1' 'system reintegrate --ranks 1' 'system health --refresh' \
-		'system stop --force --ranks 1' 'system start --ranks 1' 'system rolling-restart --ranks 1' \
-		'system remove 127.1.0.1' 'system maintenance enter 127.1.0.1 --force'; do
+# stop_during REQUEST...: each in a new run of the server.
+stop_during() {
+	local request
+	for request; do
 		echo "$request"
 		[ -n "$SERVER_PID" ] || { start_server && wait_until 20 engines_ready 1; }
 		begin "$request"
 		wait_until 20 is_connected
-		normal_build dmg pool get-acl tank # a later request
+		normal_build dmg system get-attr # a later request
 		is_connected
 		exits_cleanly
 		kill -KILL "$CLIENT" || true
 	done
+}
+
+@test "requests that wait for another host" {
+	new_pool tank
+	answer PoolQuery '{"_same_uuid": 1, "total_targets": 2, "disabled_targets": 1, "total_engines": 2,
+		"enabled_ranks": "0", "disabled_ranks": "1", "rebuild": {"state": "DONE"}}'
+	stop_during 'pool reintegrate tank --ranks 1' 'system reintegrate --ranks 1' 'system health --refresh' \
+		'system stop --force --ranks 1' 'system start --ranks 1' 'system rolling-restart --ranks 1' \
+		'system remove 127.1.0.1' 'system maintenance enter 127.1.0.1 --force'
+}
+
+@test "the addition of a replica that hangs" {
+	kill -STOP "$EXTRA_PIDS"
+	stop_during "system replica add $OTHER"
+}
+
+@test "an erase that waits for another host" {
+	dmg system exclude --ranks 1
+	dmg system stop --force --ranks 0
+	stop_during 'system erase'
+}
+
+@test "requests to the checker" {
+	dmg system exclude --ranks 1
+	dmg system stop --force --ranks 0
+	dmg check enable
+	wait_until 20 rank_is 0 checkerstarted
+	for verb in Query Start; do
+		answer SystemCheck$verb "{\"_wait\": \"$H/never\"}"
+		begin "check ${verb,}"
+		wait_until 20 was_asked SystemCheck$verb
+	done
+	exits_cleanly
+}
+
+@test "requests that wait for the engine's drives, and an import" {
+	answer SmdDevs "{\"devices\": [{\"uuid\": \"$U1\", \"ctrlr\": {\"model\": \"ACME\"}}]}"
+	for method in SetFaulty PoolQuery PoolGetProp; do
+		answer $method "{\"_wait\": \"$H/never\"}"
+	done
+	begin "storage set nvme-faulty -l 127.0.0.1 --uuid $U1 --force"
+	wait_until 20 was_asked SetFaulty
+	stop_during "pool import $U2"
 }
