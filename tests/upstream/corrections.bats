@@ -10,6 +10,11 @@ reads_wrong() {
 	[ $status = 1 ]
 }
 
+check_finds_damage() {
+	run -1 containers_are_consistent
+	grep '^inconsistent: [1-9]' "$H"/check-*.out
+}
+
 # Wrong parity can read right while the old versions that it describes exist.
 await_old_data_dropped() { await_pass vos "$written"; }
 
@@ -20,7 +25,7 @@ lose_rank() {
 }
 
 reintegrate_the_leader() {
-	local leader box
+	local box
 	modelled_site 3
 	leader=$(pool_field .svc_ldr)
 	moves 2 dmg system drain --ranks "$leader"
@@ -30,16 +35,17 @@ reintegrate_the_leader() {
 	FILES=20 PAUSE_S=0 client write 20 "${BOXES[@]}"
 	[ "$(pool_field .svc_ldr)" = "$leader" ]
 	moves 0 dmg system reintegrate --ranks "$leader"
-	lose_rank $(((leader + 1) % 3))
 }
 
 @test "off: the reintegration of a pool's leader skips objects" {
 	UNCORRECTED=1 reintegrate_the_leader
-	reads_wrong
+	check_finds_damage # a read can get the other replica
 }
 
 @test "on: the reintegration of a pool's leader skips nothing" {
 	reintegrate_the_leader
+	containers_are_consistent
+	lose_rank $(((leader + 1) % 3))
 	read_all
 }
 
@@ -135,8 +141,7 @@ rebuild_twice() {
 
 @test "off: two rebuilds in a row leave wrong blocks" {
 	UNCORRECTED=1 rebuild_twice
-	run -1 containers_are_consistent
-	grep '^inconsistent: [1-9]' "$H/check.out"
+	check_finds_damage
 }
 
 @test "on: two rebuilds in a row leave right blocks" {

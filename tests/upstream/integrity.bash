@@ -96,9 +96,9 @@ await_pass() { wait_until 400 has_passed "$1" "$2" $((${#BOXES[@]} * (N_HOSTS * 
 containers_are_consistent() {
 	local box status=0
 	for box in "${BOXES[@]}"; do
-		DAOS_LIMIT_S=1200 daos container check tank "$box" >"$H/check.out" || status=1
-		echo "check of $box: $(grep -E '^(checked|skipped|inconsistent):' "$H/check.out" | xargs)" | note
-		grep -qx 'inconsistent: 0' "$H/check.out" || status=1
+		DAOS_LIMIT_S=1200 daos container check tank "$box" >"$H/check-$box.out" || status=1
+		echo "check of $box: $(grep -E '^(checked|skipped|inconsistent):' "$H/check-$box.out" | xargs)" | note
+		grep -qx 'inconsistent: 0' "$H/check-$box.out" || status=1
 	done
 	return $status
 }
