@@ -28,6 +28,10 @@ foreach p : [
   if get_option('b_sanitize').contains('address')
     program_kwargs += {'link_args': ['-no-pie']}
   endif
+  # gcov writes its counters in an exit handler, and dmg skips those.
+  if get_option('b_coverage') and p[0] == 'dmg'
+    program_kwargs += {'c_args': ['-D_exit=exit']}
+  endif
   subdir(p[0])
   programs += {p[0]: [program, program_deps]}
   bin_targets += custom_target(p[0] + '_bin', output: p[0] + '.linked', build_by_default: true,

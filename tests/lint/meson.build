@@ -1,5 +1,5 @@
-# Rules about the tree itself, each a small program that prints TAP. A sanitizer build has nothing to add to them.
-if get_option('b_sanitize') != 'none'
+# Rules about the tree itself, each a small program that prints TAP. An instrumented build has nothing to add to them.
+if get_option('b_sanitize') != 'none' or get_option('b_coverage')
   subdir_done()
 endif
 foreach t : ['advice', 'faults', 'graph', 'headers', 'includes', 'links', 'minimums', 'modules', 'pins', 'pool_usage', 'recordings', 'references', 'tiers', 'words']

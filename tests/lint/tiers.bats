@@ -51,6 +51,20 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[[ $output == *"unknown suite uint"* ]]
 }
 
+@test "--coverage runs both tiers, and reports the lines and branches of each module" {
+	command -v gcovr || skip "needs gcovr"
+	cp "$SOURCE_DIR/scripts/report-coverage" scripts/
+	mkdir -p src/half src/none
+	printf '%s\n' 'int main(int n, char **v) {' 'if (n > 1)' 'return 1;' 'return 0; }' >src/half/a.c
+	echo 'int unused(void) { return 0; }' >src/none/b.c
+	echo "test('half', executable('half', 'src/half/a.c', 'src/none/b.c'))" >>meson.build
+	run -0 scripts/test --coverage
+	[[ $output =~ src/half\ +4\ +75\ %\ +2\ +50\ % ]]
+	[[ $output =~ src/none\ +1\ +0\ %\ +0\ +- ]]
+	[[ $(ran) == *build-coverage:long* ]]
+	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
+}
+
 @test "CI runs what --all runs, goes on after a failure and counts both tiers" {
 	touch fail-quick
 	run -1 .ci/run
