@@ -142,6 +142,31 @@ ends_whole() {
 	ends_whole
 }
 
+# The engine cannot delete its record of that pool, and visits the pools by their UUIDs.
+@test "drives: health leads to whole pools if another was destroyed while the drive was faulty" {
+	site
+	create_pool -P rd_fac:1 pond
+	fill pond box RP_2GX
+	read -r gone kept < <(dmg_json pool list --no-query | jq -r '[.response.pools[].uuid] | sort | join(" ")')
+	fail_drive
+	wait_until 240 is_rebuilt pond 1
+	dmg pool destroy --force --recursive "$gone"
+	dmg pool set-prop "$kept" label:tank
+	uuid=$(drive_uuid 3 ssd1)
+	dmg storage replace nvme -l "$(address 3)" --old-uuid "$uuid" --new-uuid "$uuid"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	wait_until 240 is_rebuilt tank 0
+	is_intact tank/box
+	dmg pool acknowledge tank
+	dmg system rolling-restart --ranks "$rank"
+	advises POOL_UNLISTED "dmg pool import $gone"
+	run -1 dmg pool import "$gone"
+	echo "$output"
+	[[ $output == *recovery.md* ]]
+	dmg pool destroy --force --recursive "$gone"
+	ends_whole
+}
+
 @test "drives: the pool's leader restarts before its target returns, and skips no container that is new to it" {
 	UNCORRECTED=1 SYNC_COMMITS=1 site # a restart under writes needs them
 	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
