@@ -49,15 +49,25 @@ health_may_have_last_copies(struct health_run *run, const Health__Pool *pool,
 	return health_ranks_overlap(run, history->exceeded->ranks, ranks);
 }
 
+struct health_fix
+health_fix_for_last_copies(void)
+{
+	return FIX(REOPEN_CONTAINERS,
+		   "an ordinary reintegration erases these ranks, which may have the only "
+		   "copy of some data: " HEALTH_FOLLOW_REOPEN);
+}
+
 /* The servers cannot see whether a container has less redundancy than its pool. */
 struct health_fix
-health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies)
+health_fix_for_excluded(const Health__Pool *pool, bool ranks_run)
 {
 	assert(pool->status != NULL);
-	if (have_last_copies)
-		return FIX(REOPEN_CONTAINERS,
-			   "an ordinary reintegration erases these ranks, which may have the only "
-			   "copy of some data: " HEALTH_FOLLOW_REOPEN);
+	if (ranks_run && pool->status->single_copy)
+		return FIX(REINTEGRATE, "the ranks run, but the pool has excluded "
+					"them: " RUN_POOL_REINTEGRATE_RANKS);
+	if (ranks_run)
+		return FIXES(STEP_REOPEN_IF_CLOSED,
+			     STEP(REINTEGRATE, "Otherwise: " RUN_POOL_REINTEGRATE_RANKS));
 	if (pool->status->single_copy)
 		return FIX(REINTEGRATE, "once the ranks are joined: " RUN_POOL_REINTEGRATE_RANKS);
 	return FIXES(

@@ -216,8 +216,10 @@ bool health_exceeds_redundancy(const Health__Pool *pool, const struct health_poo
 /* Whether these excluded ranks left the pool beyond its rd_fac. */
 bool health_may_have_last_copies(struct health_run *run, const Health__Pool *pool,
 				 const struct health_pool_loss *loss, const struct rank_set *ranks);
-/* How to take excluded ranks back. The pool must have a status. */
-struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies);
+/* How to take back excluded ranks that may have the only copy of some data. */
+struct health_fix health_fix_for_last_copies(void);
+/* How to take back other excluded ranks. The pool must have a status. */
+struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool ranks_run);
 /* Reports the failures in the pool's history. */
 void health_check_closed_containers(struct health_run *run, const Health__Pool *pool);
 /* Adds the finding with the ranks and the time of such a failure. */

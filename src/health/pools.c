@@ -7,7 +7,7 @@
 #include "health/pool_space.h"
 
 #define KIND(name) HEALTH_KIND_##name
-#define FIX_KEEP   health_fix_for_excluded(c->pool, true)
+#define FIX_KEEP   health_fix_for_last_copies()
 
 struct pool_check {
 	struct health_run      *run;
@@ -243,12 +243,36 @@ report_lost_values(const struct pool_check *c)
 				    "old ones; to list them: " RUN_POOL_QUERY));
 }
 
+static bool
+are_up(const struct pool_check *c, const struct rank_set *ranks)
+{
+	rank_set_foreach(ranks, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+
+		if (rank == NULL || !health_rank_is_up(c->run, rank))
+			return false;
+	}
+	return true;
+}
+
+static bool
+are_up_but_excluded(const struct pool_check *c, const char *ranks_text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	return rank_set_parse(&ranks, ranks_text, NULL) >= 0 && are_up(c, &ranks) &&
+	       health_ranks_within(&ranks, &c->loss.disabled);
+}
+
 static struct health_fix
 fix_for_unreadable(const struct pool_check *c)
 {
 	struct health_fix fix = FIX(
 	    START_RANKS, "start the ranks; if they run, their server's log names a missing device");
 
+	if (are_up_but_excluded(c, c->pool->status->unavailable_ranks))
+		return health_fix_for_excluded(c->pool, true);
 	if (health_ranks_overlap(c->run, c->pool->status->unavailable_ranks, &c->loss.disabled))
 		fix.steps[1] = health_fix_for_excluded(c->pool, false).steps[0];
 	return fix;
@@ -381,7 +405,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 		       fix_for_non_members(c, missed));
 	else if (!rank_set_empty(missed))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
-		       health_fix_for_excluded(c->pool, false));
+		       health_fix_for_excluded(c->pool, are_up(c, missed)));
 	/* This comes last, because the restart can make one of the ranks above the leader. */
 	if (!rank_set_empty(&leader))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,

@@ -2090,6 +2090,26 @@ only_excluded_ranks_are_to_be_reintegrated(void **state)
 	    strstr(fix_of("POOL_UNAVAILABLE"), "dmg pool reintegrate tank --ranks 14-15"));
 }
 
+static void
+excluded_ranks_that_run_need_no_start(void **state)
+{
+	exclude_last_host();
+	assert_true(advises("Otherwise: dmg pool reintegrate tank --ranks 14-15"));
+
+	s.status.single_copy       = true;
+	s.status.unavailable_ranks = TEXT("14-15");
+	assert_string_equal(fix_of("POOL_UNAVAILABLE"),
+			    "the ranks run, but the pool has excluded them: "
+			    "dmg pool reintegrate tank --ranks 14-15");
+
+	s.status.unavailable_ranks = TEXT("13-15"); /* rank 13 is still in the pool */
+	assert_true(advises("missing device"));
+
+	s.status.unavailable_ranks = TEXT("14-15");
+	stop_host(7);
+	assert_true(advises("start the ranks") && advises("once the ranks are joined"));
+}
+
 int
 main(void)
 {
@@ -2199,6 +2219,7 @@ main(void)
 	    CASE(self_heal_is_turned_on_only_when_no_host_is_late),
 	    CASE(a_label_is_one_operand_of_its_commands),
 	    CASE(only_excluded_ranks_are_to_be_reintegrated),
+	    CASE(excluded_ranks_that_run_need_no_start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
