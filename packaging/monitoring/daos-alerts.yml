@@ -162,10 +162,7 @@ groups:
         {{- else if eq $i 5 }}, and more{{ end }}
         {{- end }}.
       description: Run dmg system health for the cause and the fix.
-      runbook_url: >-
-        docs/{{ if eq $labels.check "DEVICE_FAULTY" }}repair.md#replace-a-drive
-        {{- else if eq $labels.check "HOST_MAINTENANCE" }}maintenance.md#reboot-a-host
-        {{- else }}health.md#checks{{ end }}
+      runbook_url: docs/health.md#{{ $labels.check | toLower }}
 
   # Left out: certificates, whose own alerts need no leader; warnings that only follow from another problem; and the
   # rebuilds of a maintenance.

@@ -3,9 +3,11 @@ room_sources = files(
   'console.c',
   'section.c',
 )
+checks_page = custom_target('console_checks', output: 'checks.html', input: '../../docs/health.md',
+  command: [find_program('render-checks'), '@OUTPUT@', '@INPUT@'])
 room_sources += custom_target('console_files', output: 'files.c',
   command: [find_program('embed-files'), '@OUTPUT@', '@INPUT@'],
-  input: files(
+  input: [checks_page] + files(
     'page/api.js',
     'page/console.css',
     'page/devices.js',

@@ -99,6 +99,14 @@ await withBrowser(origin, async (context) => {
     await see(page, '#devices tbody tr:first-child', 'Evicted');
   });
 
+  await step('a problem links to the meaning and the remedy of its check', async () => {
+    const [manual] = await Promise.all([context.waitForEvent('page'), page.getByRole('link', { name: 'RANK_NOT_JOINED' }).first().click()]);
+    await see(manual, 'h3:target', /^RANK_NOT_JOINED$/);
+    await see(manual, ':target + p + p', 'repair.md#bring-back-a-failed-rank');
+    assert.doesNotMatch(await manual.innerText('main'), /`|\*\*|\]\(/);
+    await manual.close();
+  });
+
   await step('warnings are folded under their cause, and a muted problem comes last', async () => {
     await see(page, '.problems li.result', 'POOL_DEGRADED');
     await dmg('system', 'mute', 'DEVICE_FAULTY', '--for=1h');

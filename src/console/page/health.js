@@ -57,12 +57,16 @@ function renderSimilar(similar) {
     && el('p.muted', `Likewise ${count(similar.length, 'more pool')}: ${names}${similar.length > POOLS_NAMED ? ', …' : ''}`);
 }
 
+function renderCheck({ id, index }) {
+  return el('a', { href: `checks.html#${id.toLowerCase()}`, target: '_blank', 'data-key': `check-${index}` }, el('code', id));
+}
+
 function renderProblem(problem, isEffect) {
   const { severity, muted_until: until, fix } = problem;
   return el(isEffect ? 'li.effect' : 'li',
     until ? badge('none', 'Muted') : badge(TONES[severity] ?? 'bad', severity),
     el('div',
-      el('p.subject', el('code', problem.id), ' ', el('span.muted', subjectOf(problem))),
+      el('p.subject', renderCheck(problem), ' ', el('span.muted', subjectOf(problem))),
       el('p', plainError(problem.summary)),
       renderSimilar(problem.similar),
       until && el('p.muted', `${severity}, muted until ${time(until)}`)),

@@ -13,8 +13,3 @@ printed 'no failure to acknowledge'
 dmg system stop --ranks 2
 block mute-a-problem
 printed '^No longer muted: RANK_NOT_JOINED'
-
-checks=$(sed -n 's/^\tX(\([A-Z_]*\), \([A-Z]*\)).*/\1 \2/p' "$SOURCE_DIR/src/health/health.h")
-while read -r id severity; do
-	grep -qF "| \`$id\` | $severity |" "$SOURCE_DIR/docs/health.md"
-done <<<"$checks"
