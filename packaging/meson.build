@@ -18,5 +18,7 @@ install_data('reboot-hosts', install_dir: get_option('datadir') / meson.project_
 
 doc_dir = get_option('datadir') / 'doc' / 'daos'
 install_subdir(meson.project_source_root() / 'docs', strip_directory: true, install_dir: doc_dir)
+# In a folder of their own, because the manual's index has the README's name.
+install_data('../README.md', '../CHANGELOG.md', install_dir: doc_dir / 'project')
 install_subdir('examples', install_dir: doc_dir)
 meson.add_install_script('unlink-sources', doc_dir)

@@ -49,6 +49,9 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	run "$TOP/tests/lint/links" "$BATS_TEST_TMPDIR/daos"
 	[ "${lines[1]}" = 'ok 1 - all links resolve' ]
 	grep -q 'tests/vm/README.md. in the source tree)' "$INSTALLED/share/doc/daos/developing.md"
+	grep -q '](project/CHANGELOG\.md)' "$INSTALLED/share/doc/daos/README.md"
+	grep -q '](project/README\.md)' "$INSTALLED/share/doc/daos/README.md"
+	grep -q '](\.\./upgrade\.md)' "$INSTALLED/share/doc/daos/project/CHANGELOG.md"
 }
 
 @test "the agent's files alone create what a client host needs, and agree with the server's" {
