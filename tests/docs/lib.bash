@@ -34,6 +34,13 @@ all_blocks_ran() {
 # printed REGEX: the last block printed such a line.
 printed() { grep -qE -- "$1" <<<"$output"; }
 
+# shown PAGE REGEX: the last block printed such lines, and the page shows each as a line of its own.
+shown() {
+	local trim='s/^ *//; s/ *$//'
+	printed "$2" || return
+	! grep -E -- "$2" <<<"$output" | sed "$trim" | grep -vxFf <(sed "$trim" "$SOURCE_DIR/docs/$1.md")
+}
+
 skip() {
 	echo "$1"
 	exit 77

@@ -4,10 +4,11 @@ new_system 3
 new_value
 fails block reboot-a-host
 printed 'allow-unavailable'
-block reboot-a-host 2
+block reboot-a-host 3
 [[ $(dmg system health) == WARN* ]]
 ssh host3 systemctl restart daos_server
-block reboot-a-host 3
+block reboot-a-host 2
+shown maintenance '^Starting|^host3'
 dmg system health
 value_is_intact
 dmg pool destroy --recursive tank
@@ -21,23 +22,29 @@ kv cont create tank box
 kv put -v hello tank box greeting
 
 block reboot-a-host
+shown maintenance '^Stopping|^host3'
 dmg system maintenance list | grep 'new kernel'
 ssh host3 systemctl restart daos_server
-block reboot-a-host 3
+block reboot-a-host 2
 dmg system health
 # No pool of the embedded engine can be degraded. tests/upstream/treatments.bats has pools that can.
 block keep-the-pools-open
 dmg system maintenance list | grep -E '^(host4|127.0.0.4).*degraded'
 dmg system maintenance exit host4
 block long-repairs
+shown maintenance ^host4
+block long-repairs 2
+shown maintenance ^host4
 block rolling-restart
 printed '^The rolling restart has finished'
 block power-the-system-off-and-on
 block power-the-system-off-and-on 2
+shown maintenance ' OK'
 dmg system health
 block move-the-leadership
 printed '^Leader: 127.0.0.2'
 block retire-a-host
+shown maintenance ^host4
 dmg system health
 joined 3
 value_is_intact

@@ -30,12 +30,14 @@ block recover-from-the-loss-of-quorum
 printed 'Generation Number: [0-9]'
 printed 'DB Version: [1-9]'
 block recover-from-the-loss-of-quorum 2
+shown recovery ^Successfully
 printed '^tank '
 healthy second
 
 block stop-the-whole-system
 rm -r /mnt/daos0/control_raft # the new directory must still get the service user as its owner
 block restore-a-backup
+shown recovery ^Successfully
 healthy first
 
 eventually reports "POOL_UNLISTED.*$uuid"
@@ -53,6 +55,7 @@ for host in host1 host2 host3; do
 done
 eventually reports REPLICA_DIVERGED
 block settle-a-conflict
+shown recovery '^The database of'
 printed '127.0.0.2:10001 has set its database aside'
 healthy first
 
