@@ -126,8 +126,11 @@ advises() { [[ $(fix_of "$1") == *"$2"* ]]; }
 	stop_writers
 	await_pass vos "$(epoch)"
 	stop_site
-	export_site
-	start_site upstream
+	N_HOSTS=3 export_site # the replicas
+	for host in 1 2 3; do start_host upstream $host; done
+	start_host upstream 4 'listening on'
+	each_host wait_until 240 engine_is_up
+	wait_until 120 all_joined 4
 	start_agent
 	containers_are_consistent
 	dmg pool exclude tank --ranks 2
