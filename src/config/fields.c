@@ -64,7 +64,8 @@ static const struct cfg_schema admin_transport_schema = {
 		.unset = "none",                                                                   \
 		.help = "first fabric port; each engine needs its own key or the top level's"),    \
 	    ROW(t, fabric.bypass_health_chk, "bypass_health_chk", OPT_BOOL,                        \
-		.help = "true: the engine skips its check of NVMe health at start"),               \
+		.help = "true: the engine never reads the drives' health logs, so the alerts "     \
+			"DaosDriveFailing, DaosDriveWorn and DaosDriveHot cannot fire"),           \
 	    ROW(t, fabric.crt_timeout, "crt_timeout", U32,                                         \
 		.help = "seconds until an RPC between engines times out; 0: engine default"),      \
 	    ROW(t, fabric.secondary_provider_endpoints, "secondary_provider_endpoints", INT_LIST,  \
