@@ -1,5 +1,5 @@
 # A template for `daos_server bundle create --template`: upstream's engine on a ramdisk, for a first trial.
-# A reboot erases its data. For drives, see docs/configure.md.
+# A reboot erases its data. For production, use server-template-md-on-ssd.yml.
 # The bundle adds the replicas and the certificates. Each host adds the interface that leads to the first replica.
 provider: ofi+tcp
 disable_hugepages: true

@@ -12,6 +12,7 @@
 #include "common/private_file.h"
 #include "common/str.h"
 #include "common/version.h"
+#include "config/volatile.h"
 #include "security/authority.h"
 #include "security/trust.h"
 
@@ -367,6 +368,15 @@ warn_of_root(const struct creation *c)
 		c->opts->notice(text);
 }
 
+static void
+warn_of_volatile_drives(const struct creation *c, const struct cfg_server *cfg)
+{
+	const char *text = cfg_volatile_drives_notice(cfg, NULL);
+
+	if (text != NULL)
+		bundle_notify(c->opts->notice, "%s", text);
+}
+
 static int
 summarize(const struct creation *c, struct bundle_summary *ret, struct fault *f)
 {
@@ -378,6 +388,7 @@ summarize(const struct creation *c, struct bundle_summary *ret, struct fault *f)
 
 	if (r != 0)
 		return r;
+	warn_of_volatile_drives(c, cfg);
 	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++)
 		strbuf_addf(&replicas, "%s%s", i > 0 ? "," : "", cfg->mgmt_svc_replicas.v[i]);
 	s = (struct bundle_summary){strdup(cfg->name), (uint32_t)cfg->port, strdup(c->server_text),

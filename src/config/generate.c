@@ -14,6 +14,7 @@
 #include "common/pci.h"
 #include "common/vec.h"
 #include "config/config_private.h"
+#include "config/volatile.h"
 
 #define NODES_MAX        16 /* sets of nodes are counted as bits */
 #define FABRIC_PORT      31416
@@ -153,7 +154,8 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 
 	if (p->n == 0)
 		return fault_plain(f, -ENODEV,
-				   "there is no prepared PMem: " MARK_FIX "use --use-tmpfs-scm; "
+				   "there is no prepared PMem: " MARK_FIX "use --use-tmpfs-scm "
+				   CFG_METADATA_OPTION " for MD-on-SSD; "
 				   MARK_OR "or prepare it, which destroys its content: see "
 				   CMD_NAME("daos_server scm prepare --help"));
 	if (p->n < p->engines)
@@ -741,20 +743,18 @@ try_engines(const struct cfg_gen_host *host, const struct cfg_gen_opts *opts, un
 	    struct cfg_server **ret, struct strbuf *notes, struct fault *f)
 {
 	struct plan p = {.host = host, .opts = opts, .engines = engines, .notes = notes};
-	int         r = find_scm(&p, f);
+	int         r = find_scm(&p, f) ?: find_ssds(&p, f);
 
-	if (r == 0)
-		r = find_ssds(&p, f);
-	if (r == 0)
-		r = drop_poor_nodes(&p, f);
-	if (r == 0)
-		r = choose_nodes(&p, f);
+	r = r ?: drop_poor_nodes(&p, f);
+	r = r ?: choose_nodes(&p, f);
 	if (r == 0)
 		r = opts->numa_imbalance && !opts->scm_only ? share_ssds(&p, f) : level_ssds(&p, f);
 	if (r == 0 && notes != NULL)
 		note_unused(&p);
-	if (r == 0)
-		r = write_config(&p, ret, f);
+	r = r ?: write_config(&p, ret, f);
+	if (r == 0 && notes != NULL && cfg_volatile_drives_notice(*ret, NULL) != NULL)
+		strbuf_add(notes,
+			   CFG_VOLATILE_DRIVES ". For MD-on-SSD, add " CFG_METADATA_OPTION "\n");
 	plan_fini(&p);
 	return r;
 }

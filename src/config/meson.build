@@ -33,4 +33,5 @@ room_sources = files(
   'validate_limits.c',
   'validate_multi.c',
   'validate_start.c',
+  'volatile.c',
 )

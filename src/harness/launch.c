@@ -432,3 +432,13 @@ har_launch_uses_spdk(const char *binary)
 	(void)munmap(map, (size_t)st.st_size); /* as mapped */
 	return !ours;
 }
+
+bool
+har_launch_is_embedded(const struct cfg_server *cfg, const struct cfg_engine *engine)
+{
+	_cleanup_(freep) char *self   = realpath("/proc/self/exe", NULL);
+	_cleanup_(freep) char *binary = NULL;
+
+	return har_launch_find_binary(cfg, engine, self, getenv("PATH"), &binary, NULL) == 0 &&
+	       access(binary, R_OK) == 0 && !har_launch_uses_spdk(binary);
+}

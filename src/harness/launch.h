@@ -51,3 +51,5 @@ int har_launch_find_binary(const struct cfg_server *s, const struct cfg_engine *
 			   const char *server_path, const char *path, char **ret, struct fault *f);
 /* Whether it is an engine that works with SPDK, so with hugepages and drives of its own. */
 bool har_launch_uses_spdk(const char *binary);
+/* BLOCKING. Whether this host would run the embedded engine; false without a readable program. */
+bool har_launch_is_embedded(const struct cfg_server *cfg, const struct cfg_engine *engine);

@@ -39,6 +39,25 @@ format_fails() { # TEXT
 	await_ranks 1
 }
 
+@test "ram: the check, the bundle and the format say that a reboot erases the drives, and succeed" {
+	local notice="a reboot erases the host's pools"
+	class_ram
+	add_bdev file "$H/aio0" 1
+	run "$BIN/daos_server" config check -o "$H/conf/server.yml"
+	[[ $status = 0 && $output == *"notice: engines: $notice"*"class dir"* ]]
+	run "$BIN/daos_server" bundle create "$H/ca" --key ec:P-256 --servers 127.0.0.1 --template "$H/conf/server.yml"
+	[[ $status = 0 && $output == *"$notice"*server-template-md-on-ssd.yml* ]]
+	run "$BIN/daos_server" bundle create "$H/ca" --force --servers 127.0.0.1 --template "$TOP/packaging/examples/server-template-md-on-ssd.yml"
+	[[ $status = 0 && $output != *"$notice"* ]]
+	needs_root
+	start_server
+	run dmg storage format --dry-run
+	[[ $status = 0 && $output == *"warning: $notice"* ]]
+	dmg --json storage format --wait >"$H/out" 2>"$H/err"
+	grep "$notice" "$H/err"
+	jq -e '.status == 0 and (tostring | contains("erases") | not)' "$H/out"
+}
+
 @test "ram: without root it is refused with what to do" {
 	local as_user=()
 	class_ram

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "config/volatile.h"
 #include "config_host.h"
 #include "daos_server.h"
 #include "harness/engine_version.h"
@@ -195,6 +196,18 @@ check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problem
 	return r;
 }
 
+static int
+check_volatile_drives(const struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	const char  *notice = cfg_volatile_drives_notice(cfg, har_launch_is_embedded);
+	struct fault f      = FAULT_INIT;
+
+	if (notice == NULL)
+		return 0;
+	(void)fault_plain(&f, -EINVAL, "%s", notice);
+	return cfg_problems_add_at(problems, cfg->source, "engines", CFG_NOTICE, &f);
+}
+
 /*
  * All problems at once on standard error, the verdict as exit code. Nothing is started and nothing
  * written.
@@ -220,6 +233,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		certs.cfg = cfg;
 		check_certificates(&certs);
 		r = check_engine_versions(cfg, &problems);
+		r = check_volatile_drives(cfg, &problems) ?: r;
 		r = certs.error < 0 ? certs.error : r;
 		n_before     = problems.n;
 		r            = srv_check_resources(cfg, a->with_hardware, &problems) ?: r;

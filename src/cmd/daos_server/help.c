@@ -45,7 +45,8 @@ static const struct cli_page pages[] = {
     {.path = "config generate",
      .description =
 	 "Prints a daos_server.yml, and needs no running server. A host without persistent "
-	 "memory needs --use-tmpfs-scm. The scan can change the drivers of idle NVMe drives "
+	 "memory needs --use-tmpfs-scm, and --control-metadata-path so that its pools survive "
+	 "a reboot. The scan can change the drivers of idle NVMe drives "
 	 "and then resets them, unless you give --skip-prep.\n"
 	 "The result can list a system disk. Remove it from bdev_list before you format. For "
 	 "upstream's engine, add DAOS_DTX_BATCHED_ULT_MAX=0 to env_vars, which prevents stale "

@@ -74,7 +74,8 @@ static const struct cli_page pages[] = {
      .description =
 	 "Scans the hosts and prints a daos_server.yml that fits them. They must have the "
 	 "same hardware, and their servers must run; a configuration without engines is "
-	 "enough for that. Hosts without persistent memory need --use-tmpfs-scm.\n"
+	 "enough for that. Hosts without persistent memory need --use-tmpfs-scm, and "
+	 "--control-metadata-path so that their pools survive a reboot.\n"
 	 "The result can list a system disk. Remove it from bdev_list before you format. For "
 	 "upstream's engine, add DAOS_DTX_BATCHED_ULT_MAX=0 to env_vars, which prevents stale "
 	 "reads after a restart.",

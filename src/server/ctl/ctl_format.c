@@ -10,7 +10,9 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "config/volatile.h"
 #include "ctl/storage.pb-c.h"
+#include "harness/launch.h"
 #include "loop/job.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
@@ -32,6 +34,7 @@ struct srv_format {
 	bool                    kept_engine; /* --auto-format has found one formatted */
 	struct srv_release_answer answer;
 	char                   *saved; /* what became of the database; may be NULL */
+	const char             *volatile_notice; /* may be NULL */
 };
 
 static void
@@ -172,6 +175,7 @@ format_work(void *arg)
 	if (op->req.reformat)
 		op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);
+	op->volatile_notice = cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded);
 	if (op->err == 0 && was_erased && sys_db_exists(stor_raft_dir(op->s->storage)))
 		note_kept_database(op);
 	for (unsigned k = 0; op->err == 0 && k < stor_host_n_engines(op->s->storage); k++) {
@@ -181,6 +185,29 @@ format_work(void *arg)
 		op->kept_engine = op->kept_engine || keep;
 		if (op->resp.ready[k] && !op->req.running[k] && !keep)
 			op->err = stor_replacement_set(op->s->storage, k, op->req.replace, &op->f);
+	}
+}
+
+/* dmg prints the error of a successful row as a warning. */
+static void
+add_warning(struct stor_format_row *row, const char *text)
+{
+	char *old = row->error;
+
+	row->error = str_empty(old) ? strdup(text) : str_format("%s; %s", old, text);
+	free(old);
+}
+
+/* Once for the host, and not if the format has skipped all engines. */
+static void
+note_volatile_drives(struct srv_format *op)
+{
+	vec_foreach (&op->resp.scm, row) {
+		if (row->status != STOR_STATUS_SUCCESS || !str_empty(row->info))
+			continue;
+		log_notice("%s", op->volatile_notice);
+		add_warning(row, op->volatile_notice);
+		return;
 	}
 }
 
@@ -197,13 +224,8 @@ note_destroyed_ranks(struct srv_format *op)
 		free(row->error);
 		row->error = str_format("destroyed rank %u and all pool data on it", rank);
 	}
-	if (op->saved != NULL && op->resp.scm.n > 0) {
-		char *old = op->resp.scm.v[0].error;
-
-		op->resp.scm.v[0].error =
-		    str_empty(old) ? strdup(op->saved) : str_format("%s; %s", old, op->saved);
-		free(old);
-	}
+	if (op->saved != NULL && op->resp.scm.n > 0)
+		add_warning(&op->resp.scm.v[0], op->saved);
 }
 
 static void
@@ -223,6 +245,8 @@ format_done(void *arg)
 	}
 	if (op->req.reformat)
 		note_destroyed_ranks(op);
+	if (op->volatile_notice != NULL)
+		note_volatile_drives(op);
 	log_rows(op->resp.scm.v, op->resp.scm.n);
 	log_rows(op->resp.bdev.v, op->resp.bdev.n);
 	resume_database(op, op->resp.ready[0]);

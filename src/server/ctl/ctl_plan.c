@@ -4,6 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/str.h"
+#include "config/volatile.h"
+#include "harness/launch.h"
 #include "loop/job.h"
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
@@ -19,12 +22,29 @@ struct plan_op {
 	struct fault           f;
 };
 
+static int
+note_volatile_drives(struct plan_op *op)
+{
+	const char *notice = cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded);
+	char       *line;
+
+	if (notice == NULL)
+		return 0;
+	line = str_format("warning: %s", notice);
+	if (line != NULL && vec_push(&op->text.lines, line) == 0)
+		return 0;
+	free(line);
+	return -ENOMEM;
+}
+
 static void
 plan_work(void *arg)
 {
 	struct plan_op *op = arg;
 
 	op->err = stor_format_dry_run(op->s->storage, &op->req, &op->text, &op->f);
+	if (op->err == 0 && op->text.has_steps)
+		op->err = note_volatile_drives(op);
 }
 
 static void

@@ -13,6 +13,7 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "config/generate.h"
+#include "config/volatile.h"
 
 #define DEVICES_MAX 32
 
@@ -416,6 +417,8 @@ engines_can_share_the_drives_of_all_nodes(void **state)
 	    {.provider = "ofi+tcp", .device = "eth1", .net_class = 1, .numa_node = 1}};
 	const struct cfg_gen_opts opts = {
 	    .net_class = 1, .tmpfs = true, .engines = 2, .numa_imbalance = true};
+	const char *reboot =
+	    CFG_VOLATILE_DRIVES ". For MD-on-SSD, add --control-metadata-path /var/lib/daos\n";
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
@@ -434,7 +437,8 @@ engines_can_share_the_drives_of_all_nodes(void **state)
 		if (cfg == NULL)
 			continue;
 		assert_true(cfg->allow_numa_imbalance);
-		assert_string_equal(strbuf_str(&notes), cases[i].note);
+		assert_true(str_starts(strbuf_str(&notes), cases[i].note));
+		assert_string_equal(strbuf_str(&notes) + strlen(cases[i].note), reboot);
 		for (size_t e = 0; e < 2; e++) {
 			_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 

@@ -19,4 +19,5 @@ unit_tests = [
   'server',
   'validate',
   'validate_engine',
+  'volatile',
 ]
