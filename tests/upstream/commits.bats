@@ -39,7 +39,7 @@ measure_corrections() {
 	started=$EPOCHREALTIME
 	start_site ours
 	start_agent
-	is_intact tank/coded
+	is_intact tank/unchanged
 	seconds=$(awk "BEGIN { printf \"%.1f\", $EPOCHREALTIME - $started }")
 	echo "# disabled: $1, a read $seconds s after the start, writes of 4 KiB a second with 16 threads:" \
 		"$(rate mirrored 4096 16) replicated, $(rate coded 4096 16) erasure-coded" >&3
@@ -53,7 +53,8 @@ measure_corrections() {
 	start_agent
 	fill tank mirrored RP_2G1
 	fill tank coded EC_2P1G1
-	for disabled in true false false true true false; do
+	fill tank unchanged EC_2P1G1
+	for disabled in true false false true true false false true; do
 		measure_corrections $disabled
 	done
 }
