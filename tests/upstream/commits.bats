@@ -41,8 +41,13 @@ measure_corrections() {
 	start_agent
 	is_intact tank/unchanged
 	seconds=$(awk "BEGIN { printf \"%.1f\", $EPOCHREALTIME - $started }")
+	fill tank mirrored RP_2G1
+	fill tank coded EC_2P1G1
 	echo "# disabled: $1, a read $seconds s after the start, writes of 4 KiB a second with 16 threads:" \
 		"$(rate mirrored 4096 16) replicated, $(rate coded 4096 16) erasure-coded" >&3
+	# The next turn would compete with the aggregation of these writes, which only corrected engines resume.
+	daos container destroy --force tank mirrored
+	daos container destroy --force tank coded
 }
 
 @test "the cost of the corrections" {
@@ -51,10 +56,8 @@ measure_corrections() {
 	start_site ours
 	META_SIZE=1G create_pool -P rd_fac:1,self_heal:rebuild tank
 	start_agent
-	fill tank mirrored RP_2G1
-	fill tank coded EC_2P1G1
 	fill tank unchanged EC_2P1G1
-	for disabled in true false false true true false false true; do
+	for disabled in true false false true true false false true true false false true; do
 		measure_corrections $disabled
 	done
 }
