@@ -42,6 +42,8 @@ serves_clients() {
 
 @test "clients go on after the fabric of two hosts has failed for minutes" {
 	local end=$((SECONDS + ${OUTAGE_S:-240}))
+	# The engines can find the two deaths far apart, and the pool would then rightly exclude the first rank.
+	dmg pool set-prop tank self_heal:rebuild
 	ip rule add pref 2 ipproto tcp dport 10001 lookup main
 	ip rule add pref 2 ipproto tcp sport 10001 lookup main
 	for lost in 4 5; do
