@@ -70,3 +70,18 @@ map_queries_reach() { [ "$(map_queries)" -ge "$1" ]; }
 	version_is 8
 	wait_until 20 asks_nothing $next
 }
+
+@test "an import waits for the lock of the pool that is listed with its label" {
+	create "$U1" tank
+	create "$U2" "p-${U1##*-}"
+	answer PoolGetProp '{"_label_by_uuid": 1, "properties": [{"number": 1}, {"number": 8, "strval": "[0]"}]}'
+	answer PoolUpgrade "{\"_wait\": \"$H/go\"}"
+	dmg pool upgrade "$U2" 3>&- &
+	wait_until 20 grep -q '^PoolUpgrade' "$H/scm0/fake_engine.calls"
+	dmg pool import "$U1" 3>&- &
+	importer=$!
+	wait_until 20 grep -q 'audit: pool_import' "$H/log/server.log"
+	touch "$H/go"
+	wait $importer
+	[ "$(dmg_json pool list --no-query | jq -r ".response.pools[] | select(.uuid == \"$U1\").label")" = "p-${U1##*-}" ]
+}

@@ -200,14 +200,16 @@ on_holder_label(const struct rpc_status *failed, ProtobufCMessage *resp, void *a
 
 	if (db == NULL)
 		return;
-	if (str_empty(own) || str_eq(own, x->record.label) ||
-	    srv_pool_is_locked(x->s, &x->holder)) {
+	if (str_empty(own) || str_eq(own, x->record.label)) {
 		r = fault_plain(
 		    &f, -EEXIST,
 		    "pool %s is listed with the label %s already; " MARK_FIX
 		    "add --label with a new label for this one, and see whether " CMD_NAME(
 			"dmg system health") " reports that pool as missing",
 		    x->holder.s, x->record.label);
+	} else if (srv_pool_is_locked(x->s, &x->holder)) {
+		r = fault_set(&f, FAULT_SYSTEM_POOL_LOCKED, "pool %s is locked by another request",
+			      x->holder.s);
 	} else {
 		r = sys_db_pool_update(db, &x->holder, &(struct sys_pool_change){.label = ""},
 				       store, x);
