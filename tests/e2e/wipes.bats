@@ -219,6 +219,20 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	[[ $output == *"the host list names two systems"* ]]
 }
 
+@test "an erase that a follower gets erases the others too, and names a replica that keeps its database" {
+	new_hosts_system 3
+	dmg system stop
+	wait_until 20 converged 3
+	asked=$(($(leader_host) % 3 + 1))
+	stuck=$((asked % 3 + 1))
+	chattr +i "$H/$stuck/scm0/control_raft" || skip "needs root and immutable files"
+	run "$LIB/mgmt_call" "$H/$asked/conf/control.yml" SystemErase '{}' 60
+	chattr -i "$H/$stuck/scm0/control_raft"
+	echo "$output"
+	[[ $status != 0 && $output == *"the system is erased, except for replica $NET.$stuck"* ]]
+	[ "$(echo "$H"/*/scm0/control_raft)" = "$H/$stuck/scm0/control_raft" ]
+}
+
 @test "a forced format of all hosts finishes an erase that has missed a replica" {
 	new_hosts_system 3
 	dmg system set-attr v:old

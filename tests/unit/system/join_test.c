@@ -108,6 +108,24 @@ static const struct refusal refusals[] = {
      SYS_JOIN_BAD_REQUEST,
      0,
      "invalid uuid \"nonsense\""},
+    {"no address",
+     {3, 2, "ofi+tcp", NULL},
+     REQ(NIL, UUID9, "", URI(1), "/host1"),
+     SYS_JOIN_BAD_REQUEST,
+     0,
+     "invalid control address \"\""},
+    {"no rank left",
+     {3, NIL - 1, "ofi+tcp", NULL},
+     REQ(NIL, UUID9, ADDR0, URI(9), "/host1"),
+     SYS_JOIN_NO_RANKS_LEFT,
+     0,
+     "failed to join system: all rank numbers*"},
+    {"replacement with another member's uuid",
+     {3, 2, "ofi+tcp", NULL},
+     REPLACE(NIL, UUID2, ADDR0, URI(1), "/host1"),
+     SYS_JOIN_UUID_EXISTS,
+     0,
+     "failed to join system: adding new member in replace-rank*"},
     {"no domain",
      {3, 2, "ofi+tcp", NULL},
      REQ(NIL, UUID9, ADDR0, URI(1), ""),
@@ -514,6 +532,10 @@ oversized_requests(void **state)
 	req.uri              = URI(1);
 	req.secondary_uris   = uris;
 	req.n_secondary_uris = ARRAY_SIZE(uris);
+	assert_int_equal(sys_join_decide(&env, &req, &out, &m, &next, &labels), 0);
+	assert_int_equal(out.reason, SYS_JOIN_BAD_REQUEST);
+	uris[0]              = long_uri;
+	req.n_secondary_uris = 1;
 	assert_int_equal(sys_join_decide(&env, &req, &out, &m, &next, &labels), 0);
 	assert_int_equal(out.reason, SYS_JOIN_BAD_REQUEST);
 }
