@@ -14,4 +14,5 @@ room_sources = files(
 corrections_dir = get_option('prefix') / get_option('libdir') / meson.project_name()
 corrections_library = shared_module('daos_server_corrections', room_sources, '../common/engine_faults.c',
   '../common/engine_program.c', name_prefix: '', dependencies: headers, implicit_include_directories: false,
+  link_args: '-Wl,--exclude-libs,libgcov.a',
   gnu_symbol_visibility: 'hidden', override_options: ['b_sanitize=none'], install: true, install_dir: corrections_dir)

@@ -52,7 +52,6 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 }
 
 @test "--coverage runs both tiers, and reports the lines and branches of each module" {
-	command -v gcovr || skip "needs gcovr"
 	cp "$SOURCE_DIR/scripts/report-coverage" scripts/
 	mkdir -p src/half src/none
 	printf '%s\n' 'int main(int n, char **v) {' 'if (n > 1)' 'return 1;' 'return 0; }' >src/half/a.c
@@ -61,6 +60,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	run -0 scripts/test --coverage
 	[[ $output =~ src/half\ +4\ +75\ %\ +2\ +50\ % ]]
 	[[ $output =~ src/none\ +1\ +0\ %\ +0\ +- ]]
+	grep -x 'src/half/a.c:3: return 1;' build-coverage/unreached.txt
 	[[ $(ran) == *build-coverage:long* ]]
 	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
 }
