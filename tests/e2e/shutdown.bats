@@ -96,7 +96,10 @@ stop_during() {
 
 @test "the addition of a replica that hangs" {
 	kill -STOP "$EXTRA_PIDS"
-	stop_during "system replica add $OTHER"
+	begin "system replica add $OTHER"
+	wait_until 20 is_connected
+	normal_build dmg system get-attr
+	exits_cleanly # on a slow machine, the addition may have given up by now
 }
 
 @test "an erase that waits for another host" {
