@@ -84,9 +84,17 @@ commit_after() {
 
 create_before() { running_system; }
 create_run() { dmg pool create --scm-size 32MB tank; }
+# The leader finishes or removes the pool. It keeps one whose service lacks a quorum, and health then names the way on.
+finish_creation() {
+	local fix
+	timeout 20 "$DMG" -o "$H/conf/control.yml" pool query tank && return
+	fix=$(dmg_json system health | jq -r '.response.problems[]? | select(.id == "POOL_NOT_READY") | .fix' | grep -o 'dmg pool destroy.*' || true)
+	eval "$fix"
+	create_run
+}
 create_after() {
 	come_back
-	was_acknowledged || dmg pool query tank || create_run
+	was_acknowledged || finish_creation
 	kv cont create tank box
 	wait_until 30 is_healthy
 }
