@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/engine_faults.h"
 #include "common/str.h"
 #include "config/edit.h"
 
@@ -91,13 +92,10 @@ bundle_server_set_system(struct cfg_server *cfg, const struct cfg_server *system
 
 /* ---- synchronous commits ---- */
 
-#define BATCHED_COMMITS "DAOS_DTX_BATCHED_ULT_MAX"
-#define SYNC_COMMITS    BATCHED_COMMITS "=0"
-
 static const char sync_commits_comment[] =
-    "# " SYNC_COMMITS " makes upstream's engine commit each write before it replies.\n"
+    "# " ENGINE_SYNC_COMMITS " makes upstream's engine commit each write before it replies.\n"
     "# Without it, reads can return old values after a restart or a crash; see engine-faults.md.\n"
-    "# Cost: a second round trip for each write to a redundant object.\n";
+    "# Cost: " ENGINE_SYNC_COMMITS_COST ".\n";
 
 int
 bundle_server_default_to_sync_commits(struct cfg_server *cfg)
@@ -109,9 +107,9 @@ bundle_server_default_to_sync_commits(struct cfg_server *cfg)
 		const struct cfg_tier *scm = cfg_engine_scm(e);
 
 		if (scm != NULL && scm->class != CFG_CLASS_DIR &&
-		    cfg_env_get(&e->env_vars, BATCHED_COMMITS) == NULL &&
-		    !cfg_list_has(&e->env_pass_through, BATCHED_COMMITS))
-			r = cfg_list_add(&e->env_vars, SYNC_COMMITS);
+		    cfg_env_get(&e->env_vars, ENGINE_COMMITS_VARIABLE) == NULL &&
+		    !cfg_list_has(&e->env_pass_through, ENGINE_COMMITS_VARIABLE))
+			r = cfg_list_add(&e->env_vars, ENGINE_SYNC_COMMITS);
 	}
 	return r;
 }
@@ -130,7 +128,7 @@ bundle_server_print(const struct cfg_server *cfg, char **ret)
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < cfg->n_engines; i++)
-		if (cfg_list_has(&cfg->engines[i].env_vars, SYNC_COMMITS) &&
+		if (cfg_list_has(&cfg->engines[i].env_vars, ENGINE_SYNC_COMMITS) &&
 		    strstr(yaml, sync_commits_comment) == NULL)
 			comment = sync_commits_comment;
 	text = str_format("%s%s", comment, yaml);

@@ -3,7 +3,8 @@
  * names it in the environment. Before the engine reports ready, the library writes a line
  * "FAULT: active" or "FAULT: REASON" for each correction, with the names of engine_fault_name().
  * It then holds a POSIX lock on the file, so the report is void once that process has ended.
- * A later line with a reason revokes a correction; CORRECTIONS_CHANGED on standard error announces it.
+ * A later line with a reason revokes a correction; CORRECTIONS_CHANGED on standard error announces it,
+ * unless the engine has redirected that.
  *
  * Engines outlive an upgrade of the server, so later releases must read this format.
  */

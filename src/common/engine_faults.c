@@ -9,7 +9,9 @@ engine_release_find(const char *version)
 	static const struct engine_release releases[] = {
 	    {ENGINE_VERSION_EMBEDDED, 0, 0},
 	    {"2.8.0", ENGINE_FAULTS_ALL,
-	     ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS | ENGINE_FAULT_SKIPPED_OBJECTS},
+	     ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS | ENGINE_FAULT_SKIPPED_OBJECTS |
+		 ENGINE_FAULT_ZEROED_BYTES | ENGINE_FAULT_FAILING_REBUILDS |
+		 ENGINE_FAULT_UNDONE_TRUNCATIONS},
 	    {"", ENGINE_FAULTS_ALL, 0},
 	};
 	const struct engine_release *release = releases;
@@ -17,6 +19,12 @@ engine_release_find(const char *version)
 	while (release->version[0] != '\0' && strcmp(release->version, version) != 0)
 		release++;
 	return release;
+}
+
+bool
+engine_release_is_unqualified(const struct engine_release *release)
+{
+	return release->faults != 0 && release->correctable == 0;
 }
 
 const char *
@@ -35,6 +43,12 @@ engine_fault_name(enum engine_fault fault)
 		return "faulty targets";
 	case ENGINE_FAULT_MOVED_SHARDS:
 		return "moved shards";
+	case ENGINE_FAULT_ZEROED_BYTES:
+		return "zeroed bytes";
+	case ENGINE_FAULT_FAILING_REBUILDS:
+		return "failing rebuilds";
+	case ENGINE_FAULT_UNDONE_TRUNCATIONS:
+		return "undone truncations";
 	}
 	return "unknown fault";
 }

@@ -1,6 +1,7 @@
 /* The faults of upstream's engine that can cost data, and the versions that have them. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* A set of faults is a mask of these bits. The values are sent between servers. */
@@ -11,10 +12,19 @@ enum engine_fault {
 	ENGINE_FAULT_SKIPPED_OBJECTS = 1 << 3, /* the reintegration of a pool's leader omits some */
 	ENGINE_FAULT_FAULTY_TARGETS  = 1 << 4, /* it reintegrates a target whose drive is faulty */
 	ENGINE_FAULT_MOVED_SHARDS    = 1 << 5, /* reads miss values during a second rebuild */
+	ENGINE_FAULT_ZEROED_BYTES = 1 << 6, /* a truncation with a shard out zeroes the last byte */
+	/* Both concern the rebuild of what was truncated or removed after a snapshot. */
+	ENGINE_FAULT_FAILING_REBUILDS   = 1 << 7, /* if it is replicated */
+	ENGINE_FAULT_UNDONE_TRUNCATIONS = 1 << 8, /* if it is erasure-coded */
 };
 
-#define ENGINE_FAULTS_ALL       ((uint32_t)((ENGINE_FAULT_MOVED_SHARDS << 1) - 1))
+#define ENGINE_FAULTS_ALL       ((uint32_t)((ENGINE_FAULT_UNDONE_TRUNCATIONS << 1) - 1))
 #define ENGINE_VERSION_EMBEDDED "embedded"
+
+/* With this setting, upstream's engine commits each write before it replies, and has no stale reads. */
+#define ENGINE_COMMITS_VARIABLE  "DAOS_DTX_BATCHED_ULT_MAX"
+#define ENGINE_SYNC_COMMITS      ENGINE_COMMITS_VARIABLE "=0"
+#define ENGINE_SYNC_COMMITS_COST "a second round trip for each write to a redundant object"
 
 struct engine_release {
 	const char *version;     /* "2.8.0" or ENGINE_VERSION_EMBEDDED; "" for an unknown one */
@@ -24,5 +34,7 @@ struct engine_release {
 
 /* Never NULL: an unknown version has all faults, and no corrections. */
 const struct engine_release *engine_release_find(const char *version);
+/* Whether it has faults, and none of them is known to be correctable. */
+bool engine_release_is_unqualified(const struct engine_release *release);
 /* The name in the manual, such as "wrong parity". */
 const char *engine_fault_name(enum engine_fault fault);

@@ -1,57 +1,128 @@
 /*
- * Erasure-code aggregation after a rebuild. It must notice what the rebuild has written. And a
- * rebuilt shard is right only from the rebuild's epoch on: it lacks overwritten versions, and its
- * extents can have later epochs than on the other shards.
+ * Erasure-code aggregation after a rebuild or a start. It skips a container that had no write of a
+ * client since its last pass, so it must be told of what a rebuild has written and of what a restart
+ * has made it forget. And a rebuilt shard is right only from the rebuild's end on: it lacks
+ * overwritten versions, and its extents can have later epochs than on the other shards.
  */
+#include <string.h>
+
 #include "common/util.h"
-#include "corrections/wrong_blocks_private.h"
+#include "corrections/aggregation_private.h"
 
 #define IN_PROGRESS (-2018) /* DER_INPROGRESS: aggregation tries again, and logs nothing */
+#define UUID_SIZE   16
+#define STATE_SIZE  1024 /* more than the engine's state of a pass, which contains the stripe */
 
-struct engine_functions engine;
+/* The beginning of the engine's parameters of a container's aggregation. */
+struct parameters {
+	const unsigned char *state; /* begins with the pool's UUID, or with zeroes until a pass */
+	void                *container;
+};
 
-PER_TARGET uint64_t        rebuild_started;
-static PER_TARGET uint64_t rebuild_wrote;
+typedef int pass_fn(void *container, void *epochs, uint32_t flags, struct parameters *parameters);
 
-/* Aggregation skips containers and keys without a recent write, and counts only those of clients. */
+/* One for each container of the target, on the stack of the thread that aggregates it. */
+struct aggregator {
+	struct aggregator       *next;
+	const struct parameters *parameters;
+	pass_fn                 *pass;
+	uint64_t                 safe_epoch;
+	bool                     must_scan;
+};
+
+static void (*record_write)(void *container);
+static uint64_t (*now)(void); /* as an epoch */
+static uint64_t (*from_ns)(uint64_t ns);
+static uint32_t (*lag_s)(void); /* of a pass behind the clock */
+
+static PER_TARGET struct aggregator *aggregators;
+static PER_TARGET uint64_t           rebuild_epoch; /* of any pool */
+
+/* After a short rebuild, a pass could end before the safe epoch and report the parity as complete. */
 static int
-open_for_rebuild(unsigned char *pool, unsigned char *uuid, bool locked, void **ret)
+run_pass(void *container, void *epochs, uint32_t flags, struct parameters *parameters)
 {
-	int rc = ORIGINAL(open_import, open_for_rebuild)(pool, uuid, locked, ret);
+	struct aggregator *a = aggregators;
 
-	if (rc == 0 && *ret != NULL) {
-		engine.record_write(*ret);
-		rebuild_wrote = engine.now();
-	}
-	return rc;
+	while (a->parameters != parameters)
+		a = a->next;
+	if (now() < a->safe_epoch + from_ns(lag_s() * UINT64_C(1000000000)))
+		return IN_PROGRESS;
+	if (a->must_scan)
+		record_write(container);
+	a->must_scan = false;
+	return a->pass(container, epochs, flags, parameters);
 }
 
+/* Runs until the container stops on this target. A rebuild may have ended just before its start. */
+static void
+aggregate(void *container, pass_fn *pass, struct parameters *parameters)
+{
+	struct aggregator   self = {aggregators, parameters, pass, now(), true};
+	struct aggregator **link = &aggregators;
+
+	if (parameters->container != container) {
+		correction_revoke(ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS);
+		ORIGINAL(aggregation_import, aggregate)(container, pass, parameters);
+		return;
+	}
+	aggregators = &self;
+	ORIGINAL(aggregation_import, aggregate)(container, run_pass, parameters);
+	while (*link != &self)
+		link = &(*link)->next;
+	*link = self.next;
+}
+
+static bool
+may_be_in_pool(const struct aggregator *a, const unsigned char *pool)
+{
+	static const unsigned char unknown[UUID_SIZE];
+
+	return memcmp(a->parameters->state, pool, UUID_SIZE) == 0 ||
+	       memcmp(a->parameters->state, unknown, UUID_SIZE) == 0;
+}
+
+/* A rebuild of any kind looks its pool up on each target, when it begins and when it has ended. */
+static void *
+look_up_for_rebuild(const unsigned char *pool)
+{
+	rebuild_epoch = now();
+	for (struct aggregator *a = aggregators; a != NULL; a = a->next) {
+		if (may_be_in_pool(a, pool)) {
+			a->safe_epoch = rebuild_epoch;
+			a->must_scan  = true;
+		}
+	}
+	return ORIGINAL(rebuild_import, look_up_for_rebuild)(pool);
+}
+
+/* A pass also skips each key without a recent write. */
 static void
 last_write_to_key(void *key, uint32_t type, uint64_t *ret, bool standalone)
 {
 	ORIGINAL(last_write_import, last_write_to_key)(key, type, ret, standalone);
-	*ret = MAX(*ret, rebuild_wrote);
+	*ret = MAX(*ret, rebuild_epoch);
 }
 
-/* Each target of the pool calls this after the rebuild's epoch has been chosen. */
-static void
-pause_for_rebuild(void *pool, int timeout_s)
+uint64_t
+earliest_safe_epoch(const void *stripe)
 {
-	ORIGINAL(pause_import, pause_for_rebuild)(pool, timeout_s);
-	rebuild_started = engine.now();
+	for (const struct aggregator *a = aggregators; a != NULL; a = a->next)
+		if ((uintptr_t)stripe - (uintptr_t)a->parameters->state < STATE_SIZE)
+			return a->safe_epoch;
+	correction_revoke(ENGINE_FAULT_WRONG_BLOCKS);
+	return 0;
 }
 
-/* A pass lags behind the clock, so after a short rebuild it could end before the rebuild's epoch. */
-static int
-run_pass(void *query, void *anchors, void *enter, void *leave, void *arg, void *dtx)
-{
-	if (engine.now() < rebuild_started + engine.from_ns(engine.lag_s() * UINT64_C(1000000000)))
-		return IN_PROGRESS;
-	return ORIGINAL(pass_import, run_pass)(query, anchors, enter, leave, arg, dtx);
-}
+static const struct dependency dependencies[] = {
+    {"ds_cont_ec_timestamp_update", (void *)&record_write},
+    {"d_hlc_get", (void *)&now},
+    {"d_nsec2hlc", (void *)&from_ns},
+    {"vos_get_agg_gap", (void *)&lag_s},
+    {0},
+};
 
-struct import open_import       = {OBJECT_MODULE, "ds_cont_child_open_create", open_for_rebuild};
-struct import last_write_import = {"libvos_srv.so", "vos_ilog_last_update", last_write_to_key};
-struct import pause_import      = {"librebuild.so", "ds_cont_child_wait_ec_agg_pause",
-				   pause_for_rebuild};
-struct import pass_import       = {OBJECT_MODULE, "vos_iterate_obj", run_pass};
+struct import aggregation_import = {OBJECT_MODULE, "cont_aggregate_interval", aggregate,
+				    dependencies};
+struct import rebuild_import     = {"librebuild.so", "ds_pool_child_lookup", look_up_for_rebuild};
+struct import last_write_import  = {"libvos_srv.so", "vos_ilog_last_update", last_write_to_key};

@@ -6,19 +6,15 @@
 
 #define OBJECT_MODULE "libobj.so"
 
+/* Each target of the engine has a thread of its own. */
+#define PER_TARGET _Thread_local __attribute__((tls_model("initial-exec")))
+
 /* The function that a wrapper stands in for. */
 #define ORIGINAL(import, wrapper) ((__typeof__(&(wrapper)))(import).original)
 
-/* A function of the engine that is called but not wrapped, and the pointer that gets it. */
-struct dependency {
-	const char *function;
-	void       *pointer;
-};
-
 struct correction {
-	enum engine_fault        fault;
-	struct import *const    *imports;      /* ends with NULL */
-	const struct dependency *dependencies; /* ends with zeroes */
+	enum engine_fault     fault;
+	struct import *const *imports; /* ends with NULL */
 	/*
 	 * Optional. Runs with the wrappers installed, before the engine has pools and so calls them.
 	 * Returns NULL, or what is not as the wrappers expect.
@@ -26,9 +22,15 @@ struct correction {
 	const char *(*check)(void);
 };
 
-/* For a wrapper that finds the engine different after all. The server then assumes the fault. */
-void correction_revoke(enum engine_fault fault, const char *why);
+/*
+ * For a wrapper that changes nothing because a structure is not as expected. The server then assumes
+ * that the engine has these faults.
+ */
+void correction_revoke(uint32_t faults);
 
+extern const struct correction correction_failing_rebuilds;
 extern const struct correction correction_skipped_objects;
+extern const struct correction correction_undone_truncations;
 extern const struct correction correction_wrong_blocks;
 extern const struct correction correction_wrong_parity;
+extern const struct correction correction_zeroed_bytes;

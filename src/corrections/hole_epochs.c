@@ -5,45 +5,10 @@
  */
 #include <stdlib.h>
 
+#include "corrections/batch_private.h"
 #include "corrections/wrong_blocks_private.h"
 
-#define NO_MEMORY         (-1009) /* DER_NOMEM */
-#define ARRAY_VALUE       2
-#define FIRST_CODED_CLASS 32
-#define BATCH_CAPACITY    16
-
-/* daos_iod_t and daos_recx_t of libdaos. */
-struct range {
-	uint64_t start, length;
-};
-
-struct value {
-	struct name   akey;
-	uint32_t      type;
-	uint64_t      record_size; /* 0 for holes */
-	uint64_t      flags;
-	uint32_t      count;
-	struct range *ranges;
-};
-
-/* The engine's list of a key's values. Each array has an entry for each value. */
-struct batch {
-	struct name   object, dkey;
-	uint64_t      dkey_hash;
-	struct value *values;
-	uint64_t      checksums[3];
-	uint64_t     *akey_punched, *latest_epoch, **epochs;
-	int           capacity, last;
-	int          *unused;
-	uint64_t      object_punched, dkey_punched;
-	uint64_t (*buffers)[2];
-	uint32_t version, type;
-};
-
-struct receiver {
-	int (*take)(struct batch *batch, void *arg);
-	void *arg;
-};
+#define NO_MEMORY (-1009) /* DER_NOMEM */
 
 static PER_TARGET const struct name *unmergeable;
 
@@ -60,20 +25,12 @@ is_holes(const struct value *v)
 }
 
 static bool
-needs_split(const struct batch *b)
+has_holes(const struct batch *b)
 {
-	bool has_holes = false;
-
-	if (b->capacity != BATCH_CAPACITY) {
-		warn_of_layout();
-		return false;
-	}
-	for (int i = 0; i <= b->last; i++) {
-		if (b->akey_punched[i] != 0)
-			return false;
-		has_holes |= is_holes(&b->values[i]);
-	}
-	return has_holes && b->object_punched == 0 && b->dkey_punched == 0;
+	for (int i = 0; i <= b->last; i++)
+		if (is_holes(&b->values[i]))
+			return true;
+	return false;
 }
 
 /* `part` has one value. The receiver may replace its arrays, so they are on the heap. */
@@ -101,13 +58,12 @@ pass_hole(const struct receiver *r, struct batch part, uint32_t index)
 	return rc;
 }
 
-static int
-split_batch(struct batch *b, void *arg)
+int
+pass_with_single_holes(const struct receiver *r, struct batch *b)
 {
-	const struct receiver *r  = arg;
-	int                    rc = 0;
+	int rc = 0;
 
-	if (!needs_split(b))
+	if (!compare_import.is_installed || !has_holes(b))
 		return r->take(b, r->arg);
 	for (int i = 0; rc == 0 && i <= b->last; i++) {
 		struct batch part = *b;
@@ -126,16 +82,4 @@ split_batch(struct batch *b, void *arg)
 	return rc;
 }
 
-static int
-unpack(struct name object, void *keys, int n_keys, void *data, void *checksums,
-       int (*take)(struct batch *, void *), void *arg)
-{
-	struct receiver r        = {take, arg};
-	bool            is_coded = (uint8_t)(object.words[1] >> 48) >= FIRST_CODED_CLASS;
-
-	return ORIGINAL(unpack_import, unpack)(object, keys, n_keys, data, checksums,
-					       is_coded ? split_batch : take, is_coded ? &r : arg);
-}
-
-struct import unpack_import  = {OBJECT_MODULE, "dc_obj_enum_unpack", unpack};
 struct import compare_import = {OBJECT_MODULE, "daos_iov_cmp", are_equal};

@@ -15,15 +15,24 @@ struct import_slot {
 	bool   read_only; /* after the loader's relocations (RELRO) */
 };
 
+/* A function that a wrapper calls but does not wrap, and the pointer that gets it. */
+struct dependency {
+	const char *function;
+	void       *pointer;
+};
+
 struct import {
 	const char *caller; /* the name of a file, without its directory; "" for the program */
 	const char *function;
 	void       *wrapper;
+	const struct dependency *dependencies; /* optional; ends with zeroes */
 
 	/* Set by import_find(). */
 	void              *original;
 	struct import_slot slots[IMPORT_SLOTS_MAX];
 	size_t             n_slots;
+
+	bool is_installed; /* by a correction; several can share an import */
 };
 
 /* Changes nothing in the caller. Returns NULL, or why its calls cannot be redirected. */

@@ -5,6 +5,7 @@
  */
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,9 +20,8 @@
 #define REASON_SIZE 256
 
 static const struct correction *const corrections[] = {
-    &correction_wrong_parity,
-    &correction_wrong_blocks,
-    &correction_skipped_objects,
+    &correction_wrong_parity, &correction_wrong_blocks,     &correction_skipped_objects,
+    &correction_zeroed_bytes, &correction_failing_rebuilds, &correction_undone_truncations,
 };
 
 static int report = -1;
@@ -42,7 +42,7 @@ about(const struct import *import, const char *why, char text[REASON_SIZE])
 static const char *
 resolve(const struct dependency *dependencies, char text[REASON_SIZE])
 {
-	for (const struct dependency *d = dependencies; d->function != NULL; d++) {
+	for (const struct dependency *d = dependencies; d != NULL && d->function != NULL; d++) {
 		void *address = dlsym(RTLD_DEFAULT, d->function);
 
 		if (address == NULL) {
@@ -58,18 +58,22 @@ resolve(const struct dependency *dependencies, char text[REASON_SIZE])
 static const char *
 install(const struct correction *c, char text[REASON_SIZE])
 {
-	const char *why = resolve(c->dependencies, text);
+	const char *why = NULL;
 
 	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
-		why = about(*i, import_find(*i), text);
+		if (!(*i)->is_installed)
+			why = resolve((*i)->dependencies, text) ?: about(*i, import_find(*i), text);
 	if (why != NULL)
 		return why;
 	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
 		why = about(*i, import_redirect(*i, (*i)->wrapper), text);
 	if (why == NULL && c->check != NULL)
 		why = c->check();
-	for (struct import *const *i = c->imports; why != NULL && *i != NULL; i++)
-		(void)import_redirect(*i, (*i)->original); /* fails where the first change did */
+	for (struct import *const *i = c->imports; *i != NULL; i++) {
+		(*i)->is_installed |= why == NULL;
+		if (!(*i)->is_installed) /* fails where the first change did */
+			(void)import_redirect(*i, (*i)->original);
+	}
 	return why;
 }
 
@@ -110,16 +114,28 @@ install_all(void)
 }
 
 /* Without stdio, whose buffers can exceed the stack of a user-level thread. */
-void
-correction_revoke(enum engine_fault fault, const char *why)
+static void
+revoke_one(enum engine_fault fault)
 {
-	const char  *parts[] = {CORRECTIONS_CHANGED, engine_fault_name(fault), ": ", why, "\n"};
+	const char  *parts[] = {CORRECTIONS_CHANGED, engine_fault_name(fault),
+				": a structure has an unknown layout\n"};
 	struct iovec line[ARRAY_SIZE(parts)];
 
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		line[i] = (struct iovec){TEXT(parts[i]), strlen(parts[i])};
 	(void)!writev(report, line + 1, ARRAY_SIZE(line) - 1); /* nobody could be told */
 	(void)!writev(STDERR_FILENO, line, ARRAY_SIZE(line));
+}
+
+void
+correction_revoke(uint32_t faults)
+{
+	static atomic_uint revoked;
+
+	faults &= ~atomic_fetch_or(&revoked, faults);
+	for (uint32_t fault = 1; fault <= faults; fault <<= 1)
+		if ((faults & fault) != 0)
+			revoke_one(fault);
 }
 
 static void *

@@ -5,10 +5,12 @@ room_sources = files(
   'import.c',
   'library.c',
   'parity_lookup.c',
+  'punches.c',
   'skipped_objects.c',
   'small_extents.c',
   'wrong_blocks.c',
   'wrong_parity.c',
+  'zeroed_bytes.c',
 )
 # It runs inside other programs, so it exports nothing and needs only libc, also in a build with sanitizers.
 corrections_dir = get_option('prefix') / get_option('libdir') / meson.project_name()

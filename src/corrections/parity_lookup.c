@@ -3,18 +3,23 @@
  * writes new parity at the epoch of the stripe's last write. This corrects both inputs.
  */
 #include "common/util.h"
+#include "corrections/aggregation_private.h"
+#include "corrections/layouts_private.h"
 #include "corrections/wrong_blocks_private.h"
 
 #define EXTENTS      6   /* the type of an iteration */
 #define ANCHOR_WORDS 128 /* more than its anchors take */
 #define PARITY_BIT   (UINT64_C(1) << 63)
 #define NO_PARITY    UINT64_MAX
+#define VISIBLE      1U /* flags of an iteration */
+#define SKIP_HOLES   4U
 
 /* The beginnings of two structures of the engine. is_known_layout() confirms them at each call. */
 struct query {
 	uint64_t    container, iterator;
 	struct name object, dkey, akey;
-	uint64_t    start, length, first_epoch, last_epoch;
+	uint64_t    start, length, first_epoch, last_epoch, unused[4];
+	uint32_t    flags;
 };
 
 struct stripe {
@@ -39,7 +44,7 @@ struct import iterate_import = {OBJECT_MODULE, "vos_iterate", find_parity};
 static bool
 is_known_layout(const struct query *q, const struct stripe *s)
 {
-	return s->iterator == q->iterator && s->cell_length == q->length &&
+	return s->iterator == q->iterator && s->cell_length == q->length && q->flags == VISIBLE &&
 	       q->start == (PARITY_BIT | s->number * q->length) &&
 	       s->pass_last_epoch == q->last_epoch && s->first_write != 0 &&
 	       s->first_write <= s->last_write && s->last_write <= q->last_epoch &&
@@ -57,11 +62,34 @@ list_extents(struct query *q, void *callback, void *arg)
 }
 
 static int
-forget_parity(uint64_t iterator, void *extent, int type, void *query, struct stripe *s,
-	      void *actions)
+count_extent(uint64_t iterator, void *extent, int type, void *query, unsigned *count, void *actions)
 {
-	s->parity_epoch = NO_PARITY;
+	++*count;
 	return 0;
+}
+
+/*
+ * A stripe with a hole is replicated instead, and keeps its parity only for the snapshot. Other
+ * extents after the parity say nothing: a rebuild leaves some that the parity already includes.
+ */
+static int
+forget_parity_of_holes(struct query *q, struct stripe *s)
+{
+	unsigned all = 0, with_data = 0;
+	int      rc;
+
+	q->length      = (uint64_t)s->data_cells * s->cell_length;
+	q->start       = s->number * q->length;
+	q->first_epoch = s->parity_epoch + 1;
+	q->last_epoch  = s->pass_first_epoch - 1;
+	rc             = list_extents(q, count_extent, &all);
+	if (rc != 0 || all == 0)
+		return rc;
+	q->flags |= SKIP_HOLES;
+	rc = list_extents(q, count_extent, &with_data);
+	if (with_data < all)
+		s->parity_epoch = NO_PARITY;
+	return rc;
 }
 
 /*
@@ -79,14 +107,8 @@ find_before_snapshot(struct query *q, void *record_parity, struct stripe *s)
 	q->dkey     = s->dkey;
 	q->akey     = s->akey;
 	rc          = list_extents(q, record_parity, s);
-	/* A stripe with a hole is replicated instead, and keeps its parity only for the snapshot. */
-	if (rc == 0 && s->parity_epoch < s->pass_first_epoch - 1) {
-		q->length      = (uint64_t)s->data_cells * s->cell_length;
-		q->start       = s->number * q->length;
-		q->first_epoch = s->parity_epoch + 1;
-		q->last_epoch  = s->pass_first_epoch - 1;
-		rc             = list_extents(q, forget_parity, s);
-	}
+	if (rc == 0 && s->parity_epoch < s->pass_first_epoch - 1)
+		rc = forget_parity_of_holes(q, s);
 	*q = nested;
 	return rc;
 }
@@ -102,13 +124,13 @@ find_parity(struct query *q, int type, bool recursive, void *anchors, void *ente
 	if (rc != 0 || type != EXTENTS || dtx != NULL)
 		return rc; /* the module's other iterations have other arguments */
 	if (!is_known_layout(q, s)) {
-		warn_of_layout();
+		correction_revoke(ENGINE_FAULT_WRONG_BLOCKS);
 		return 0;
 	}
 	if (s->parity_epoch == NO_PARITY && s->pass_first_epoch != 0)
 		rc = find_before_snapshot(q, enter, s);
 	/* The stripe stays the same from its last write to the end of the pass; see aggregation.c. */
 	if (s->parity_epoch == NO_PARITY || s->parity_epoch < s->last_write)
-		s->last_write = MAX(s->last_write, MIN(rebuild_started, q->last_epoch));
+		s->last_write = MAX(s->last_write, MIN(earliest_safe_epoch(s), q->last_epoch));
 	return rc;
 }

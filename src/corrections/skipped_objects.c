@@ -12,8 +12,9 @@
 
 static int fetch_boundary(void *cache, unsigned char *container);
 
-static struct import fetch = {OBJECT_MODULE, "ds_cont_fetch_ec_agg_boundary", fetch_boundary};
 static const char *(*error_name)(int error);
+static struct import fetch = {OBJECT_MODULE, "ds_cont_fetch_ec_agg_boundary", fetch_boundary,
+			      (const struct dependency[]){{"d_errstr", (void *)&error_name}, {0}}};
 
 static int
 fetch_boundary(void *cache, unsigned char *container)
@@ -32,8 +33,7 @@ check(void)
 }
 
 const struct correction correction_skipped_objects = {
-    .fault        = ENGINE_FAULT_SKIPPED_OBJECTS,
-    .imports      = (struct import *const[]){&fetch, NULL},
-    .dependencies = (const struct dependency[]){{"d_errstr", (void *)&error_name}, {0}},
-    .check        = check,
+    .fault   = ENGINE_FAULT_SKIPPED_OBJECTS,
+    .imports = (struct import *const[]){&fetch, NULL},
+    .check   = check,
 };

@@ -10,18 +10,29 @@
 
 #define SMALL_BYTES 2048
 
+static uint64_t (*current_turn)(void); /* changes whenever a user-level thread is scheduled */
+
 static uint64_t
 size_of(void *descriptors, int count)
 {
-	/* The same caller gives the same address. The module's other callers ask only once. */
+	/*
+	 * The same caller gives the same frame, and the module's other callers ask only once. A later
+	 * user-level thread can get the same stack, but not the same turn.
+	 */
 	static PER_TARGET uintptr_t small_in_frame;
+	static PER_TARGET uint64_t  small_in_turn;
 	uintptr_t                   frame = (uintptr_t)__builtin_frame_address(0);
 	uint64_t                    size  = ORIGINAL(size_import, size_of)(descriptors, count);
 
-	if (small_in_frame == frame && descriptors != NULL && count == 0)
+	if (small_in_frame == frame && descriptors != NULL && count == 0 &&
+	    small_in_turn == current_turn())
 		size = SMALL_BYTES;
 	small_in_frame = size > 0 && size < SMALL_BYTES ? frame : 0;
+	if (small_in_frame != 0)
+		small_in_turn = current_turn();
 	return size;
 }
 
-struct import size_import = {OBJECT_MODULE, "daos_iods_len", size_of};
+struct import size_import = {
+    OBJECT_MODULE, "daos_iods_len", size_of,
+    (const struct dependency[]){{"sched_cur_seq", (void *)&current_turn}, {0}}};

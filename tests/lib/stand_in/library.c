@@ -4,6 +4,7 @@
 #include "stand_in.h"
 
 static uint64_t now = UINT64_C(1) << 60;
+static uint64_t turn;
 
 void *
 drpc_listen(char *path, void *handler)
@@ -41,23 +42,27 @@ vos_get_agg_gap(void)
 	return LAG_S;
 }
 
-int
-vos_iterate_obj(void *range, void *anchors, void *enter, void *leave, void *arg, void *dtx)
+uint64_t
+sched_cur_seq(void)
 {
-	((struct container *)arg)->aggregated = true;
-	return 0;
+	return turn;
 }
 
-/* A nested iteration finds nothing. One by name finds parity, and other extents in the object HOLED. */
+void
+next_turn(void)
+{
+	turn++;
+}
+
+/* A nested iteration finds nothing. One by name finds parity, and a hole or data in two objects. */
 int
 vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb enter, void *leave,
 	    void *arg, void *dtx)
 {
-	bool is_parity = query[QUERY_START] >= PARITY_BIT;
+	bool finds = query[QUERY_START] >= PARITY_BIT || query[QUERY_OBJECT] == REBUILT ||
+		     (query[QUERY_OBJECT] == HOLED && (query[QUERY_FLAGS] & SKIP_HOLES) == 0);
 
-	if (query[QUERY_ITERATOR] != 0 || (!is_parity && query[QUERY_OBJECT] != HOLED))
-		return 0;
-	return enter(0, NULL, type, query, arg, NULL);
+	return query[QUERY_ITERATOR] == 0 && finds ? enter(0, NULL, type, query, arg, NULL) : 0;
 }
 
 uint64_t
@@ -77,21 +82,10 @@ ds_cont_fetch_ec_agg_boundary(unsigned *requests, unsigned char *uuid)
 	return NO_SUCH_CONTAINER;
 }
 
-/* The pool is its only container. */
-int
-ds_cont_child_open_create(void *pool, const unsigned char *uuid, bool locked,
-			  struct container **ret)
+void *
+ds_pool_child_lookup(void *uuid)
 {
-	if (uuid[0] == DESTROYED)
-		return NO_SUCH_CONTAINER;
-	*ret = pool;
-	return 0;
-}
-
-void
-ds_cont_child_wait_ec_agg_pause(void *pool, int timeout_s)
-{
-	advance_clock((unsigned)timeout_s);
+	return uuid;
 }
 
 void
@@ -101,12 +95,16 @@ ds_cont_ec_timestamp_update(struct container *c)
 }
 
 void
-cont_aggregate_interval(struct container *c, void (*pass)(struct container *), void *arg)
+cont_aggregate_interval(struct container *c, pass_fn *pass, struct aggregation *a)
 {
-	pass(c);
+	a->pass      = pass;
+	a->has_fault = a->scenario(a);
 }
 
-/* One extent with data, and two holes. Each begins at its epoch. */
+/*
+ * One extent with data, and two holes. Each begins at its epoch. With `keys`, the key was punched
+ * later, which only the first of two such batches says.
+ */
 int
 dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void *checksums,
 		   int (*take)(struct batch *, void *), void *arg)
@@ -124,12 +122,31 @@ dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void
 	    .last         = 1,
 	    .buffers      = (uint64_t[4]){0},
 	};
+	struct batch first = batch;
 
-	return take(&batch, arg);
+	first.dkey_punched = PUNCH_EPOCH;
+	first.akey_punched = (uint64_t[2]){PUNCH_EPOCH};
+	return (keys != NULL ? take(&first, arg) : 0) ?: take(&batch, arg);
 }
 
 bool
 daos_iov_cmp(const uint64_t *a, const uint64_t *b)
 {
 	return *a == *b;
+}
+
+/* Finds no replica, so it sets no size. */
+int
+vos_fetch_begin(uint64_t container, struct object_id id, uint64_t epoch, void *dkey,
+		unsigned n_values, struct value *values, uint32_t flags,
+		struct parity_extents *parity, void **ret_fetch, void *dtx)
+{
+	*ret_fetch = parity;
+	return 0;
+}
+
+void *
+vos_ioh2recx_list(void *fetch)
+{
+	return fetch;
 }

@@ -30,37 +30,6 @@ skips_objects(void)
 	return fetch(&requests, &returning) != 0;
 }
 
-static void
-aggregate(struct container *c)
-{
-	int rc = c->written ? vos_iterate_obj(NULL, NULL, NULL, NULL, c, NULL) : 1;
-
-	assert((rc == 0) == c->aggregated); /* success would count as a complete pass */
-}
-
-static bool
-skips_after_restart(void)
-{
-	struct container c = {0};
-
-	cont_aggregate_interval(&c, aggregate, NULL);
-	return !c.aggregated;
-}
-
-static bool
-skips_after_rebuild(void)
-{
-	struct container  c      = {0};
-	struct container *opened = NULL;
-	int rc = ds_cont_child_open_create(&c, (unsigned char[]){DESTROYED}, false, &opened);
-
-	assert(rc == NO_SUCH_CONTAINER);
-	rc = ds_cont_child_open_create(&c, (unsigned char[]){CACHED}, false, &opened);
-	assert(rc == 0 && opened == &c);
-	aggregate(&c);
-	return !c.aggregated;
-}
-
 /* After skips_after_rebuild(). */
 static bool
 skips_keys(void)
@@ -77,143 +46,44 @@ rebuilt_size(uint64_t extents, bool is_coded)
 	return size + daos_iods_len(is_coded ? &extents : NULL, 0);
 }
 
+__attribute__((noinline)) static uint64_t
+single_size(uint64_t extents)
+{
+	return daos_iods_len(&extents, extents > 0);
+}
+
 static bool
 flattens_small_extents(void)
 {
 	assert(rebuilt_size(100, false) == 100 && rebuilt_size(5000, true) == 5000);
 	assert(daos_iods_len(&(uint64_t){100}, 1) == 100); /* another caller */
 	assert(rebuilt_size(0, false) == 0 && rebuilt_size(0, true) == 0);
+	assert(single_size(100) == 100);
+	next_turn(); /* another thread gets the same stack */
+	assert(single_size(0) == 0);
 	return rebuilt_size(100, true) < 2048;
 }
 
-struct rebuilt {
-	uint64_t sum; /* of the starts */
-	bool     is_changed;
-};
-
-static int
-take_batch(struct batch *b, void *arg)
-{
-	struct rebuilt *r         = arg;
-	bool            is_merged = daos_iov_cmp(&(uint64_t){0}, b->dkey);
-
-	for (int i = 0; i <= b->last; i++) {
-		const struct value *v = &b->values[i];
-
-		assert(is_merged || v->record_size == 0);
-		for (uint64_t k = 0; k < v->count; k++) {
-			assert(b->epochs[i][k] == v->ranges[2 * k]);
-			r->sum += v->ranges[2 * k];
-			r->is_changed |= v->record_size == 0 &&
-					 (is_merged || b->latest_epoch[i] != b->epochs[i][k]);
-		}
-	}
-	return 0;
-}
-
-static bool
-changes_holes_of(uint64_t class)
-{
-	struct rebuilt r = {0};
-
-	(void)dc_obj_enum_unpack((struct object_id){.high = class << 48}, NULL, 0, NULL, NULL,
-				 take_batch, &r);
-	assert(r.sum == 321);
-	return r.is_changed;
-}
-
-static bool
-changes_holes(void)
-{
-	assert(changes_holes_of(8)); /* harmless in a replicated object */
-	return changes_holes_of(32);
-}
-
-static int
-record_parity(uint64_t iterator, void *extent, int type, void *query, void *arg, void *actions)
-{
-	((uint64_t *)arg)[PARITY_EPOCH] = 5;
-	return 0;
-}
-
-/* Completes the words of stripe 3, and looks up its parity. */
-static void
-look_up(uint64_t *s, void *dtx)
-{
-	uint64_t query[] = {[QUERY_ITERATOR] = 77,
-			    [QUERY_START]    = PARITY_BIT + (3 * STRIPE),
-			    [QUERY_LENGTH]   = STRIPE,
-			    [QUERY_END]      = s[PASS_END]};
-
-	s[CLASS]        = 2 + (STRIPE << 32);
-	s[ITERATOR]     = query[QUERY_ITERATOR];
-	s[FIRST_WRITE]  = s[LAST_WRITE];
-	s[PARITY_START] = query[QUERY_START];
-	(void)vos_iterate(query, 6, false, NULL, record_parity, NULL, s, dtx);
-	assert(query[QUERY_ITERATOR] == s[ITERATOR] && query[QUERY_START] == s[PARITY_START]);
-}
-
-static bool
-finds_old_parity(uint64_t object, uint64_t pass_start)
-{
-	uint64_t s[] = {[OBJECT] = object,         [NUMBER] = 3,
-			[LAST_WRITE] = 20,         [PARITY_EPOCH] = UINT64_MAX,
-			[PASS_START] = pass_start, [PASS_END] = 30};
-
-	look_up(s, NULL);
-	return s[PARITY_EPOCH] != UINT64_MAX;
-}
-
-static bool
-stops_at_snapshot(void)
-{
-	assert(!finds_old_parity(HOLED, 10) && !finds_old_parity(1, 0));
-	return !finds_old_parity(1, 10);
-}
-
-/* The epoch at which a pass up to `end` encodes the stripe. */
 static uint64_t
-encoded_at(uint64_t parity, uint64_t written, uint64_t end, uint64_t number, void *dtx)
+fetched_size(uint32_t flags, struct parity_extents *parity)
 {
-	uint64_t s[] = {
-	    [NUMBER] = number, [LAST_WRITE] = written, [PARITY_EPOCH] = parity, [PASS_END] = end};
+	struct value value = {.type = 2};
+	void        *handle;
 
-	look_up(s, dtx);
-	return s[LAST_WRITE];
+	(void)vos_fetch_begin(0, (struct object_id){0}, 0, NULL, 1, &value, flags, parity, &handle,
+			      NULL);
+	return value.record_size;
 }
 
 static bool
-encodes_before_rebuild(void)
+misses_record_in_parity(void)
 {
-	uint64_t before = d_hlc_get();
-	uint64_t after;
+	struct parity_extents none = {0};
+	struct parity_extents one  = {1, 8, 0, (uint64_t[]){9, 1, 5, (UINT64_C(2) << 32) + 4}};
 
-	start_rebuild();
-	after = d_hlc_get();
-	assert(encoded_at(1, after, after + 9, 3, NULL) == after);
-	assert(encoded_at(before, before, after, 3, NULL) == before); /* the parity is current */
-	assert(encoded_at(1, before, before + 1, 3, NULL) <= before + 1); /* a snapshot */
-	assert(encoded_at(1, before, after, 3, &after) == before);        /* a client's listing */
-	if (getenv("STAND_IN_OTHER_LAYOUT") != NULL)
-		assert(encoded_at(1, before, after, 4, NULL) == before);
-	return encoded_at(1, before, after, 3, NULL) == before ||
-	       encoded_at(UINT64_MAX, before, after, 3, NULL) == before;
-}
-
-static bool
-aggregates_early(void)
-{
-	struct container c = {.written = true};
-	bool             early;
-
-	start_rebuild();
-	advance_clock(LAG_S - 1);
-	aggregate(&c);
-	early = c.aggregated;
-	advance_clock(1);
-	aggregate(&c);
-	assert(c.aggregated);
-	return early;
+	assert(fetched_size(SIZE_ONLY, NULL) == 0 && fetched_size(SIZE_ONLY, &none) == 0);
+	assert(fetched_size(0, &one) == 0);
+	return fetched_size(SIZE_ONLY, &one) != 4;
 }
 
 static uint64_t
@@ -252,14 +122,17 @@ void
 print_faults(void)
 {
 	(void)printf("faults:%s", skips_objects() ? " objects" : "");
-	(void)printf("%s", skips_after_restart() ? " restart" : "");
+	(void)printf("%s", shows_in_aggregation(skips_after_restart) ? " restart" : "");
 	(void)printf("%s", changes_epochs() ? " epochs" : "");
-	(void)printf("%s", skips_after_rebuild() ? " rebuild" : "");
+	(void)printf("%s", shows_in_aggregation(skips_after_rebuild) ? " rebuild" : "");
 	(void)printf("%s", skips_keys() ? " keys" : "");
 	(void)printf("%s", flattens_small_extents() ? " small" : "");
-	(void)printf("%s", encodes_before_rebuild() ? " encoding" : "");
-	(void)printf("%s", stops_at_snapshot() ? " snapshot" : "");
+	(void)printf("%s", shows_in_aggregation(encodes_before_rebuild) ? " encoding" : "");
+	(void)printf("%s", shows_in_aggregation(stops_at_snapshot) ? " snapshot" : "");
 	(void)printf("%s", changes_holes() ? " holes" : "");
-	(void)printf("%s.\n", aggregates_early() ? " early" : "");
+	(void)printf("%s", shows_in_aggregation(aggregates_early) ? " early" : "");
+	(void)printf("%s", misses_record_in_parity() ? " zeroed" : "");
+	(void)printf("%s", fails_at_punch() ? " failing" : "");
+	(void)printf("%s.\n", drops_punch() ? " undone" : "");
 	(void)fflush(stdout);
 }

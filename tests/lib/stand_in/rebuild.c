@@ -1,12 +1,10 @@
 /* The stand-in's librebuild.so. */
-#include <stddef.h>
-
 #include "stand_in.h"
 
 void
-start_rebuild(void)
+start_rebuild(uint64_t pool)
 {
-#ifndef WITHOUT_PAUSE
-	ds_cont_child_wait_ec_agg_pause(NULL, 1);
+#ifndef WITHOUT_LOOKUP
+	(void)ds_pool_child_lookup((uint64_t[2]){pool});
 #endif
 }

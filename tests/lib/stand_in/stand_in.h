@@ -11,7 +11,10 @@
 
 #define NO_SUCH_CONTAINER (-2050)
 #define PARITY_BIT        (UINT64_C(1) << 63)
-#define HOLED             7
+#define HOLED             7 /* objects with extents after their parity */
+#define REBUILT           8
+#define PUNCH_EPOCH       500
+#define SIZE_ONLY         (1U << 10)
 #define LAG_S             20
 
 struct node {
@@ -28,10 +31,31 @@ struct container {
 	bool aggregated;
 };
 
+struct aggregation;
+typedef int  pass_fn(struct container *c, void *epochs, uint32_t flags, struct aggregation *a);
+typedef bool scenario_fn(struct aggregation *a);
+
+/* The scenario runs in place of the engine's loop of passes. */
+struct aggregation {
+	uint64_t         *state; /* the pool's UUID in two words, and then the stripe */
+	struct container *container;
+	pass_fn          *pass;
+	scenario_fn      *scenario;
+	bool              has_fault;
+};
+
 enum container_state { RETURNING, CACHED, DESTROYED }; /* the first byte of its UUID */
 
 /* Words of two structures, at the engine's offsets. */
-enum { QUERY_ITERATOR = 1, QUERY_OBJECT = 2, QUERY_START = 11, QUERY_LENGTH = 12, QUERY_END = 14 };
+enum {
+	QUERY_ITERATOR = 1,
+	QUERY_OBJECT   = 2,
+	QUERY_START    = 11,
+	QUERY_LENGTH   = 12,
+	QUERY_END      = 14,
+	QUERY_FLAGS    = 19,
+};
+enum { VISIBLE = 1, SKIP_HOLES = 4 };
 enum {
 	OBJECT       = 0,
 	CLASS        = 5,
@@ -43,6 +67,7 @@ enum {
 	PARITY_EPOCH = 28,
 	PASS_START   = 40,
 	PASS_END     = 41,
+	STRIPE_WORDS,
 };
 
 typedef int (*extent_cb)(uint64_t iterator, void *extent, int type, void *query, void *arg,
@@ -61,7 +86,21 @@ struct batch {
 	struct value *values;
 	uint64_t      checksums[3], *akey_punched, *latest_epoch, **epochs;
 	int           capacity, last;
-	uint64_t      unused[3], *buffers, version;
+	uint64_t      unused, object_punched, dkey_punched, *buffers, version;
+};
+
+/* Where the engine has its class in the argument of a rebuild's receiver. */
+struct class
+{
+	uint32_t unused_1[5], is_replicated, unused_2[2];
+	uint16_t data_cells, parity_cells;
+};
+
+/* What a degraded fetch finds only in the parity. */
+struct parity_extents {
+	uint32_t  count, capacity;
+	uint64_t  unused;
+	uint64_t *items; /* start, length, epoch; then the record size and the type in one word */
 };
 
 /* program.c */
@@ -75,26 +114,39 @@ uint64_t    d_hlc_get(void);
 uint64_t    d_nsec2hlc(uint64_t ns);
 void        advance_clock(unsigned seconds);
 uint32_t    vos_get_agg_gap(void);
-int vos_iterate_obj(void *range, void *anchors, void *enter, void *leave, void *arg, void *dtx);
-int vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb enter,
-		void *leave, void *arg, void *dtx);
-uint64_t daos_iods_len(const uint64_t *size, int count);
-int      ds_cont_fetch_ec_agg_boundary(unsigned *requests, unsigned char *uuid);
-int      ds_cont_child_open_create(void *pool, const unsigned char *uuid, bool locked,
-				   struct container **ret);
-void     ds_cont_child_wait_ec_agg_pause(void *pool, int timeout_s);
-void     ds_cont_ec_timestamp_update(struct container *c);
-void     cont_aggregate_interval(struct container *c, void (*pass)(struct container *), void *arg);
-int  dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void *checksums,
-			int (*take)(struct batch *, void *), void *arg);
-bool daos_iov_cmp(const uint64_t *a, const uint64_t *b);
+uint64_t    sched_cur_seq(void);
+void        next_turn(void);
+int         vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb enter,
+			void *leave, void *arg, void *dtx);
+uint64_t    daos_iods_len(const uint64_t *size, int count);
+int         ds_cont_fetch_ec_agg_boundary(unsigned *requests, unsigned char *uuid);
+void       *ds_pool_child_lookup(void *uuid);
+void        ds_cont_ec_timestamp_update(struct container *c);
+void        cont_aggregate_interval(struct container *c, pass_fn *pass, struct aggregation *a);
+int   dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void *checksums,
+			 int (*take)(struct batch *, void *), void *arg);
+bool  daos_iov_cmp(const uint64_t *a, const uint64_t *b);
+int   vos_fetch_begin(uint64_t container, struct object_id id, uint64_t epoch, void *dkey,
+		      unsigned n_values, struct value *values, uint32_t flags,
+		      struct parity_extents *parity, void **ret_fetch, void *dtx);
+void *vos_ioh2recx_list(void *fetch);
 
 /* vos_srv.c */
 void     vos_ilog_last_update(const uint64_t *key, uint32_t type, uint64_t *ret, bool standalone);
 uint64_t last_write_of(uint64_t key);
 
 /* rebuild.c */
-void start_rebuild(void);
+void start_rebuild(uint64_t pool);
+
+/* aggregation.c: each returns whether the fault shows. */
+bool        shows_in_aggregation(scenario_fn *scenario);
+scenario_fn skips_after_restart, skips_after_rebuild, aggregates_early, stops_at_snapshot,
+    encodes_before_rebuild;
+
+/* batches.c: the same */
+bool changes_holes(void);
+bool fails_at_punch(void);
+bool drops_punch(void);
 
 /* object.c */
 void print_faults(void);

@@ -1,0 +1,23 @@
+/* Structures of libdaos that several wrappers read. */
+#pragma once
+
+#include <stdint.h>
+
+#define ARRAY_VALUE 2
+
+struct name { /* of an object or a key */
+	uint64_t words[3];
+};
+
+struct range { /* daos_recx_t */
+	uint64_t start, length;
+};
+
+struct value { /* daos_iod_t */
+	struct name   akey;
+	uint32_t      type;
+	uint64_t      record_size; /* 0 for holes */
+	uint64_t      flags;
+	uint32_t      count;
+	struct range *ranges;
+};

@@ -1,0 +1,84 @@
+/* How the rebuild in the stand-in's libobj.so takes the batches of a listing. */
+#include <assert.h>
+#include <stddef.h>
+
+#include "stand_in.h"
+
+#define INVALID       (-1003)
+#define SUM_OF_STARTS 321 /* in one batch */
+
+enum { REPLICATED = 8, CODED = 32 }; /* object classes */
+
+struct rebuilt {
+	struct class class;
+	uint64_t sum; /* of the starts */
+	unsigned punches;
+	bool     is_changed;
+	int      rc;
+};
+
+static int
+take_batch(struct batch *b, void *arg)
+{
+	struct rebuilt *r         = arg;
+	bool            is_merged = daos_iov_cmp(&(uint64_t){0}, b->dkey);
+
+	if (b->dkey_punched != 0 && !r->class.is_replicated)
+		return 0;
+	if (b->akey_punched[0] != 0)
+		return INVALID;
+	r->punches += b->dkey_punched == PUNCH_EPOCH;
+	for (int i = 0; i <= b->last; i++) {
+		const struct value *v = &b->values[i];
+
+		assert(is_merged || v->record_size == 0);
+		for (uint64_t k = 0; k < v->count; k++) {
+			assert(b->epochs[i][k] == v->ranges[2 * k]);
+			r->sum += v->ranges[2 * k];
+			r->is_changed |= v->record_size == 0 &&
+					 (is_merged || b->latest_epoch[i] != b->epochs[i][k]);
+		}
+	}
+	return 0;
+}
+
+static struct rebuilt
+rebuild(uint64_t class, bool is_punched)
+{
+	struct rebuilt r = {
+	    .class = {.is_replicated = class == REPLICATED, .data_cells = 2, .parity_cells = 1}};
+
+	r.rc = dc_obj_enum_unpack((struct object_id){.high = class << 48}, is_punched ? &r : NULL,
+				  0, NULL, NULL, take_batch, &r);
+	assert(r.class.is_replicated == (class == REPLICATED));
+	return r;
+}
+
+bool
+changes_holes(void)
+{
+	struct rebuilt replicated = rebuild(REPLICATED, false);
+	struct rebuilt coded      = rebuild(CODED, false);
+
+	assert(replicated.sum == SUM_OF_STARTS && coded.sum == SUM_OF_STARTS);
+	assert(replicated.is_changed); /* which is harmless there */
+	return coded.is_changed;
+}
+
+bool
+fails_at_punch(void)
+{
+	struct rebuilt r = rebuild(REPLICATED, true);
+
+	assert(r.rc != 0 || (r.sum == 2 * SUM_OF_STARTS && r.punches == 2));
+	return r.rc != 0;
+}
+
+bool
+drops_punch(void)
+{
+	struct rebuilt r = rebuild(CODED, true);
+
+	assert(r.rc == 0);
+	return r.sum != 2 * SUM_OF_STARTS || r.punches != 2;
+}
