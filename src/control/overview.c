@@ -1,6 +1,7 @@
 /* Counts what the health facts say about hosts, ranks, pools and reservations. */
 #include "control/overview.h"
 
+#include "common/engine_faults.h"
 #include <daos_control/identity.h>
 
 #include "control/planned_work.h"
@@ -19,6 +20,35 @@ count_version(struct ctl_overview *o, const Health__HostFacts *host)
 	}
 	return vec_push(&o->versions,
 			((struct ctl_version_count){host->version, host->release, 1}));
+}
+
+static int
+count_engine(struct ctl_overview *o, const Health__Engine *engine)
+{
+	const Health__EngineVersion *version = engine->version;
+
+	if (engine->state != HEALTH__ENGINE__STATE__READY || version == NULL ||
+	    str_eq(version->text, ENGINE_VERSION_EMBEDDED))
+		return 0;
+	vec_foreach (&o->engines, e) {
+		if (str_eq(e->version, version->text) &&
+		    e->is_unqualified == version->unqualified) {
+			e->ranks++;
+			return 0;
+		}
+	}
+	return vec_push(&o->engines,
+			((struct ctl_engine_count){version->text, version->unqualified, 1}));
+}
+
+static int
+count_engines(struct ctl_overview *o, const Health__HostFacts *host)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && host != NULL && i < host->n_engines; i++)
+		r = count_engine(o, host->engines[i]);
+	return r;
 }
 
 static int
@@ -129,6 +159,8 @@ summarize(struct ctl_overview *o, const Health__SystemFacts *facts)
 	o->n_pools      = facts->n_pools;
 	for (size_t i = 0; r == 0 && i < facts->n_hosts; i++)
 		r = count_version(o, facts->hosts[i]->facts) ?: add_replica(o, facts->hosts[i]);
+	for (size_t i = 0; r == 0 && i < facts->n_hosts; i++)
+		r = count_engines(o, facts->hosts[i]->facts);
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++)
 		r = add_rank(o, facts->ranks[i], facts->hosts[facts->ranks[i]->host]);
 	for (size_t i = 0; r == 0 && i < facts->n_pools; i++)
@@ -167,6 +199,7 @@ ctl_overview_fini(struct ctl_overview *o)
 {
 	daosctl_health_report_fini(&o->health);
 	vec_fini(&o->versions);
+	vec_fini(&o->engines);
 	vec_fini(&o->replicas);
 	vec_fini(&o->rank_groups);
 	vec_fini(&o->rebuilds);

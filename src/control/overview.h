@@ -11,6 +11,13 @@ struct ctl_version_count {
 	size_t      hosts;
 };
 
+/* Running engines of upstream. */
+struct ctl_engine_count {
+	const char *version; /* empty: it cannot be determined */
+	bool        is_unqualified;
+	size_t      ranks;
+};
+
 struct ctl_replica_state {
 	const char *address;
 	bool        is_up; /* it answers, and its database runs */
@@ -46,6 +53,7 @@ struct ctl_overview {
 	bool                         has_answer;
 	const char                  *leader; /* NULL: none */
 	VEC(struct ctl_version_count) versions;
+	VEC(struct ctl_engine_count) engines;
 	VEC(struct ctl_replica_state) replicas;
 
 	bool has_database; /* false: the rest is not known */

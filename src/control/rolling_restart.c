@@ -1,5 +1,6 @@
 /* Submits the plan of a rolling restart, and follows the leader through its steps. */
 #include "control/planned_work.h"
+#include "health/engine_notes.h"
 
 #define TRIES    8 /* while other reservations change */
 #define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
@@ -225,6 +226,19 @@ announce(struct restart *x)
 			     strbuf_str(&pools));
 }
 
+static void
+warn_of_engines(struct restart *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf next = STRBUF_INIT, unseen = STRBUF_INIT;
+
+	health_note_next_engines(x->w.facts, &x->w.ranks, &next);
+	if (next.len > 0)
+		ctl_work_say(&x->w, "%s", strbuf_str(&next));
+	health_note_unseen_faults(x->w.facts, &x->like, &x->w.ranks, &unseen);
+	if (unseen.len > 0)
+		ctl_work_say(&x->w, "%s", strbuf_str(&unseen));
+}
+
 /* ---- submitting ---- */
 
 /* The errors that health reports now do not stop the restart. */
@@ -414,10 +428,12 @@ run(struct restart *x)
 		r = list_steps(x);
 	if (r == 0 && checks_steps)
 		r = check_all_steps(x);
-	if (r == 0)
-		announce(x);
-	if (r != 0 || x->req->dry_run)
+	if (r != 0)
 		return r;
+	announce(x);
+	warn_of_engines(x);
+	if (x->req->dry_run)
+		return 0;
 	return submit(x, plan != NULL) ?: ctl_work_watch(&x->w, watch_plan, x) ?: check_finished(x);
 }
 

@@ -5,6 +5,7 @@
 #include "harness/faults.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "harness/commits.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
 
@@ -23,10 +25,50 @@ enum report_state {
 	REPORT_VALID,
 };
 
+/* The library also announces a change on standard error, but the engine can redirect that. */
 const struct har_faults *
-har_instance_faults(const struct har_instance *i)
+har_instance_faults(struct har_instance *i)
 {
+	struct stat report;
+
+	if (i->notify.drpc_path != NULL && i->sources.report >= 0 &&
+	    fstat(i->sources.report, &report) == 0 && report.st_size != i->sources.report_size)
+		har_faults_examine(i);
 	return &i->faults;
+}
+
+static struct har_version
+judge_version(const struct har_instance *i, const struct engine_program *program)
+{
+	struct har_version version = {
+	    .is_unqualified = !i->h->opts.cfg->disable_engine_corrections &&
+			      engine_release_is_unqualified(engine_release_find(program->version))};
+
+	memcpy(version.text, program->version, sizeof(version.text));
+	return version;
+}
+
+static bool
+is_same_file(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
+	       a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+const struct har_version *
+har_instance_next_version(struct har_instance *i)
+{
+	struct har_sources   *s = &i->sources;
+	struct engine_program program;
+	struct stat           state;
+
+	if (s->program == NULL || stat(s->program, &state) != 0 ||
+	    is_same_file(&state, &s->program_state))
+		return &s->next_version;
+	program          = engine_program_read(s->program);
+	s->program_state = state;
+	s->next_version  = judge_version(i, &program);
+	return &s->next_version;
 }
 
 void
@@ -42,21 +84,43 @@ har_faults_init(struct har_instance *i)
 	i->faults = (struct har_faults){.left = engine_release_find(program.version)->faults};
 }
 
-static const struct engine_release *
-running_release(const struct har_instance *i)
+void
+har_faults_fini(struct har_instance *i)
+{
+	closep(&i->sources.report);
+	free(i->sources.program);
+	i->sources = (struct har_sources){.report = -EBADF};
+}
+
+/* A wrapper script is expected to run the same path again, which an update may have replaced. */
+static char *
+find_next_program(const struct har_instance *i, const char *exe)
+{
+	static const char deleted[]      = " (deleted)";
+	char              path[PATH_MAX] = "";
+
+	if (!engine_program_read(i->binary).is_script || readlink(exe, path, sizeof(path) - 1) <= 0)
+		return i->binary != NULL ? strdup(i->binary) : NULL;
+	if (str_ends(path, deleted))
+		path[strlen(path) - strlen(deleted)] = '\0';
+	return strdup(path);
+}
+
+static struct engine_program
+read_running_program(struct har_instance *i)
 {
 	char                  exe[48];
 	struct engine_program program;
 
 	(void)snprintf(exe, sizeof(exe), "/proc/%d/exe", har_process_engine_pid(i));
-	program = engine_program_read(exe);
-	if (str_empty(program.version))
-		program = engine_program_read(i->binary);
-	return engine_release_find(program.version);
+	i->sources.program = find_next_program(i, exe);
+	program            = engine_program_read(exe);
+	return str_empty(program.version) ? engine_program_read(i->binary) : program;
 }
 
+/* A valid report stays open, so that its size can be checked without a path that could hang. */
 static enum report_state
-read_report(const struct har_instance *i, char text[CORRECTIONS_REPORT_MAX])
+read_report(struct har_instance *i, char text[CORRECTIONS_REPORT_MAX])
 {
 	_cleanup_(freep) char *path = har_corrections_report_path(i);
 	_cleanup_(closep) int  fd   = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -EBADF;
@@ -67,7 +131,9 @@ read_report(const struct har_instance *i, char text[CORRECTIONS_REPORT_MAX])
 		return REPORT_EMPTY;
 	if (size < 0 || fcntl(fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
 		return REPORT_NONE;
-	text[size] = '\0';
+	text[size]             = '\0';
+	i->sources.report      = TAKE_FD(fd);
+	i->sources.report_size = size;
 	return REPORT_VALID;
 }
 
@@ -111,23 +177,24 @@ apply_report(struct har_instance *i, char *text, struct strbuf *failure)
 	return named;
 }
 
-void
-har_faults_examine(struct har_instance *i)
+/* Removes the faults that the library has corrected, and explains the others. */
+static void
+examine_corrections(struct har_instance *i, const struct engine_release *release)
 {
 	_cleanup_(strbuf_fini) struct strbuf failure = STRBUF_INIT;
 	_cleanup_(freep) char               *library = NULL;
-	const struct engine_release         *release = running_release(i);
 	uint32_t                             untried = release->correctable;
 	struct fault                         f       = FAULT_INIT;
 	char                                 text[CORRECTIONS_REPORT_MAX];
 	enum report_state                    report = read_report(i, text);
 
-	i->faults = (struct har_faults){.left = release->faults};
-	if (report == REPORT_VALID)
+	if (report == REPORT_VALID) { /* perhaps by the library of a later release */
 		untried &= ~apply_report(i, text, &failure);
+		i->faults.version.is_unqualified = false;
+	}
 	if (i->h->opts.cfg->disable_engine_corrections || release->faults == 0)
 		return;
-	if (release->correctable == 0 && report != REPORT_VALID)
+	if (i->faults.version.is_unqualified)
 		log_notice(
 		    "engine %u runs without corrections: this server knows none for its version",
 		    i->idx);
@@ -143,4 +210,22 @@ har_faults_examine(struct har_instance *i)
 	(void)snprintf(i->faults.failure, sizeof(i->faults.failure), "%s", strbuf_str(&failure));
 	if (failure.len > 0)
 		log_error("engine %u lacks corrections: %s", i->idx, i->faults.failure);
+}
+
+void
+har_faults_examine(struct har_instance *i)
+{
+	const struct cfg_engine     *engine = &i->h->opts.cfg->engines[i->idx];
+	const struct engine_release *release;
+	struct engine_program        program;
+
+	har_faults_fini(i);
+	program = read_running_program(i);
+	release = engine_release_find(program.version);
+	i->faults =
+	    (struct har_faults){.left = release->faults, .version = judge_version(i, &program)};
+	if ((release->faults & ENGINE_FAULT_STALE_READS) != 0)
+		i->faults.has_default_commits =
+		    !har_commits_are_chosen(har_process_engine_pid(i), engine);
+	examine_corrections(i, release);
 }

@@ -3,6 +3,8 @@
  */
 #pragma once
 
+#include <sys/stat.h>
+
 #include "common/vec.h"
 #include "harness/embedded.h"
 #include "harness/faults.h"
@@ -26,6 +28,15 @@ struct notify {
 struct output_ring {
 	char    *lines[HAR_OUTPUT_LINES];
 	unsigned next; /* slot of the next line */
+};
+
+/* The files that tell an engine's faults. See faults.c. */
+struct har_sources {
+	int                report; /* -EBADF: the process has none */
+	off_t              report_size;
+	char              *program; /* the file that the next start is expected to run */
+	struct stat        program_state;
+	struct har_version next_version;
 };
 
 struct har_instance {
@@ -66,6 +77,7 @@ struct har_instance {
 	struct start_history   starts;
 	struct har_join_result joined;
 	struct har_faults      faults;
+	struct har_sources     sources; /* of `faults` */
 	char                   last_error[1024];
 
 	har_done_cb reset_cb;
@@ -115,6 +127,7 @@ void har_corrections_prepare(const struct har_instance *i, char **ret_library, c
 void har_faults_init(struct har_instance *i);
 /* Sets i->faults to those of the process that sent i->notify, and logs them. */
 void har_faults_examine(struct har_instance *i);
+void har_faults_fini(struct har_instance *i);
 
 /* process.c */
 /* From the name of its socket; 0 until it has reported ready. */

@@ -250,8 +250,8 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 	const struct har_callbacks *cb = &i->h->opts.cb;
 
 	har_output_add(&i->output, line);
-	if (i->notify.drpc_path != NULL && strstr(line, CORRECTIONS_CHANGED) != NULL)
-		har_faults_examine(i);
+	if (strstr(line, CORRECTIONS_CHANGED) != NULL)
+		(void)har_instance_faults(i); /* logs the change at once */
 	if (cb->on_output != NULL)
 		cb->on_output(i, is_stderr, line, cb->arg);
 }
@@ -672,6 +672,7 @@ har_instance_init(struct har_harness *h, unsigned idx, struct har_instance *i)
 	i->idx             = idx;
 	i->state           = HAR_STATE_STOPPED;
 	i->sb.rank         = DAOS_RANK_NIL;
+	i->sources.report  = -EBADF;
 	i->superblock_path = strdup(stor_superblock_path(h->opts.storage, idx));
 	if (i->superblock_path == NULL)
 		return -ENOMEM;
@@ -691,6 +692,7 @@ har_instance_fini(struct har_instance *i)
 	i->limit = loop_timer_free(i->limit);
 	har_notify_clear(&i->notify);
 	har_output_clear(&i->output);
+	har_faults_fini(i);
 	free(i->superblock_path);
 	free(i->binary);
 	i->superblock_path = i->binary = NULL;

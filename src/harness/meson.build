@@ -1,5 +1,6 @@
 room_sources = files(
   'call.c',
+  'commits.c',
   'corrections.c',
   'embedded.c',
   'engine_report.c',

@@ -1,4 +1,5 @@
 /* Chooses the treatment of the hosts, judges it with health_may_stop(), and builds the decision. */
+#include "health/engine_notes.h"
 #include "health/admission.h"
 
 #include <assert.h>
@@ -251,6 +252,16 @@ announce(struct request *x)
 				  noun, strbuf_str(&pools)));
 }
 
+static void
+warn_of_engines(struct request *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf note = STRBUF_INIT;
+
+	health_note_unseen_faults(x->facts, &x->like, &x->ranks, &note);
+	if (note.len > 0)
+		add_note_take(x, strbuf_take(&note));
+}
+
 /* ---- the verdict ---- */
 
 /* Leaves out the reasons that the options of the request override. */
@@ -352,6 +363,7 @@ judge(struct request *x)
 		if (!health_reason_passes(&x->like, p))
 			return refuse_with_reasons(x, purpose);
 	announce(x);
+	warn_of_engines(x);
 	for (size_t i = 0; i < report->problems.n; i++)
 		if (report->problems.v[i].similar_to == HEALTH_NO_PROBLEM)
 			note_overridden(x, i);

@@ -1,4 +1,5 @@
-/* Reports engines that lack corrections, and the pools that such engines may have damaged. */
+/* Reports engines that lack corrections or synchronous commits, and the pools that such engines may have damaged. */
+#include "health/engine_notes.h"
 #include "health/health_private.h"
 
 #define CHECK_CONTAINERS "check each container on a client: " RUN_CONTAINER_CHECK
@@ -32,6 +33,46 @@ report_uncorrected(struct health_run *run, const Health__Host *host, const Healt
 			     "; some minutes later, " CHECK_CONTAINERS))});
 }
 
+static void
+report_unqualified(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)marks_snprintf(summary, sizeof(summary),
+			     "engine %s runs without corrections, and may return wrong data",
+			     health_version_name(engine->version));
+	health_add(run, HEALTH_ENGINE_UNQUALIFIED,
+		   (struct health_finding){
+		       .summary = summary,
+		       .host    = host,
+		       .rank    = &engine->rank,
+		       .object  = engine->version->text,
+		       .fix     = FIXES(
+                           STEP(INSPECT, "keep the precautions in docs/engine-faults.md, or "
+						 "return to the engine version that it names"),
+                           STEP(EDIT_CONFIG, "To accept this engine as it is, set "
+						     "disable_engine_corrections: true in daos_server.yml "
+						     "on {hosts}, and run there: " RUN_REEXEC))});
+}
+
+static void
+report_default_commits(struct health_run *run, const Health__Host *host,
+		       const Health__Engine *engine)
+{
+	health_add(
+	    run, HEALTH_ENGINE_ASYNC_COMMITS,
+	    (struct health_finding){
+		.summary = "can lose updates; " ENGINE_SYNC_COMMITS " is safer but slower",
+		.host    = host,
+		.rank    = &engine->rank,
+		.fix     = FIX(EDIT_CONFIG,
+			       "by default the engine commits in batches, so reads after its restart "
+				   "can miss acknowledged writes. Add " ENGINE_SYNC_COMMITS
+			       " to env_vars of each engine, which costs " ENGINE_SYNC_COMMITS_COST
+			       ". To accept the risk instead, set the variable to its default, 32. "
+				   "Then " HEALTH_FIX_RESTART)});
+}
+
 void
 health_check_corrections(struct health_run *run, const Health__Host *host,
 			 const Health__Engine *engine)
@@ -42,6 +83,10 @@ health_check_corrections(struct health_run *run, const Health__Host *host,
 	if (engine->state != HEALTH__ENGINE__STATE__READY || rank == NULL ||
 	    !health_rank_is_up(run, rank))
 		return;
+	if (engine->version != NULL && engine->version->unqualified)
+		report_unqualified(run, host, engine);
+	if (engine->default_commits)
+		report_default_commits(run, host, engine);
 	/* DEVICE_FAULTY comes first: a restart would fail, or rule out a hotplug. */
 	if (engine->restart_ends != 0 && !health_has_faulty_drive(run, engine->rank))
 		report_uncorrected(run, host, engine);

@@ -36,6 +36,18 @@ health_gate_decide(struct health_gate_input in)
 }
 
 uint32_t
+health_unseen_faults(bool degrades, bool drains)
+{
+	uint32_t faults = 0;
+
+	if (degrades)
+		faults |= ENGINE_FAULT_ZEROED_BYTES;
+	if (degrades || drains)
+		faults |= ENGINE_FAULT_FAILING_REBUILDS | ENGINE_FAULT_UNDONE_TRUNCATIONS;
+	return faults;
+}
+
+uint32_t
 health_engine_faults(const Health__HostFacts *host, uint32_t rank)
 {
 	for (size_t i = 0; host != NULL && i < host->n_engines; i++)

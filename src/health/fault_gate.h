@@ -47,6 +47,11 @@ struct health_gate {
 };
 
 struct health_gate health_gate_decide(struct health_gate_input in);
+/*
+ * The faults that a maintenance can trigger together with truncations or snapshots. The server sees
+ * neither, so these get a warning and never a refusal.
+ */
+uint32_t health_unseen_faults(bool degrades, bool drains);
 
 /* The faults of the rank's engine: all, unless its host reports otherwise. `host` may be NULL. */
 uint32_t health_engine_faults(const Health__HostFacts *host, uint32_t rank);

@@ -547,6 +547,14 @@ health_pool_probe_details(const struct health_pool_probe *p)
 	return p->has_properties && !p->has_ended ? &p->details : NULL;
 }
 
+void
+health_pool_probe_keeps_failing(struct health_pool_probe *p, int32_t error)
+{
+	p->status.rebuild               = HEALTH__POOL_STATUS__REBUILD__FAILED;
+	p->status.rebuild_error         = error;
+	p->status.rebuild_keeps_failing = true;
+}
+
 const Health__PoolStatus *
 health_pool_probe_map(const struct health_pool_probe *p)
 {

@@ -46,6 +46,8 @@ int health_pool_probe_returning(struct health_pool_probe *p, const struct rank_s
 /* Returns false when no request is left. It repeats the request until that is answered or has failed. */
 bool health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *ret);
 void health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessage *response);
+/* After the answer with the map: earlier answers show that the rebuild keeps failing with this error. */
+void health_pool_probe_keeps_failing(struct health_pool_probe *p, int32_t error);
 /* The current request failed. That ends the probe, unless it was for disabled targets or containers. */
 void health_pool_probe_fail(struct health_pool_probe *p, const char *cause);
 /* Sets the status and the error of a pool to what is known so far. Both stay the probe's. */

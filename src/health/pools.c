@@ -437,6 +437,33 @@ check_targets(struct pool_check *c)
 		       "the data redundancy is reduced", NULL, FIX(INSPECT, RUN_POOL_QUERY));
 }
 
+static struct health_fix
+fix_for_failing_rebuild(int32_t error)
+{
+	if (error == -DER_NOSPACE)
+		return FIX(INSPECT, "free space on the pool's ranks, for example by destroying a "
+				    "container that is not needed; the next retry then uses it");
+	if (error == -DER_INVAL)
+		return FIX(
+		    INSPECT,
+		    "if the engines log \"Akey punch is not supported\", restart them with "
+		    "corrections, or destroy the pool's snapshots, as in \"Failing "
+		    "rebuilds\" in docs/engine-faults.md. For other causes no remedy is known");
+	return FIX(INSPECT, "no remedy is known for this error; the engine logs name its cause");
+}
+
+static void
+report_failing_rebuild(const struct pool_check *c)
+{
+	int32_t error = c->pool->status->rebuild_error;
+	char    summary[HEALTH_TEXT_SIZE];
+
+	(void)marks_snprintf(summary, sizeof(summary), "the rebuild fails again and again with %s",
+			     der_name(error));
+	report(c, HEALTH_POOL_REBUILD_FAILED, KIND(ONLY), summary, NULL,
+	       fix_for_failing_rebuild(error));
+}
+
 static void
 check_rebuild(const struct pool_check *c)
 {
@@ -444,6 +471,10 @@ check_rebuild(const struct pool_check *c)
 	int32_t                     error = c->pool->status->rebuild_error;
 	char                        summary[HEALTH_TEXT_SIZE];
 
+	if (c->pool->status->rebuild_keeps_failing) {
+		report_failing_rebuild(c);
+		return;
+	}
 	if (health_rebuild_is_delayed(c->run, c->pool))
 		return;
 	if (health_rebuild_awaits_command(c->pool)) {

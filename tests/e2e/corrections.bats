@@ -6,7 +6,8 @@ load reexec
 
 STAND_IN=$LIB/stand_in
 BLOCKS='rebuild keys small encoding snapshot holes early' # and epochs
-ALL="objects restart epochs $BLOCKS"
+ALL="objects restart epochs $BLOCKS zeroed failing undone"
+LATER='zeroed bytes, failing rebuilds, undone truncations'
 
 setup() {
 	new_host
@@ -50,13 +51,13 @@ last_faults_are() { [ "$(grep -o 'faults:[a-z ]*\.' "$H/log/server.out" | tail -
 # shows FAULTS: what the stand-in itself has observed.
 shows() { wait_until 20 last_faults_are "$1"; }
 
-findings() { dmg_json system health | jq -c '[.response.problems[]? | select(.id | test("CORRECT"))]' || true; }
+findings() { dmg_json system health | jq -c --arg ids "${IDS:-CORRECT}" '[.response.problems[]? | select(.id | test($ids))]' || true; }
 findings_are() { [ "$(findings | jq -r 'map(.id) | join(" ")')" = "$1" ]; }
 reports() { wait_until 30 findings_are "$1"; }
 
 is_corrected() {
 	shows ''
-	server_said 'runs with corrections for wrong parity, wrong blocks, skipped objects'
+	server_said "runs with corrections for wrong parity, wrong blocks, skipped objects, $LATER"
 	reports ''
 }
 
@@ -144,9 +145,14 @@ fails_for() {
 	reports ENGINE_UNCORRECTED
 }
 
-@test "an unknown version runs as it is, also behind a script" {
+make_unknown_version() {
 	LC_ALL=C sed 's/\x002\.8\.0\x00/\x002.8.9\x00/g' "$STAND_IN/engine_lazy" >"$H/unknown"
 	chmod +x "$H/unknown"
+}
+config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2>&1; }
+
+@test "an unknown version runs as it is, also behind a script" {
+	make_unknown_version
 	use_script "exec $H/unknown"
 	start
 	shows "$ALL"
@@ -158,11 +164,74 @@ fails_for() {
 	run -1 grep daos_server_corrections "/proc/$(pgrep -P "$SERVER_PID" -x unknown)/maps"
 }
 
+@test "an update to a version without corrections is announced, and reported once it runs" {
+	make_unknown_version
+	start DAOS_DTX_BATCHED_ULT_MAX=0
+	is_corrected
+	run -0 dmg system rolling-restart --dry-run
+	[[ $output != *Warning* ]]
+
+	ln -sf "$H/unknown" "$H/engine"
+	run -0 config_check
+	[[ $output == *'is DAOS 2.8.9, which runs without corrections'* ]]
+	run -0 dmg system status
+	[[ $output == *'; engine 2.8.0'* && $output != *2.8.9* ]]
+	run -0 dmg system rolling-restart
+	[[ $output == *'Warning: rank 0 will start engine 2.8.9, which runs without corrections'*estart* ]]
+
+	IDS=ENGINE_ reports ENGINE_UNQUALIFIED
+	[[ $(IDS=ENGINE_ findings) == *'engine 2.8.9 runs without corrections'* ]]
+	run dmg system status
+	[[ $output == *'; engine 2.8.9 uncorrected'* ]]
+	[ "$(dmg_json system status | jq -c .response.engine_versions)" = '[{"version":"2.8.9","unqualified":true,"ranks":1}]' ]
+	dmg system rolling-restart
+	run "$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" --dry-run true '{}'
+	[[ $output == *'Would reboot'* ]]
+
+	config_line 'disable_engine_corrections: true'
+	reexec
+	IDS=ENGINE_ reports ''
+	run -0 config_check
+	[[ $output != *'without corrections'* ]]
+}
+
+@test "commits in batches are reported until the site sets the variable, to any value and anywhere" {
+	start
+	IDS=COMMITS reports ENGINE_ASYNC_COMMITS
+	[[ $(IDS=COMMITS findings) == *DAOS_DTX_BATCHED_ULT_MAX=0*costs* ]]
+	run dmg system status
+	[[ $output == *DAOS_DTX_BATCHED_ULT_MAX=0* ]]
+	run -0 config_check
+	[[ $output == *DAOS_DTX_BATCHED_ULT_MAX=0*costs* ]]
+	dmg system rolling-restart
+
+	use_script "DAOS_DTX_BATCHED_ULT_MAX=0 exec $STAND_IN/engine_lazy"
+	restart_engine
+	IDS=COMMITS reports ''
+
+	use_stand_in lazy lazy
+	config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=32, /'
+	run -0 config_check
+	[[ $output != *DAOS_DTX_BATCHED_ULT_MAX* ]]
+	stop_server
+	start_installed
+	wait_until 20 all_joined 1
+	IDS=COMMITS reports ''
+}
+
+@test "a correction that the running engine revokes is reported without a line on its standard error" {
+	start
+	is_corrected
+	echo 'zeroed bytes: a structure has an unknown layout' >>"$H/run/.daos_engine0.corrections"
+	reports CORRECTION_FAILED
+	[[ $(findings) == *'zeroed bytes: a structure has an unknown layout'* ]]
+}
+
 @test "a function that behaves otherwise turns its whole correction off, and no other" {
 	start STAND_IN_MERGE=fixed
 	shows "$BLOCKS"
 	fails_for 'wrong blocks: merge_recx() does not behave as in the known release'
-	server_said 'runs with corrections for wrong parity, skipped objects'
+	server_said "runs with corrections for wrong parity, skipped objects, $LATER"
 }
 
 @test "another layout of the extents turns that correction off" {
@@ -174,14 +243,14 @@ fails_for() {
 @test "a layout that shows only in a later call revokes its correction" {
 	start STAND_IN_OTHER_LAYOUT=1
 	fails_for 'wrong blocks: a structure has an unknown layout'
-	server_said 'runs with corrections for wrong parity, skipped objects'
+	server_said "runs with corrections for wrong parity, skipped objects, $LATER"
 }
 
 @test "a correction stays off unless every call reaches it" {
 	use_stand_in now changed
 	start
 	shows "objects epochs $BLOCKS"
-	fails_for 'ds_cont_child_wait_ec_agg_pause() in librebuild.so: it is not imported'
+	fails_for 'ds_pool_child_lookup() in librebuild.so: it is not imported'
 	fails_for 'ds_cont_fetch_ec_agg_boundary() in libobj.so: some calls could bypass the wrapper'
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "config/volatile.h"
+#include "config_faults.h"
 #include "config_host.h"
 #include "daos_server.h"
 #include "harness/engine_version.h"
@@ -236,6 +237,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		r = check_volatile_drives(cfg, &problems) ?: r;
 		r = certs.error < 0 ? certs.error : r;
 		n_before     = problems.n;
+		r            = ds_check_engine_faults(cfg, &problems) ?: r;
 		r            = srv_check_resources(cfg, a->with_hardware, &problems) ?: r;
 		if (a->with_hardware)
 			r = ds_check_ports(cfg, &problems) ?: r;

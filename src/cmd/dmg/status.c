@@ -18,6 +18,16 @@ write_servers(struct cli_json *j, const struct ctl_overview *o)
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
+	cli_json_key(j, "engine_versions");
+	cli_json_array(j);
+	vec_foreach (&o->engines, e) {
+		cli_json_object(j);
+		cli_json_set_string(j, "version", e->version);
+		cli_json_set_bool(j, "unqualified", e->is_unqualified);
+		cli_json_set_u64(j, "ranks", e->ranks);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
 	cli_json_set_string(j, "leader", o->leader);
 	cli_json_key(j, "replicas");
 	cli_json_array(j);

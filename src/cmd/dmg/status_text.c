@@ -58,6 +58,18 @@ has_room(struct screen *s, size_t i, size_t n, size_t lines)
 }
 
 static void
+add_engines(struct screen *s, const struct ctl_overview *o)
+{
+	vec_foreach (&o->engines, e) {
+		strbuf_addf(&s->line, "%s%s%s", e == o->engines.v ? "; engine " : ", ",
+			    str_empty(e->version) ? "unknown" : e->version,
+			    e->is_unqualified ? " uncorrected" : "");
+		if (o->engines.n > 1)
+			strbuf_addf(&s->line, " (%zu)", e->ranks);
+	}
+}
+
+static void
 add_system(struct screen *s, const struct ctl_overview *o)
 {
 	s->label = "System:";
@@ -71,6 +83,7 @@ add_system(struct screen *s, const struct ctl_overview *o)
 			strbuf_addf(&s->line, " (%zu host%s)", v->hosts, v->hosts == 1 ? "" : "s");
 	}
 	strbuf_add(&s->line, o->versions.n == 0 ? "unknown" : "");
+	add_engines(s, o);
 	end_line(s);
 }
 

@@ -37,12 +37,28 @@ engine_state(const struct srv_ctl *s, unsigned index)
 	}
 }
 
-static void
-describe_faults(const struct har_faults *faults, Health__Engine *engine)
+static Health__EngineVersion *
+describe_version(const struct har_version *version, Health__EngineVersion *ret)
 {
+	health__engine_version__init(ret);
+	ret->text        = TEXT(version->text);
+	ret->unqualified = version->is_unqualified;
+	return ret;
+}
+
+/* `engine` points to the two `versions`. */
+static void
+describe_faults(struct har_instance *instance, Health__Engine *engine,
+		Health__EngineVersion versions[2])
+{
+	const struct har_faults *faults = har_instance_faults(instance);
+
 	engine->absent_faults      = ENGINE_FAULTS_ALL & ~faults->left;
 	engine->restart_ends       = faults->restart_ends;
 	engine->correction_failure = TEXT(faults->failure);
+	engine->default_commits    = faults->has_default_commits;
+	engine->version            = describe_version(&faults->version, &versions[0]);
+	engine->next_version = describe_version(har_instance_next_version(instance), &versions[1]);
 }
 
 static void
@@ -97,6 +113,7 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 	Health__Database       db   = HEALTH__DATABASE__INIT;
 	Health__Engine         engines[HAR_INSTANCES_MAX];
 	Health__Engine        *engine_list[HAR_INSTANCES_MAX];
+	Health__EngineVersion  versions[HAR_INSTANCES_MAX][2];
 	struct rep_info        group = {0};
 	char                  *voters[ARRAY_SIZE(group.servers)];
 	size_t                 n_voters = 0;
@@ -111,7 +128,7 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 		engines[i].crashes = srv_engines_crashes(s->engines, i);
 		engines[i].erased  = engines[i].state == HEALTH__ENGINE__STATE__UNFORMATTED &&
 				    stor_superblock_is_erased(s->storage, i);
-		describe_faults(har_instance_faults(har_harness_get(s->harness, i)), &engines[i]);
+		describe_faults(har_harness_get(s->harness, i), &engines[i], versions[i]);
 		engine_list[resp.n_engines++] = &engines[i];
 		if (engines[i].rank != DAOS_RANK_NIL &&
 		    engines[i].state != HEALTH__ENGINE__STATE__READY)

@@ -26,7 +26,7 @@ struct leader_check {
 static int ask_pool(struct leader_check *c);
 
 static bool
-may_return(const struct har_instance *engine, bool leads_pool)
+may_return(struct har_instance *engine, bool leads_pool)
 {
 	struct health_gate_input in = {.work        = HEALTH_WORK_RETURN,
 				       .rank_faults = har_instance_faults(engine)->left,

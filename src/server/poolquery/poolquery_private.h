@@ -5,6 +5,7 @@
 
 #include "common/vec.h"
 #include "harness/harness.h"
+#include "health/rebuild_failures.h"
 #include "health/survey_cache.h"
 #include "server/db/db.h"
 #include "server/host/host.h"
@@ -20,6 +21,8 @@ struct srv_known_pool {
 	uint64_t                   map_ms;
 	uint64_t                   blocked_ms; /* since when a rank of it is down, or 0 */
 	struct health_survey_cache survey;
+
+	struct health_rebuild_failures rebuild_failures;
 };
 
 struct srv_poolquery {

@@ -30,17 +30,34 @@ find_member(const struct srv_pool_query *q, uint32_t rank)
 	return sys_db_member(srv_db_get(q->owner->deps.database), rank);
 }
 
+static void
+follow_rebuild(struct srv_pool_query *q, struct srv_known_pool *pool, const ProtobufCMessage *map)
+{
+	int32_t error;
+
+	health_rebuild_failures_add(&pool->rebuild_failures, (const Mgmt__PoolQueryResp *)map);
+	error = health_rebuild_failures_repeated(&pool->rebuild_failures);
+	if (error != 0)
+		health_pool_probe_keeps_failing(q->probe, error);
+}
+
 /* Also answers the next requests, as far as earlier probes have sent them for the same map. */
 static void
 take_answer(struct srv_pool_query *q, const ProtobufCMessage *resp)
 {
 	struct srv_known_pool     *pool = srv_known_pool_find(q->owner, &q->pool);
 	struct health_pool_request request;
+	const ProtobufCMessage    *map = NULL;
 
-	if (pool != NULL && health_pool_probe_next(q->probe, &request))
+	if (pool != NULL && health_pool_probe_next(q->probe, &request)) {
 		health_survey_cache_add(&pool->survey, &request, resp);
+		if (srv_call_kind_of(request.message) == SRV_CALL_MAP)
+			map = resp;
+	}
 	while (resp != NULL) {
 		health_pool_probe_answer(q->probe, resp);
+		if (resp == map)
+			follow_rebuild(q, pool, map);
 		resp = pool != NULL && health_pool_probe_next(q->probe, &request)
 			   ? health_survey_cache_find(&pool->survey, &request)
 			   : NULL;

@@ -1,3 +1,3 @@
 unit_tests = ['certificates', 'drives', 'fabric', 'growth', 'health', 'mutes', 'pool_history', 'pool_probe', 'pool_usage',
-  'verdict']
+  'rebuild_failures', 'verdict']
 unit_wraps = {'growth': ['strcmp', 'health_rank_host']}

@@ -1,0 +1,90 @@
+/* Judges the engine programs of this host as health judges the running ones. */
+#include "config_faults.h"
+
+#include <stdio.h>
+
+#include "common/engine_faults.h"
+#include "common/engine_program.h"
+#include "common/str.h"
+#include "harness/commits.h"
+#include "harness/launch.h"
+
+struct check {
+	const struct cfg_server *cfg;
+	struct cfg_problems     *problems;
+	char                    *previous; /* the program of the previous engine */
+};
+
+static int
+add_notice(const struct check *c, size_t index, const char *name, const struct fault *f)
+{
+	char key[64];
+
+	(void)snprintf(key, sizeof(key), "engines[%zu].%s", index, name);
+	return cfg_problems_add_at(c->problems, c->cfg->source, key, CFG_NOTICE, f);
+}
+
+/* A version that cannot be determined has a notice of its own. */
+static int
+check_version(const struct check *c, size_t index, const char *path, const char *version)
+{
+	struct fault f = FAULT_INIT;
+
+	if (c->cfg->disable_engine_corrections || str_empty(version) || str_eq(path, c->previous) ||
+	    !engine_release_is_unqualified(engine_release_find(version)))
+		return 0;
+	(void)fault_plain(&f, -ENOTSUP,
+			  "engine program %s is DAOS %s, which runs without corrections and may "
+			  "return wrong data; keep the precautions in docs/engine-faults.md. To "
+			  "accept this engine as it is, set disable_engine_corrections: true",
+			  path, version);
+	return add_notice(c, index, "engine_path", &f);
+}
+
+static int
+check_commits(const struct check *c, size_t index, const struct engine_program *program)
+{
+	struct fault f = FAULT_INIT;
+
+	if ((engine_release_find(program->version)->faults & ENGINE_FAULT_STALE_READS) == 0 ||
+	    har_commits_are_configured(&c->cfg->engines[index]))
+		return 0;
+	(void)fault_plain(&f, -EINVAL,
+			  "engine %zu commits in batches%s, so a restart can lose updates; "
+			  "add " ENGINE_SYNC_COMMITS
+			  " to its env_vars, which costs " ENGINE_SYNC_COMMITS_COST
+			  ". To accept the risk, set the variable to its default, 32",
+			  index, program->is_script ? " unless its script changes that" : "");
+	return add_notice(c, index, "env_vars", &f);
+}
+
+static int
+check_engine(struct check *c, size_t index, const char *self)
+{
+	struct engine_program program;
+	char                 *path;
+	int                   r;
+
+	/* Only --with-hardware requires the program. */
+	if (har_launch_find_binary(c->cfg, &c->cfg->engines[index], self, getenv("PATH"), &path,
+				   NULL) < 0)
+		return 0;
+	program = engine_program_read(path);
+	r       = check_version(c, index, path, program.version);
+	free(c->previous);
+	c->previous = path;
+	return r < 0 ? r : check_commits(c, index, &program);
+}
+
+int
+ds_check_engine_faults(const struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	_cleanup_(freep) char *self = realpath("/proc/self/exe", NULL);
+	struct check           c    = {cfg, problems, NULL};
+	int                    r    = 0;
+
+	for (size_t i = 0; r == 0 && i < cfg->n_engines; i++)
+		r = check_engine(&c, i, self);
+	free(c.previous);
+	return r;
+}

@@ -1,0 +1,7 @@
+/* What `config check` says about the faults of upstream's engine. */
+#pragma once
+
+#include "config/config.h"
+
+/* Adds a notice for an engine program without corrections, and for batched commits. 0 or -ENOMEM. */
+int ds_check_engine_faults(const struct cfg_server *cfg, struct cfg_problems *problems);

@@ -1,0 +1,128 @@
+/* Words the warnings about engines. */
+#include "health/engine_notes.h"
+
+#include "health/fault_gate.h"
+#include "health/health_private.h"
+#include "health/pool_usage.h"
+
+const char *
+health_version_name(const Health__EngineVersion *version)
+{
+	return str_empty(version->text) ? "of unknown version" : version->text;
+}
+
+static void
+add_ranks(struct strbuf *out, const struct rank_set *ranks)
+{
+	_cleanup_(freep) char *text = rank_set_text(ranks);
+
+	strbuf_addf(out, "%s %s", rank_set_count(ranks) == 1 ? "rank" : "ranks", text ?: "?");
+}
+
+/* Returns one of their versions, or NULL if there is no such rank. */
+static const Health__EngineVersion *
+find_unqualified(const Health__HostFacts *host, const struct rank_set *ranks, struct rank_set *ret)
+{
+	const Health__EngineVersion *found = NULL;
+
+	for (size_t i = 0; host != NULL && i < host->n_engines; i++) {
+		const Health__Engine *engine = host->engines[i];
+
+		if (engine->next_version == NULL || !engine->next_version->unqualified ||
+		    !rank_set_has(ranks, engine->rank))
+			continue;
+		found = engine->next_version;
+		(void)rank_set_add(ret, engine->rank); /* the warning matters more than its list */
+	}
+	return found;
+}
+
+void
+health_note_next_engines(const Health__SystemFacts *facts, const struct rank_set *ranks,
+			 struct strbuf *out)
+{
+	_cleanup_(rank_set_fini) struct rank_set unqualified = RANK_SET_INIT;
+	const Health__EngineVersion             *version     = NULL;
+	bool                                     is_mixed    = false;
+
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__EngineVersion *found =
+		    find_unqualified(facts->hosts[i]->facts, ranks, &unqualified);
+
+		if (found == NULL)
+			continue;
+		is_mixed |= version != NULL && !str_eq(found->text, version->text);
+		version = found;
+	}
+	if (version == NULL)
+		return;
+	strbuf_add(out, "Warning: ");
+	add_ranks(out, &unqualified);
+	strbuf_addf(out,
+		    " will start engine %s%s, which runs without corrections and may return wrong "
+		    "data; see docs/engine-faults.md",
+		    health_version_name(version), is_mixed ? " or another" : "");
+}
+
+/* A pool that does not answer may use the ranks. */
+static bool
+has_redundant_pool(const Health__SystemFacts *facts, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+
+	for (size_t i = 0; i < facts->n_pools; i++) {
+		const Health__PoolStatus *status = facts->pools[i]->status;
+
+		if (status == NULL)
+			return true;
+		if (!status->single_copy &&
+		    (health_used_among(status, ranks, &used) != 0 || !rank_set_empty(&used)))
+			return true;
+	}
+	return false;
+}
+
+/* Adds the running engines that have any of the faults to *ret, and returns those that they have. */
+static uint32_t
+find_faulty(const Health__HostFacts *host, uint32_t faults, struct rank_set *ret)
+{
+	uint32_t found = 0;
+
+	for (size_t i = 0; host != NULL && i < host->n_engines; i++) {
+		const Health__Engine *engine = host->engines[i];
+		uint32_t              own    = faults & ~engine->absent_faults;
+
+		if (engine->state != HEALTH__ENGINE__STATE__READY || own == 0)
+			continue;
+		found |= own;
+		(void)rank_set_add(ret, engine->rank); /* as above */
+	}
+	return found;
+}
+
+void
+health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reservation *like,
+			  const struct rank_set *ranks, struct strbuf *out)
+{
+	_cleanup_(rank_set_fini) struct rank_set faulty = RANK_SET_INIT;
+	uint32_t possible = health_unseen_faults(like->degrade, reservation_is_drain(like));
+	uint32_t faults   = 0;
+
+	if (!has_redundant_pool(facts, ranks))
+		return;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		faults |= find_faulty(facts->hosts[i]->facts, possible, &faulty);
+	if (faults == 0)
+		return;
+	strbuf_add(out, "Warning: corrections are missing on ");
+	add_ranks(out, &faulty);
+	if ((faults & ENGINE_FAULT_ZEROED_BYTES) != 0)
+		strbuf_add(out,
+			   ". Truncating an erasure-coded file while a rank is out can zero its "
+			   "last byte");
+	if ((faults & ~ENGINE_FAULT_ZEROED_BYTES) != 0)
+		strbuf_add(out,
+			   ". If a container has a snapshot, moving its data can fail, or damage "
+			   "files that were truncated or removed since");
+	strbuf_add(out, "; see docs/engine-faults.md");
+}
