@@ -18,12 +18,6 @@ check_finds_damage() {
 # Wrong parity can read right while the old versions that it describes exist.
 await_old_data_dropped() { await_pass vos "$written"; }
 
-# Reads then need the parity.
-lose_rank() {
-	dmg pool set-prop tank 'self_heal:exclude;delay_rebuild'
-	dmg pool exclude tank --ranks "$1"
-}
-
 reintegrate_the_leader() {
 	local box
 	modelled_site 3

@@ -8,6 +8,9 @@
 # Engines and clients otherwise allocate a gigabyte of network buffers each. With fewer, a reintegration can hang.
 SMALL_BUFFERS='D_POST_INIT=64 D_POST_INCR=32 D_MRECV_BUF=8 D_MRECV_BUF_COPY=7 FI_OFI_RXM_MSG_RX_SIZE=128 FI_OFI_RXM_BUFFER_SIZE=4352'
 
+# The engine's default, which env_vars can replace. Without any value, health would warn.
+export DAOS_DTX_BATCHED_ULT_MAX=32
+
 # Host I is $NET.I. The test routes between the hosts, and its clients are on $NET.254.
 NET=10.0.0
 
@@ -93,7 +96,7 @@ configure_engine() {
 		  fabric_iface_port: 31${2}00
 		  log_file: $H/$1/log/engine$2.log
 		  log_mask: INFO
-		  env_pass_through: [LD_LIBRARY_PATH]
+		  env_pass_through: [LD_LIBRARY_PATH, DAOS_DTX_BATCHED_ULT_MAX]
 		  env_vars: ['LD_PRELOAD=$PROGRAMS/no_hugepages.so${ENGINE_PRELOAD:+:$ENGINE_PRELOAD}', DAOS_TARGET_OVERSUBSCRIBE=1,
 		    DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, DAOS_DMA_INIT_PCT=2${SMALL_BUFFERS:+, ${SMALL_BUFFERS// /, }}]
 		  storage:

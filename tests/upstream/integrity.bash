@@ -3,20 +3,33 @@
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
 
+DFUSE_PIDS=()
+
 note() { sed "s/^/# [$SECONDS s] /" >&3; }
 
 # modelled_site HOSTS: with synchronous commits, as a bundle has them, and the pool tank.
+# POOL_HOSTS puts the pool on the first hosts only. SERVER=upstream runs upstream's daos_server.
 modelled_site() {
-	local variables
+	local variables host ranks=
 	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1
 	new_site "$1" upstream
 	each_host config_set "s/env_vars: \[/&$variables/; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
 	each_host config_line "crt_timeout: ${CRT_TIMEOUT_S:-15}"
-	start_site ours
+	[ "${SERVER:-ours}" = ours ] || use_upstream_server
+	start_site "${SERVER:-ours}"
 	export NO_FORMAT=1
-	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time tank # or busy targets would keep old versions, which hide wrong parity
+	for ((host = 1; host <= ${POOL_HOSTS:-0}; host++)); do
+		ranks+=,$(rank_of $host)
+	done
+	# Without reclaim:time, busy targets would keep old versions, which hide wrong parity.
+	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time ${ranks:+--ranks "${ranks#,}"} tank
 	AGENT=$BUILD_DIR/bin/daos_agent start_agent
 	BOXES=()
+}
+
+use_upstream_server() {
+	each_host config_set /^disable_engine_corrections/d
+	DMG=$UPSTREAM_BIN/dmg
 }
 
 # new_box CLASS [LABEL]: a container with checksums, by default named after the class of its files.
@@ -26,16 +39,18 @@ new_box() {
 	BOXES+=("${2:-$1}")
 }
 
-# mount_box LABEL: on $H/LABEL, without the caches that would hide what the engines return.
+# mount_box LABEL [DIR]: by default on $H/LABEL, without the caches that would hide what the engines return.
 mount_box() {
-	mkdir "$H/$1"
-	"$UPSTREAM_BIN/dfuse" --foreground --disable-caching --thread-count 3 "$H/$1" tank "$1" >"$H/dfuse.out" 2>&1 3>&- &
-	DFUSE_PID=$!
-	wait_until 120 mountpoint -q "$H/$1"
+	local dir=${2:-$H/$1}
+	mkdir -p "$dir"
+	"$UPSTREAM_BIN/dfuse" --foreground --disable-caching --thread-count 3 ${DFUSE_OPTIONS:+"$DFUSE_OPTIONS"} \
+		"$dir" "${POOL:-tank}" "$1" >>"$H/dfuse.out" 2>&1 3>&- &
+	DFUSE_PIDS+=($!)
+	wait_until 120 mountpoint -q "$dir"
 }
 
 teardown() {
-	[ -z "${DFUSE_PID:-}" ] || kill -KILL "$DFUSE_PID" || true
+	[ ${#DFUSE_PIDS[@]} = 0 ] || kill -KILL "${DFUSE_PIDS[@]}" || true
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 20 "$H/writers.out" || true
 	end_site
 }
@@ -91,7 +106,7 @@ has_passed() {
 			!seen[FILENAME, $9]++ { n++ }
 		END { exit n < all }' "$H"/*/log/engine0.log*
 }
-await_pass() { wait_until 400 has_passed "$1" "$2" $((${#BOXES[@]} * (N_HOSTS * N_TARGETS - $(pool_field .disabled_targets)))); }
+await_pass() { wait_until 400 has_passed "$1" "$2" $((${#BOXES[@]} * $(pool_field '.total_targets - .disabled_targets'))); }
 
 containers_are_consistent() {
 	local box status=0
@@ -116,6 +131,12 @@ moves() {
 	# The map changes once for each target at the start of a rebuild, and again at its end.
 	wait_until 600 has_moved $((version + ${targets#-})) "$1"
 	echo "rebuilt after: ${*:2}" | note
+}
+
+# Reads then need the parity.
+lose_rank() {
+	dmg pool set-prop tank 'self_heal:exclude;delay_rebuild'
+	dmg pool exclude tank --ranks "$1"
 }
 
 # fail_and_return_drive HOST: the one without the engine's own metadata.
