@@ -22,6 +22,7 @@
 static const struct correction *const corrections[] = {
     &correction_wrong_parity, &correction_wrong_blocks,     &correction_skipped_objects,
     &correction_zeroed_bytes, &correction_failing_rebuilds, &correction_undone_truncations,
+    &correction_racing_opens,
 };
 
 static int report = -1;

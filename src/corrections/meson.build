@@ -6,6 +6,7 @@ room_sources = files(
   'library.c',
   'parity_lookup.c',
   'punches.c',
+  'racing_opens.c',
   'skipped_objects.c',
   'small_extents.c',
   'wrong_blocks.c',

@@ -6,8 +6,8 @@ load reexec
 
 STAND_IN=$LIB/stand_in
 BLOCKS='rebuild keys small encoding snapshot holes early' # and epochs
-ALL="objects restart epochs $BLOCKS zeroed failing undone"
-LATER='zeroed bytes, failing rebuilds, undone truncations'
+ALL="objects restart epochs $BLOCKS zeroed failing undone opens"
+LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens'
 
 setup() {
 	new_host
@@ -23,6 +23,7 @@ use_stand_in() {
 	ln -sf "$STAND_IN/engine_$1" "$H/engine"
 	mkdir -p "$H/modules"
 	cp "$STAND_IN/libobject_$2.so" "$H/modules/libobj.so"
+	cp "$STAND_IN/libcontainer_$2.so" "$H/modules/libcont.so"
 	cp "$STAND_IN/librebuild_$2.so" "$H/modules/librebuild.so"
 	cp "$STAND_IN/libvos_srv_$2.so" "$H/modules/libvos_srv.so"
 }

@@ -43,6 +43,38 @@ reintegrate_the_leader() {
 	read_all
 }
 
+# The returning targets lack the containers, and several writes of each client arrive at once.
+reintegrate_under_writers() {
+	local box jobs=()
+	modelled_site 3
+	leader=$(pool_field .svc_ldr)
+	moves 2 dmg system drain --ranks "$leader"
+	for box in 1 2 3 4; do
+		new_box RP_2GX box$box
+		mount_box box$box
+		jobs+=("--name=$box" "--directory=$H/box$box")
+	done
+	fio --thread --numjobs=3 --rw=randwrite --bs=4k --size=4m --time_based --runtime=3600 --ioengine=psync \
+		--fallocate=none --create_on_open=1 --invalidate=0 "${jobs[@]}" >"$H/writers.out" 2>&1 3>&- &
+	LOAD_PID=$!
+	wait_until 120 test -s "$H/box4/4.2.0"
+	dmg system reintegrate --ranks "$leader"
+}
+engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
+
+@test "off: clients that race to open a container stop it on a returning target" {
+	UNCORRECTED=1 reintegrate_under_writers
+	wait_until 60 engines_logged 'revert pool map: DER_SHUTDOWN'
+	engines_logged 'ds_cont_tgt_open.*DER_EXIST'
+}
+
+@test "on: clients that race to open a container let the target return" {
+	reintegrate_under_writers
+	wait_until 600 is_rebuilt tank 0
+	run -1 engines_logged 'ds_cont_tgt_open.*DER_EXIST'
+	run -1 grep -i error "$H/writers.out"
+}
+
 restart_after_overwrites() {
 	modelled_site 3
 	dmg pool set-prop tank self_heal:rebuild # however long the restart takes

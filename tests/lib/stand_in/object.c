@@ -133,6 +133,7 @@ print_faults(void)
 	(void)printf("%s", shows_in_aggregation(aggregates_early) ? " early" : "");
 	(void)printf("%s", misses_record_in_parity() ? " zeroed" : "");
 	(void)printf("%s", fails_at_punch() ? " failing" : "");
-	(void)printf("%s.\n", drops_punch() ? " undone" : "");
+	(void)printf("%s", drops_punch() ? " undone" : "");
+	(void)printf("%s.\n", opens_overlap() ? " opens" : "");
 	(void)fflush(stdout);
 }

@@ -130,10 +130,18 @@ int   vos_fetch_begin(uint64_t container, struct object_id id, uint64_t epoch, v
 		      unsigned n_values, struct value *values, uint32_t flags,
 		      struct parity_extents *parity, void **ret_fetch, void *dtx);
 void *vos_ioh2recx_list(void *fetch);
+int   ds_cont_tgt_open(void *pool, const unsigned char *handle, unsigned *n_opens, uint64_t flags,
+		       uint64_t capabilities, uint32_t map_version);
+int   dss_sleep(uint64_t ms);
+/* Runs both functions as user-level threads, which switch where one sleeps. */
+void run_threads(void (*first)(void), void (*second)(void));
 
 /* vos_srv.c */
 void     vos_ilog_last_update(const uint64_t *key, uint32_t type, uint64_t *ret, bool standalone);
 uint64_t last_write_of(uint64_t key);
+
+/* container.c */
+bool opens_overlap(void);
 
 /* rebuild.c */
 void start_rebuild(uint64_t pool);
