@@ -449,6 +449,11 @@ fix_for_failing_rebuild(int32_t error)
 		    "if the engines log \"Akey punch is not supported\", restart them with "
 		    "corrections, or destroy the pool's snapshots, as in \"Failing "
 		    "rebuilds\" in docs/engine-faults.md. For other causes no remedy is known");
+	if (error == -DER_SHUTDOWN)
+		return FIX(INSPECT,
+			   "if a returning rank logs \"failed to destroy\", stop and start "
+			   "that rank, and reintegrate it, as in \"Racing opens\" in "
+			   "docs/engine-faults.md. For other causes no remedy is known");
 	return FIX(INSPECT, "no remedy is known for this error; the engine logs name its cause");
 }
 

@@ -4,29 +4,37 @@
 
 #define APPEARANCES_PER_FAILURE 2 /* before the cleanup, and before the retry */
 
+static bool
+is_same_work(const struct health_rebuild_failures *f, const Mgmt__PoolQueryResp *map)
+{
+	return map->total_targets == f->total_targets &&
+	       map->disabled_targets == f->disabled_targets &&
+	       (map->rebuild->degraded != 0) == f->is_degraded &&
+	       (map->rebuild->status == 0 || map->rebuild->status == f->error);
+}
+
 void
 health_rebuild_failures_add(struct health_rebuild_failures *f, const Mgmt__PoolQueryResp *map)
 {
 	const Mgmt__PoolRebuildStatus *rebuild = map->rebuild;
+	bool                           is_busy, is_shown;
 
 	if (map->status != 0 || rebuild == NULL)
 		return;
-	if (rebuild->state != MGMT__POOL_REBUILD_STATUS__STATE__BUSY ||
-	    rebuild->status == -DER_OP_CANCELED) {
-		*f = (struct health_rebuild_failures){0};
-		return;
-	}
-	if (map->version != f->map_version)
-		*f = (struct health_rebuild_failures){.map_version = map->version};
-	if (rebuild->status != 0) {
-		f->appearances += !f->is_shown;
-		f->error = rebuild->status;
-	}
-	f->is_shown = rebuild->status != 0;
+	if (!is_same_work(f, map))
+		*f = (struct health_rebuild_failures){.total_targets    = map->total_targets,
+						      .disabled_targets = map->disabled_targets,
+						      .is_degraded      = rebuild->degraded,
+						      .error            = rebuild->status};
+	is_busy  = rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
+	is_shown = is_busy && rebuild->status != 0 && rebuild->status != -DER_OP_CANCELED;
+	f->appearances += is_shown && !f->is_shown;
+	f->is_shown   = is_shown;
+	f->is_current = is_shown || (is_busy && f->is_current);
 }
 
 int32_t
 health_rebuild_failures_repeated(const struct health_rebuild_failures *f)
 {
-	return f->appearances > APPEARANCES_PER_FAILURE ? f->error : 0;
+	return f->is_current && f->appearances > APPEARANCES_PER_FAILURE ? f->error : 0;
 }

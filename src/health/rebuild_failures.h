@@ -1,6 +1,7 @@
 /*
  * Tells from a pool's successive answers whether its rebuild keeps failing. The engine retries
  * without end, and shows the error only while a retry, or the cleanup before it, is queued.
+ * Between two attempts to take a drive back, the pool is even idle and gets a new map.
  */
 #pragma once
 
@@ -10,12 +11,16 @@
 
 /* Zero-initialize it. */
 struct health_rebuild_failures {
-	uint32_t map_version;
-	unsigned appearances; /* of an error, after an answer without one */
-	int32_t  error;       /* the latest */
+	/* A rebuild that succeeds changes one of these, and so does a further loss. */
+	uint32_t total_targets, disabled_targets;
+	bool     is_degraded;
+
+	int32_t  error;
+	unsigned appearances; /* of that error, after an answer without it */
 	bool     is_shown;    /* by the previous answer */
+	bool     is_current;  /* the pool has been busy since it was last shown */
 };
 
 void health_rebuild_failures_add(struct health_rebuild_failures *f, const Mgmt__PoolQueryResp *map);
-/* The latest error if more than one attempt has failed with the present map. Else 0. */
+/* The error with which several attempts have failed, while the engine tries again. Else 0. */
 int32_t health_rebuild_failures_repeated(const struct health_rebuild_failures *f);

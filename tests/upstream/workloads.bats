@@ -107,7 +107,7 @@ draw_events() {
 		"event_${event%-leader}" "$host"
 		follow_health
 		record_event 'health is OK'
-		await_steps $((picks[i] / 6 % 40))
+		await_steps $((picks[i] / 6 % 12))
 	done
 	stop_programs
 

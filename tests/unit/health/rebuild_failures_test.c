@@ -8,7 +8,7 @@
 
 #include "common/der.h"
 
-/* A + in the series changes the map. */
+/* A + in the series takes a target out. Each answer has another version of the map. */
 static int32_t
 error_after(const char *series)
 {
@@ -18,7 +18,8 @@ error_after(const char *series)
 
 	map.rebuild = &rebuild;
 	for (const char *c = series; *c != '\0'; c++) {
-		map.version += *c == '+';
+		map.version++;
+		map.disabled_targets += *c == '+';
 		rebuild.state  = *c == 'd' ? MGMT__POOL_REBUILD_STATUS__STATE__DONE
 					   : MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
 		rebuild.status = *c == 'e' ? -DER_INVAL : 0;
@@ -44,7 +45,14 @@ a_second_failure_counts_also_during_the_next_attempt(void **state)
 }
 
 static void
-another_map_an_end_or_a_stop_begins_anew(void **state)
+a_pause_between_attempts_keeps_the_count(void **state)
+{
+	assert_int_equal(error_after("reredrrer"), -DER_INVAL);
+	assert_int_equal(error_after("rerererdrr"), 0); /* perhaps other work */
+}
+
+static void
+another_loss_an_end_or_a_stop_ends_the_finding(void **state)
 {
 	assert_int_equal(error_after("rere+rere"), 0);
 	assert_int_equal(error_after("rerere+"), 0);
@@ -58,7 +66,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(one_failure_is_not_repeated),
 	    cmocka_unit_test(a_second_failure_counts_also_during_the_next_attempt),
-	    cmocka_unit_test(another_map_an_end_or_a_stop_begins_anew),
+	    cmocka_unit_test(a_pause_between_attempts_keeps_the_count),
+	    cmocka_unit_test(another_loss_an_end_or_a_stop_ends_the_finding),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
