@@ -23,7 +23,10 @@ struct check {
 	int                            pidfd;
 };
 
-/* Returns false unless fd is an established TCP connection. */
+/*
+ * Returns false unless fd is an established TCP connection that has received data. No reply can have
+ * paused any other, and libfabric polls one that it is still opening only for output.
+ */
 static bool
 describe(int fd, struct srv_suspect *c)
 {
@@ -33,8 +36,8 @@ describe(int fd, struct srv_suspect *c)
 	int             unread;
 
 	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
-	    info.tcpi_state != STATE_ESTABLISHED || ioctl(fd, FIONREAD, &unread) != 0 ||
-	    fstat(fd, &st) != 0)
+	    info.tcpi_state != STATE_ESTABLISHED || info.tcpi_bytes_received == 0 ||
+	    ioctl(fd, FIONREAD, &unread) != 0 || fstat(fd, &st) != 0)
 		return false;
 	c->inode      = st.st_ino;
 	c->read_bytes = info.tcpi_bytes_received - (uint64_t)unread;

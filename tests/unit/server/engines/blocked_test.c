@@ -91,6 +91,20 @@ a_process_that_is_only_slow_keeps_its_connection(void **state)
 	assert_int_equal(check_at(100 * LIMIT), 0);
 }
 
+/* libfabric polls it for input only after it has seen that it can write. */
+static void
+a_slow_process_keeps_a_connection_that_it_is_opening(void **state)
+{
+	poll_for(EPOLLIN);
+	assert_int_equal(
+	    epoll_ctl(epoll, EPOLL_CTL_ADD, peer, &(struct epoll_event){.events = EPOLLOUT}), 0);
+	assert_int_equal(check_at(0), 0);
+	assert_int_equal(check_at(100 * LIMIT), 0);
+	poll_for(0);
+	assert_int_equal(check_at(101 * LIMIT), 0);
+	assert_int_equal(check_at(102 * LIMIT), 1);
+}
+
 static void
 a_read_or_a_poll_begins_the_limit_again(void **state)
 {
@@ -154,6 +168,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(a_connection_that_stays_paused_is_reset_at_both_ends,
 					    set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(a_process_that_is_only_slow_keeps_its_connection,
+					    set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(a_slow_process_keeps_a_connection_that_it_is_opening,
 					    set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(a_read_or_a_poll_begins_the_limit_again, set_up,
 					    tear_down),
