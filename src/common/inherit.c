@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/log_queue.h"
 #include "common/str.h"
 
 #define VARIABLE "DAOS_INHERITED_FDS"
@@ -188,8 +189,10 @@ inherit_exec(const char *path, char *const *argv)
 {
 	struct strbuf list = STRBUF_INIT;
 	char        **envp = environment_for(&offered, &list);
-	int           r    = envp == NULL ? -ENOMEM : set_flags(&offered, 0);
+	int           r;
 
+	log_flush();
+	r = envp == NULL ? -ENOMEM : set_flags(&offered, 0);
 	if (r == 0) {
 		(void)execve(path, argv, envp); /* returns only on failure */
 		r = -errno;
@@ -203,8 +206,10 @@ inherit_exec(const char *path, char *const *argv)
 int
 inherit_exec_again(int program_fd, char *const *argv)
 {
-	int r = inherited_environment == NULL ? -ENOENT : set_flags(&inherited, 0);
+	int r;
 
+	log_flush();
+	r = inherited_environment == NULL ? -ENOENT : set_flags(&inherited, 0);
 	if (r == 0) {
 		(void)fexecve(program_fd, argv,
 			      inherited_environment); /* returns only on failure */
@@ -328,8 +333,10 @@ inherit_plan_free(struct inherit_plan *plan)
 int
 inherit_plan_exec(const struct inherit_plan *plan)
 {
-	int r = set_flags(&plan->fds, 0);
+	int r;
 
+	log_flush();
+	r = set_flags(&plan->fds, 0);
 	if (r == 0) {
 		(void)execve("/proc/self/exe", plan->argv, plan->envp);
 		r = -errno;

@@ -23,7 +23,8 @@
 #include "common/user_file.h"
 
 #define WRITE_WAIT_MS 500
-#define EXIT_WAIT_MS  2000
+#define FLUSH_IDLE_MS 2000 /* without a line written */
+#define FLUSH_MAX_MS  10000
 #define SYSLOG_FD     (-1)
 
 struct output {
@@ -39,6 +40,8 @@ struct record {
 };
 
 static struct output terminal_output, file_output, syslog_output;
+/* Lines, of all outputs. They let a signal handler wait for the queues. */
+static atomic_ulong n_accepted, n_written;
 
 static struct {
 	pthread_mutex_t lock;
@@ -142,14 +145,19 @@ submit(const struct output *o, io_task_fn fn, int fd, int priority, const char *
 	return o->queue != NULL ? io_queue_run(o->queue, fn, r, sizeof(*r) + size, WRITE_WAIT_MS) : fn(r);
 }
 
-static void
-drain_queues(void)
+void
+log_flush(void)
 {
-	const struct output *all[] = {&terminal_output, &file_output, &syslog_output};
+	const struct timespec step    = {.tv_nsec = 1000000};
+	unsigned long         written = n_written;
 
-	for (size_t i = 0; i < ARRAY_SIZE(all); i++)
-		if (all[i]->queue != NULL)
-			(void)io_queue_wait(all[i]->queue, EXIT_WAIT_MS); /* the rest is lost */
+	for (int ms = 0, idle_ms = 0; ms < FLUSH_MAX_MS && idle_ms < FLUSH_IDLE_MS; ms++) {
+		idle_ms = written == n_written ? idle_ms + 1 : 0;
+		written = n_written;
+		if (written == n_accepted)
+			return;
+		(void)nanosleep(&step, NULL);
+	}
 }
 
 int
@@ -161,7 +169,7 @@ log_use_queues(void)
 		r = io_queue_new(&file_output.queue);
 	if (r == 0 && sink.opts.syslog)
 		r = io_queue_new(&syslog_output.queue);
-	return r == 0 && atexit(drain_queues) != 0 ? -ENOMEM : r;
+	return r == 0 && atexit(log_flush) != 0 ? -ENOMEM : r;
 }
 
 /* The descriptor keeps its number, which queued lines name. */
@@ -316,10 +324,23 @@ write_record(const void *data)
 	return 0;
 }
 
+static int
+write_and_count(const void *data)
+{
+	(void)write_record(data); /* it reports no error */
+	n_written++;
+	return 0;
+}
+
 static void
 write_line(struct output *o, int fd, int priority, const struct strbuf *b)
 {
-	o->n_dropped += submit(o, write_record, fd, priority, strbuf_str(b)) == -ENOBUFS;
+	int r;
+
+	n_accepted++;
+	r = submit(o, write_and_count, fd, priority, strbuf_str(b));
+	n_accepted -= r == -ENOBUFS || r == -ENOMEM;
+	o->n_dropped += r == -ENOBUFS;
 }
 
 static int

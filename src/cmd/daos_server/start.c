@@ -196,6 +196,7 @@ static int
 start_over(const struct srv_opts *opts, char *const *argv, struct cli_error *e)
 {
 	log_info("starting over as %s", opts->program);
+	log_flush();
 	(void)execv(opts->program, argv);
 	return cli_error_set(e, -errno, "cannot start %s again: %s", opts->program, strerror(errno));
 }

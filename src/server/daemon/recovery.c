@@ -17,6 +17,7 @@
 #include "common/fs.h"
 #include "common/inherit.h"
 #include "common/log.h"
+#include "common/log_queue.h"
 #include "common/service_notify.h"
 #include "common/timestamp.h"
 #include "harness/handover.h"
@@ -155,8 +156,10 @@ exit_if_stopped_within(time_t seconds)
 	sigset_t              stop;
 
 	srv_stop_signals(&stop);
-	if (sigtimedwait(&stop, NULL, &limit) > 0)
-		_exit(0);
+	if (sigtimedwait(&stop, NULL, &limit) <= 0)
+		return;
+	log_flush();
+	_exit(0);
 }
 
 static bool

@@ -18,6 +18,7 @@ unit_tests = [
   'inherit', 'keyval',
   'io_queue',
   'log',
+  'log_queue',
   'logmask',
   'manual',
   'marks',
@@ -34,4 +35,4 @@ unit_tests = [
   'timestamp',
   'uuid',
 ]
-unit_wraps = {'fs_flush': ['fsync'], 'fs_tree': ['statx']}
+unit_wraps = {'fs_flush': ['fsync'], 'fs_tree': ['statx'], 'log_queue': ['write']}
