@@ -2,6 +2,7 @@
  * libraft stores terms and votes on the loop, and its appends block there on a frozen file system.
  * So another thread makes the same kind of access first. While that is overdue, the replica drops
  * messages and holds requests back, which raft tolerates like a network partition.
+ * A trial flush would lengthen every election, so it is made only for a disk that is in doubt.
  */
 #include "replica/disk_gate.h"
 
@@ -21,6 +22,7 @@ struct rep_gate {
 	const char      *dir;
 	struct io_queue *queue;
 	enum rep_access  overdue;
+	bool             is_in_doubt;
 	uint64_t         valid_until_ms[_REP_ACCESS_MAX];
 };
 
@@ -83,6 +85,8 @@ rep_gate_is_open(struct rep_gate *g, enum rep_access access)
 	if (g->overdue != REP_ACCESS_NONE)
 		g->valid_until_ms[g->overdue] = rep_clock_ms() + LATE_VALID_MS;
 	g->overdue = REP_ACCESS_NONE;
+	if (access == REP_ACCESS_FLUSH && !g->is_in_doubt)
+		access = REP_ACCESS_WRITE;
 	if (access == REP_ACCESS_NONE || rep_clock_ms() < g->valid_until_ms[access])
 		return true;
 	/* An error is left to the access itself. */
@@ -106,4 +110,11 @@ int
 rep_node_run_on_disk(const struct rep_node *n, io_task_fn fn)
 {
 	return rep_gate_run(n->gate, fn, n->dir, strlen(n->dir) + 1);
+}
+
+void
+rep_node_doubt_disk(struct rep_node *n, bool is_in_doubt)
+{
+	if (n->gate != NULL)
+		n->gate->is_in_doubt = is_in_doubt;
 }

@@ -28,3 +28,8 @@ bool rep_gate_is_open(struct rep_gate *g, enum rep_access access);
 int rep_gate_run(struct rep_gate *g, io_task_fn fn, const void *data, size_t size);
 /* The same for the owner of a replica. fn gets the path of its directory. */
 int rep_node_run_on_disk(const struct rep_node *n, io_task_fn fn);
+/*
+ * The owner says whether a flush of its own in the replica's directory is overdue. Meanwhile the gate
+ * tries a flush before each term or vote; otherwise it notices only a frozen file system.
+ */
+void rep_node_doubt_disk(struct rep_node *n, bool is_in_doubt);

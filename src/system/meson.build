@@ -9,6 +9,7 @@ room_sources = files(
   'db_compare.c',
   'db_prepare.c',
   'defect.c',
+  'disk.c',
   'domain.c',
   'evidence.c',
   'exclusion.c',

@@ -193,6 +193,15 @@ srv_disk_set_database_error(const struct srv_disk_set *d)
 	return error_for(d, FOR_DATABASE);
 }
 
+bool
+srv_disk_set_database_is_slow(const struct srv_disk_set *d)
+{
+	vec_foreach (&d->disks, disk)
+		if ((disk->users & FOR_DATABASE) != 0 && disk->probe.running_s > 0)
+			return true;
+	return false;
+}
+
 int
 srv_disk_set_engine_error(const struct srv_disk_set *d, unsigned index)
 {

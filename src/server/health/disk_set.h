@@ -27,5 +27,7 @@ bool srv_disk_set_hangs(const struct srv_disk_set *d);
 int srv_disk_set_database_error(const struct srv_disk_set *d);
 /* The same for the storage of an engine. */
 int srv_disk_set_engine_error(const struct srv_disk_set *d, unsigned index);
+/* Whether the probe of the database has run for a second or more. */
+bool srv_disk_set_database_is_slow(const struct srv_disk_set *d);
 /* A path whose probe has run for a second or more, or NULL. */
 const char *srv_disk_set_slow_path(const struct srv_disk_set *d);

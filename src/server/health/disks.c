@@ -7,6 +7,7 @@
 #include "server/db/handover.h"
 #include "server/host/failures.h"
 #include "server/host/host.h"
+#include "system/disk.h"
 
 #define TICK_MS 1000
 
@@ -33,11 +34,14 @@ report(const struct srv_disks *d)
 static void
 on_tick(struct loop_timer *timer, void *arg)
 {
-	struct srv_disks *d = arg;
+	struct srv_disks *d  = arg;
+	struct sys_db    *db = srv_db_get(d->deps->database);
 
 	if (srv_disk_set_tick(d->set, srv_ctl_is_formatting(d->deps->ctl) ? SRV_DISKS_BESIDE_FORMAT
 									  : SRV_DISKS_ALL))
 		report(d);
+	if (db != NULL)
+		sys_db_doubt_disk(db, srv_disk_set_database_is_slow(d->set));
 	/* The others can commit for such a leader, but its event history stands still. */
 	if (srv_disk_set_database_error(d->set) == -ETIMEDOUT)
 		(void)srv_db_transfer_leadership(d->deps->database);
