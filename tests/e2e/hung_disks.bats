@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # File systems that hang or fail under a running server.
+bats_require_minimum_version 1.5.0
 load lib
 load disks
 
@@ -124,6 +125,43 @@ start_hangable_system() {
 	thaw_disks
 	wait_until 60 is_healthy
 	on 1 wait_until 20 server_said "the file system hangs under"
+}
+
+start_system_with_backup_disk() {
+	new_hosts 1 1
+	new_disk sick "$H/1/backups"
+	on 1 config_line "ms_backup_dir: $H/1/backups"
+	on 1 config_line 'ms_backup_interval: 1'
+	start_system
+}
+# The lock file goes last. The process itself can end only after the thaw.
+has_stopped() { [ ! -e "$H/1/run/.daos_server.lock" ] || on 1 server_said "without a clean shutdown"; }
+stops_cleanly() {
+	run -1 has_stopped
+	kill "${HOSTS[1]}"
+	wait_until 90 has_stopped
+	thaw_disks
+	wait "${HOSTS[1]}"
+	HOSTS[1]=
+}
+
+@test "a periodic backup that hangs does not cut a stop short" {
+	start_system_with_backup_disk
+	freeze "$H/1/backups"
+	wait_until 60 reports 1 "hangs under ms_backup_dir"
+	stops_cleanly
+}
+
+@test "a stop waits for a forced format, which saves the database elsewhere while the backup directory hangs" {
+	start_system_with_backup_disk
+	dmg system stop
+	freeze "$H/1/backups"
+	dmg storage format --force --discard-database -l "$NET.1" >"$H/format.out" 2>&1 3>&- &
+	wait_until 20 grep -q 'the format begins by saving' "$H/1/log/server.log"
+	stops_cleanly
+	on 1 server_said "waiting for running operations"
+	on 1 server_said "$H/1/backups: its file system hangs"
+	"$BIN/daos_server" ms verify "$H"/1/run/backups/*-final-*.backup
 }
 
 @test "a replica whose file system has failed does not deny that a pool exists" {

@@ -40,7 +40,7 @@ srv_backup_detach(struct srv_backup *s)
 {
 	if (s == NULL)
 		return;
-	s->periodic = loop_timer_free(s->periodic);
+	srv_backup_stop_periodic(s);
 	for (size_t i = 0; i < ARRAY_SIZE(s->transfers); i++)
 		srv_transfer_fini(&s->transfers[i]);
 }

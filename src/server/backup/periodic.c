@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/io_queue.h"
 #include "common/log.h"
 #include "common/private_file.h"
 #include "server/backup/backup_private.h"
@@ -17,18 +18,24 @@
 #define RETRY_MS           60000U /* also the delay of the first backup */
 #define LEADER_AGE_MAX_MS  5000
 #define LATE_MS            10000 /* beyond two intervals */
+#define POLL_MS           20
+#define STOP_WAIT_MS      1000
 
-/* One backup. A worker thread owns it until on_saved(). */
-struct job {
-	struct srv_backup *s;
-	struct srv_series  series;
-	int64_t            keep;
-	char              *path;
-	uint8_t           *data;
-	size_t             len;
-	bool               saved;
-	int                result;
-	struct fault       fault;
+/*
+ * One backup. The thread of its queue uses it until the queue is idle. A worker would not do, because
+ * the end of the server waits for all workers.
+ */
+struct srv_backup_job {
+	struct io_queue  *queue;
+	struct srv_series series;
+	int64_t           keep;
+	char             *path;
+	uint8_t          *data;
+	size_t            len;
+	bool              saved;
+	int               result;
+	struct fault      fault;
+	char              dir[];
 };
 
 static uint64_t
@@ -47,10 +54,10 @@ schedule(struct srv_backup *s, bool soon)
 				 0);
 }
 
-static void
-save(void *arg)
+static int
+save(const void *pointer)
 {
-	struct job *j = arg;
+	struct srv_backup_job *j = *(struct srv_backup_job *const *)pointer;
 
 	j->result = srv_series_next(&j->series, "", false, &j->path);
 	if (j->result == 0)
@@ -58,11 +65,12 @@ save(void *arg)
 	j->saved = j->result == 0;
 	if (j->saved)
 		j->result = srv_series_prune(&j->series, j->keep, &j->fault);
+	return 0;
 }
 
 /* The text omits the file's name, so that it is equal for each retry and on each host. */
 static void
-record_result(struct srv_backup *s, const struct job *j)
+record_result(struct srv_backup *s, const struct srv_backup_job *j)
 {
 	char error[sizeof(s->error)] = "";
 
@@ -85,37 +93,39 @@ record_result(struct srv_backup *s, const struct job *j)
 }
 
 static void
-on_saved(void *arg)
+finish_job(struct srv_backup *s)
 {
-	struct job *j = arg;
+	struct srv_backup_job *j = TAKE_PTR(s->job);
 
 	if (j->saved)
 		log_info("saved the system database as %s", j->path);
 	if (j->result < 0)
 		log_error("periodic backup in %s: %s", j->series.dir,
 			  j->fault.set ? j->fault.description : strerror(-j->result));
-	if (j->s->periodic != NULL)
-		record_result(j->s, j);
-	schedule(j->s, !j->saved);
+	if (s->periodic != NULL)
+		record_result(s, j);
+	schedule(s, !j->saved);
+	(void)io_queue_free(j->queue);
 	free(j->path);
 	free(j->data);
 	free(j);
 }
 
 static int
-start_job(struct job *j, struct srv_backup *s)
+start_job(struct srv_backup_job *j, struct srv_backup *s)
 {
 	const struct cfg_server *cfg = s->host->cfg;
 	const struct sys_db     *db  = srv_db_get(s->database);
 	int                      r;
 
-	j->s          = s;
-	j->series.dir = s->dir;
+	j->series.dir = memcpy(j->dir, s->dir, strlen(s->dir) + 1);
 	j->keep       = cfg->ms_backup_keep > 0 ? cfg->ms_backup_keep : DEFAULT_KEEP;
 	(void)snprintf(j->series.prefix, sizeof(j->series.prefix), "%s-%s-%08" PRIx32 "-",
 		       cfg->name, s->host->hostname, (uint32_t)sys_db_generation(db)->system_id);
-	r = sys_backup_pack(db, cfg->name, &j->data, &j->len);
-	return r < 0 ? r : loop_work_submit(s->host->loop, save, on_saved, j);
+	r = sys_backup_pack(db, cfg->name, &j->data, &j->len) ?: io_queue_new(&j->queue);
+	if (r == 0)
+		r = io_queue_run(j->queue, save, (const void *)&j, sizeof(struct srv_backup_job *), 0);
+	return r == -EINPROGRESS ? 0 : r;
 }
 
 /* A stale or empty copy must not displace good backups. */
@@ -130,11 +140,11 @@ is_current(const struct srv_db *database)
 }
 
 static void
-on_timer(struct loop_timer *timer, void *arg)
+begin_backup(struct srv_backup *s)
 {
-	struct srv_backup *s = arg;
-	struct job        *j = is_current(s->database) ? calloc(1, sizeof(*j)) : NULL;
-	int                r;
+	struct srv_backup_job *j =
+	    is_current(s->database) ? calloc(1, sizeof(*j) + strlen(s->dir) + 1) : NULL;
+	int r;
 
 	if (j == NULL) {
 		const struct sys_db *db = srv_db_get(s->database);
@@ -144,11 +154,39 @@ on_timer(struct loop_timer *timer, void *arg)
 		schedule(s, true);
 		return;
 	}
-	r = start_job(j, s);
+	s->job = j;
+	r      = start_job(j, s);
 	if (r < 0) {
 		j->result = r;
-		on_saved(j);
+		finish_job(s);
+		return;
 	}
+	loop_timer_start(s->periodic, POLL_MS, POLL_MS);
+}
+
+static void
+on_timer(struct loop_timer *timer, void *arg)
+{
+	struct srv_backup *s = arg;
+
+	if (s->job == NULL)
+		begin_backup(s);
+	else if (io_queue_wait(s->job->queue, 0) != -EINPROGRESS)
+		finish_job(s);
+}
+
+void
+srv_backup_stop_periodic(struct srv_backup *s)
+{
+	s->periodic = loop_timer_free(s->periodic);
+	if (s->job == NULL)
+		return;
+	if (io_queue_wait(s->job->queue, STOP_WAIT_MS) != -EINPROGRESS) {
+		finish_job(s);
+		return;
+	}
+	log_notice("not waiting for the periodic backup in %s", s->dir);
+	(void)io_queue_free(TAKE_PTR(s->job)->queue);
 }
 
 int

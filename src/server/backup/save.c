@@ -6,23 +6,28 @@
 #include <time.h>
 
 #include "common/fs.h"
+#include "common/fs_probe.h"
+#include "common/io_queue.h"
 #include "common/log.h"
 #include "common/private_file.h"
 #include "harness/superblock.h"
 #include "migrate/migrate.h"
 #include "server/backup/backup_private.h"
+#include "server/host/directory.h"
 #include "storage/storage.h"
 #include "system/backup.h"
 
 #define DIR_NAME "control_raft"
 #define KEEP     32
 #define FILE_MAX (256 * MIB)
+#define HANG_MS  10000
 
 struct saver {
 	const struct cfg_server *cfg;
 	const char              *system; /* its name */
 	struct srv_series        series;
 	const char              *places[3]; /* for the series, the best first; some may be NULL */
+	bool                     hangs[3];
 	int64_t                  n_saved;
 	struct strbuf            text;
 };
@@ -83,6 +88,28 @@ is_in_storage(const struct cfg_server *cfg, const char *path)
 		if (is_below(path, scm_mount(cfg, i)))
 			return true;
 	return is_below(path, cfg->control_metadata.path);
+}
+
+static int
+flush_existing_part(const void *path)
+{
+	_cleanup_(freep) char *dir = NULL;
+
+	return srv_dir_find_existing(path, &dir) ?: fs_probe_flush(dir);
+}
+
+/* Why the place must not be tried, or NULL. One that hangs would hold the format for ever. */
+static const char *
+why_unfit(struct saver *s, size_t place)
+{
+	const char *dir = s->places[place];
+
+	if (!s->hangs[place])
+		s->hangs[place] = io_queue_run_once(flush_existing_part, dir, strlen(dir) + 1,
+						    HANG_MS) == -EINPROGRESS;
+	if (s->hangs[place])
+		return "its file system hangs";
+	return is_in_storage(s->cfg, dir) ? "inside the storage" : NULL;
 }
 
 /* ---- one copy ---- */
@@ -191,16 +218,16 @@ save_copy(struct saver *s, const char *dir, bool is_set_aside)
 	strbuf_add(&s->text, s->text.len > 0 ? "; " : "");
 	r = -ENOENT;
 	for (size_t i = 0; r < 0 && i < ARRAY_SIZE(s->places); i++) {
-		bool is_inside;
+		const char *unfit;
 
 		s->series.dir = s->places[i];
 		if (str_empty(s->series.dir) || (i > 0 && str_eq(s->places[i], s->places[i - 1])))
 			continue;
-		is_inside = is_in_storage(s->cfg, s->series.dir);
-		r         = is_inside ? -EINVAL : write_copy(s, &c, what);
+		unfit = why_unfit(s, i);
+		r     = unfit != NULL ? -EINVAL : write_copy(s, &c, what);
 		if (r < 0)
 			strbuf_addf(&why, "%s%s: %s", why.len > 0 ? ", " : "", s->series.dir,
-				    is_inside ? "inside the storage" : strerror(-r));
+				    unfit ?: strerror(-r));
 	}
 	if (r < 0)
 		strbuf_addf(&s->text, "could not save %s (%s)", what, strbuf_str(&why));

@@ -184,6 +184,7 @@ format_work(void *arg)
 	struct srv_format *op = arg;
 	bool was_erased       = op->db_closed && stor_superblock_is_erased(op->s->storage, 0);
 
+	log_debug("the format begins%s", op->req.reformat ? " by saving the database" : "");
 	if (op->req.reformat)
 		op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);

@@ -569,6 +569,7 @@ static void
 finish_jobs(struct srv_server *s)
 {
 	loop_timer_stop(s->shutdown_limit);
+	srv_stall_note_drain(s->stall);
 	srv_export_detach(s->modules.exporter); /* each scrape would be a new job */
 	if (loop_has_jobs(s->host.loop))
 		log_notice("waiting for running operations, such as a format, before the exit");

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/log_queue.h"
 #include "common/thread_guard.h"
+#include "loop/job.h"
 #include "rpc/stall.h"
 #include "server/ctl/ctl.h"
 #include "server/daemon/stop_signals.h"
@@ -32,7 +34,8 @@ struct srv_stall {
 	struct srv_stall_deps deps; /* zero once it is detached */
 	enum srv_disk_scope   scope;
 	unsigned              silent_ticks;
-	bool                  is_refusing, is_running;
+	unsigned              stuck_ticks; /* silent, or with only short work left to wait for */
+	bool                  is_refusing, is_running, is_draining;
 };
 
 static void
@@ -46,6 +49,8 @@ on_beat(struct loop_timer *timer, void *arg)
 		rpc_server_set_stalled(s->deps.rpc, NULL);
 	s->is_refusing  = false;
 	s->silent_ticks = 0;
+	if (!s->is_draining || loop_has_jobs(s->deps.host->loop))
+		s->stuck_ticks = 0;
 	pthread_mutex_unlock(&s->lock);
 }
 
@@ -65,22 +70,32 @@ refuse_calls(struct srv_stall *s, const char *paths)
 	s->is_refusing = true;
 }
 
+bool
+srv_stall_ends_stop(enum srv_disk_weight hang, bool is_stuck)
+{
+	return hang == SRV_DISK_HOLDS_STORAGE || (hang == SRV_DISK_HOLDS_ACCESSES && is_stuck);
+}
+
 static void
 tick(struct srv_stall *s)
 {
 	_cleanup_(strbuf_fini) struct strbuf paths     = STRBUF_INIT;
 	bool                                 must_stop = srv_stop_signal_is_pending();
-	bool is_suspect = ++s->silent_ticks > SILENT_TICKS || must_stop;
+	bool                                 is_silent = ++s->silent_ticks > SILENT_TICKS;
+	bool                                 is_stuck  = ++s->stuck_ticks > SILENT_TICKS;
+	enum srv_disk_weight                 hang;
 
-	(void)srv_disk_set_tick(s->disks, is_suspect ? s->scope : SRV_DISKS_NONE);
-	if (!is_suspect || !srv_disk_set_hangs(s->disks))
+	(void)srv_disk_set_tick(s->disks, is_silent || must_stop ? s->scope : SRV_DISKS_NONE);
+	hang = srv_disk_set_hang_weight(s->disks);
+	if (hang == SRV_DISK_HOLDS_NOTHING)
 		return;
 	srv_disk_set_describe(s->disks, &paths);
-	if (must_stop) {
+	if (must_stop && srv_stall_ends_stop(hang, is_stuck)) {
 		log_error("exiting without a clean shutdown: %s", strbuf_str(&paths));
+		log_flush();
 		_exit(EXIT_FAILURE);
 	}
-	if (s->deps.rpc != NULL)
+	if (is_silent && s->deps.rpc != NULL)
 		refuse_calls(s, strbuf_str(&paths));
 }
 
@@ -145,6 +160,14 @@ srv_stall_new(const struct srv_stall_deps *deps, struct srv_stall **ret)
 	loop_timer_start(s->beat, 0, TICK_MS);
 	*ret = s;
 	return 0;
+}
+
+void
+srv_stall_note_drain(struct srv_stall *s)
+{
+	pthread_mutex_lock(&s->lock);
+	s->is_draining = true;
+	pthread_mutex_unlock(&s->lock);
 }
 
 void

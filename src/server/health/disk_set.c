@@ -19,6 +19,7 @@ struct disk {
 	const char *name;  /* as an administrator knows the path */
 	unsigned    users; /* who cannot work without it: a bit for each engine, and FOR_DATABASE */
 	bool        is_remounted; /* by a format, which an open file would hinder */
+	bool        is_storage, is_only_for_backups;
 	struct srv_disk_probe probe;
 };
 
@@ -56,6 +57,8 @@ add(struct srv_disk_set *d, struct disk disk, io_task_fn fn, const char *path)
 	vec_foreach (&d->disks, known) {
 		if (str_eq(known->probe.path, path)) {
 			known->users |= disk.users;
+			known->is_storage |= disk.is_storage;
+			known->is_only_for_backups &= disk.is_only_for_backups;
 			return;
 		}
 	}
@@ -86,10 +89,11 @@ add_engine(struct srv_disk_set *d, const struct cfg_engine *engine, unsigned ind
 		add(d,
 		    (struct disk){.name         = "scm_mount",
 				  .users        = 1U << index,
-				  .is_remounted = t->class != CFG_CLASS_DIR},
+				  .is_remounted = t->class != CFG_CLASS_DIR,
+				  .is_storage   = true},
 		    probe_storage, t->scm_mount);
 		for (size_t k = 0; t->class == CFG_CLASS_FILE && k < t->bdev_list.n; k++)
-			add_parent(d, (struct disk){.name = "bdev_list", .users = 1U << index},
+			add_parent(d, (struct disk){.name = "bdev_list", .users = 1U << index, .is_storage = true},
 				   t->bdev_list.v[k]);
 	}
 }
@@ -107,11 +111,12 @@ add_all(struct srv_disk_set *d, const struct srv_host *host, const struct stor_h
 	if (is_replica)
 		add(d,
 		    (struct disk){
-			.name = "the database", .users = FOR_DATABASE, .is_remounted = true},
+			.name = "the database", .users = FOR_DATABASE, .is_remounted = true, .is_storage = true},
 		    probe_storage, stor_raft_dir(storage));
 	add(d,
 	    (struct disk){.name         = "control_metadata",
-			  .is_remounted = !str_empty(cfg->control_metadata.device)},
+			  .is_remounted = !str_empty(cfg->control_metadata.device),
+			  .is_storage   = true},
 	    probe_written, cfg->control_metadata.path);
 	add(d, (struct disk){.name = "socket_dir"}, probe_written, cfg->socket_dir);
 	add_parent(d, (struct disk){.name = "control_log_file"}, cfg->control_log_file);
@@ -120,7 +125,8 @@ add_all(struct srv_disk_set *d, const struct srv_host *host, const struct stor_h
 		add_parent(d, (struct disk){.name = "log_file"}, cfg->engines[i].log_file);
 	add(d, (struct disk){.name = "the state directory"}, probe_written, state);
 	if (is_replica && !cfg->disable_ms_backup)
-		add(d, (struct disk){.name = "ms_backup_dir"}, probe_written, cfg->ms_backup_dir);
+		add(d, (struct disk){.name = "ms_backup_dir", .is_only_for_backups = true},
+		    probe_written, cfg->ms_backup_dir);
 	if (!tls->allow_insecure) {
 		add(d, (struct disk){.name = "cert"}, probe_read, tls->cert);
 		add(d, (struct disk){.name = "client_cert_dir"}, probe_read, tls->client_cert_dir);
@@ -169,13 +175,19 @@ srv_disk_set_tick(struct srv_disk_set *d, enum srv_disk_scope scope)
 	return has_changed;
 }
 
-bool
-srv_disk_set_hangs(const struct srv_disk_set *d)
+enum srv_disk_weight
+srv_disk_set_hang_weight(const struct srv_disk_set *d)
 {
-	vec_foreach (&d->disks, disk)
-		if (disk->probe.error == -ETIMEDOUT)
-			return true;
-	return false;
+	enum srv_disk_weight weight = SRV_DISK_HOLDS_NOTHING;
+
+	vec_foreach (&d->disks, disk) {
+		if (disk->probe.error != -ETIMEDOUT || disk->is_only_for_backups)
+			continue;
+		if (disk->is_storage)
+			return SRV_DISK_HOLDS_STORAGE;
+		weight = SRV_DISK_HOLDS_ACCESSES;
+	}
+	return weight;
 }
 
 static int

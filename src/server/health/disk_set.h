@@ -14,6 +14,13 @@ enum srv_disk_scope {
 	SRV_DISKS_ALL,
 };
 
+/* What a path holds up when it hangs, the least first. */
+enum srv_disk_weight {
+	SRV_DISK_HOLDS_NOTHING,  /* nothing waits for it without a time limit */
+	SRV_DISK_HOLDS_ACCESSES, /* the state loop or a worker, if it happens to use the path */
+	SRV_DISK_HOLDS_STORAGE,  /* also engines, the database and a format */
+};
+
 int                  srv_disk_set_new(const struct srv_host *host, const struct stor_host *storage,
 				      struct srv_disk_set **ret);
 struct srv_disk_set *srv_disk_set_free(struct srv_disk_set *d);
@@ -22,7 +29,8 @@ struct srv_disk_set *srv_disk_set_free(struct srv_disk_set *d);
 bool srv_disk_set_tick(struct srv_disk_set *d, enum srv_disk_scope scope);
 /* Appends the paths that hang or fail, if any. */
 void srv_disk_set_describe(const struct srv_disk_set *d, struct strbuf *text);
-bool srv_disk_set_hangs(const struct srv_disk_set *d);
+/* The greatest weight of the paths that hang. */
+enum srv_disk_weight srv_disk_set_hang_weight(const struct srv_disk_set *d);
 /* 0, -EIO, or -ETIMEDOUT while the file system hangs. */
 int srv_disk_set_database_error(const struct srv_disk_set *d);
 /* The same for the storage of an engine. */
