@@ -45,7 +45,7 @@ class Host:
         cluster = self.cluster
         (self.dir / "run").mkdir(parents=True)
         self.storage.mkdir()
-        own_keys = f"control_addr: {self.ip}\n" if cluster.side.name == OURS else ""
+        own_keys = f"control_addr: {self.ip}\nms_backup_dir: {self.dir}/backups\n" if cluster.side.name == OURS else ""
         env_vars = [f"{key}={value}" for key, value in {**UPSTREAM_ENGINE_ENV, **cluster.engine_env}.items()]
         engine_keys = ""
         if cluster.upstream_engine:

@@ -12,6 +12,8 @@ TOP=${SOURCE_DIR:?}
 LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
 unset DAOS_CONTROL_CONFIG DAOS_KV_CONFIG
+# Servers warn of storage in memory, and some distributions keep /tmp there.
+[ "$(stat -f -c %T "${TMPDIR:-/tmp}")" != tmpfs ] || [ ! -w /var/tmp ] || export TMPDIR=/var/tmp
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.
 DMG=${DMG:-$BIN/dmg}
 # Set-ups and polls repeat a few commands thousands of times, and other tests check those under the sanitizers. In a run with
@@ -190,10 +192,11 @@ server_dead() { ! server_alive; }
 server_said() { [ -e "$H/log/server.out" ] && [[ $(<"$H/log/server.out") == *"$1"* ]]; }
 server_listening() { ! server_alive || server_said 'listening on'; }
 
+# A state directory gives the server its periodic backups, as under systemd. This one is where its other state goes anyway.
 start_server() {
 	: >"$H/log/server.out"
 	# the namespaces of a host that has its own (tests/fault)
-	${HOST_NS:+nsenter --target "$HOST_NS" --net --mount --root --wd} \
+	STATE_DIRECTORY=${STATE_DIRECTORY-$(sed -n 's/^socket_dir: //p' "$H/conf/server.yml")} ${HOST_NS:+nsenter --target "$HOST_NS" --net --mount --root --wd} \
 		"$BIN/daos_server" start -o "$H/conf/server.yml" "$@" >"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$!
 	wait_until 20 server_listening

@@ -392,5 +392,5 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	start_server
 	run dmg storage format --force -l 127.0.0.1
 	[[ $status = 0 && $output == *"saved the system database as $H/run/backups/"* ]]
-	"$BIN/daos_server" ms verify "$H"/run/backups/*.backup | grep 'Ranks: 2'
+	"$BIN/daos_server" ms verify "$H"/run/backups/*-final-*.backup | grep 'Ranks: 2'
 }

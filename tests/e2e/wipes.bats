@@ -34,7 +34,7 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	run -1 dmg storage format --discard-database -l "$NET.3"
 	[[ $output == *"needs --force"* ]]
 	dmg storage format --force --dry-run -l "$NET.1"
-	[ ! -e "$H/1/run/backups" ]
+	run -1 compgen -G "$H/1/run/backups/*-final-*"
 
 	wait_until 20 converged 3
 	wipe 1 --discard-database

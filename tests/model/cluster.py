@@ -94,7 +94,8 @@ class Host:
         with self.output.open("ab") as output:
             self.process = subprocess.Popen(
                 [*self.prefix, self.cluster.bin / "daos_server", "start", "-o", self.config],
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                env={**os.environ, "STATE_DIRECTORY": str(self.dir / "run")})
         resource.prlimit(self.process.pid, resource.RLIMIT_CORE, (0, 0))
         self.await_output("listening on")
 

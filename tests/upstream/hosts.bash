@@ -282,7 +282,7 @@ launch() {
 	mkdir -p "$H/log/earlier"
 	find "$H/log" -maxdepth 1 -type f -exec mv --backup=numbered -t "$H/log/earlier" {} +
 	# See tests/e2e/isolated for kallsyms.
-	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH setsid nsenter --target "$HOST_NS" --net --mount --root --wd \
+	STATE_DIRECTORY=${STATE_DIRECTORY-$H/run} PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH setsid nsenter --target "$HOST_NS" --net --mount --root --wd \
 		unshare --ipc --pid --fork --mount-proc --propagation unchanged \
 		sh -c 'mount --bind /dev/null /proc/kallsyms && exec "$@"' sh env ${preload:+"LD_PRELOAD=$preload"} \
 		"$1/daos_server" start "${options[@]}" -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
