@@ -6,7 +6,7 @@ control_log_file: /var/log/daos/daos_server.log
 system_ram_reserved: 64  # EDIT: GiB that the ramdisk leaves to the operating system
 # Without control_metadata and bdev_roles, a reboot erases the host's pools, also the data on its drives.
 control_metadata:
-  path: /var/lib/daos
+  path: /var/lib/daos  # must outlast a reboot: on a diskless host, add a device
 engines:
 - targets: 8  # EDIT: a multiple of the number of drives; one core each
   nr_xs_helpers: 2  # EDIT: a quarter of the targets; one core each

@@ -17,6 +17,7 @@ room_sources = files(
   'fd_io.c',
   'file_replace.c',
   'fs.c',
+  'fs_memory.c',
   'fs_probe.c',
   'fs_tree.c',
   'histogram.c',

@@ -19,6 +19,7 @@
 #include "server/ctl/release.h"
 #include "server/db/db.h"
 #include "server/host/orphans.h"
+#include "server/host/state_paths.h"
 #include "storage/replacement.h"
 
 struct srv_format {
@@ -36,6 +37,7 @@ struct srv_format {
 	struct srv_release_answer answer;
 	char                   *saved; /* what became of the database; may be NULL */
 	const char             *volatile_notice; /* may be NULL */
+	char                   *memory_notice;   /* may be NULL */
 };
 
 void
@@ -53,6 +55,7 @@ format_free(struct srv_format *op)
 	op->watch = har_watch_remove(op->watch);
 	stor_format_resp_fini(&op->resp);
 	free(op->saved);
+	free(op->memory_notice);
 	if (op->s->format == op)
 		op->s->format = NULL;
 	if (op->holds_start)
@@ -189,6 +192,7 @@ format_work(void *arg)
 		op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);
 	op->volatile_notice = cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded);
+	op->memory_notice   = srv_state_memory_notice(op->s->cfg);
 	if (op->err == 0 && was_erased && sys_db_exists(stor_raft_dir(op->s->storage)))
 		note_kept_database(op);
 	for (unsigned k = 0; op->err == 0 && k < stor_host_n_engines(op->s->storage); k++) {
@@ -213,13 +217,13 @@ add_warning(struct stor_format_row *row, const char *text)
 
 /* Once for the host, and not if the format has skipped all engines. */
 static void
-note_volatile_drives(struct srv_format *op)
+note_volatile_storage(struct srv_format *op, const char *notice)
 {
 	vec_foreach (&op->resp.scm, row) {
 		if (row->status != STOR_STATUS_SUCCESS || !str_empty(row->info))
 			continue;
-		log_notice("%s", op->volatile_notice);
-		add_warning(row, op->volatile_notice);
+		log_notice("%s", notice);
+		add_warning(row, notice);
 		return;
 	}
 }
@@ -259,7 +263,9 @@ format_done(void *arg)
 	if (op->req.reformat)
 		note_destroyed_ranks(op);
 	if (op->volatile_notice != NULL)
-		note_volatile_drives(op);
+		note_volatile_storage(op, op->volatile_notice);
+	if (op->memory_notice != NULL)
+		note_volatile_storage(op, op->memory_notice);
 	log_rows(op->resp.scm.v, op->resp.scm.n);
 	log_rows(op->resp.bdev.v, op->resp.bdev.n);
 	resume_database(op, op->resp.ready[0]);

@@ -11,6 +11,7 @@
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/release.h"
+#include "server/host/state_paths.h"
 
 struct plan_op {
 	struct srv_ctl        *s;
@@ -23,10 +24,9 @@ struct plan_op {
 };
 
 static int
-note_volatile_drives(struct plan_op *op)
+add_warning(struct plan_op *op, const char *notice)
 {
-	const char *notice = cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded);
-	char       *line;
+	char *line;
 
 	if (notice == NULL)
 		return 0;
@@ -37,6 +37,15 @@ note_volatile_drives(struct plan_op *op)
 	return -ENOMEM;
 }
 
+static int
+note_volatile_storage(struct plan_op *op)
+{
+	_cleanup_(freep) char *in_memory = srv_state_memory_notice(op->s->cfg);
+
+	return add_warning(op, cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded))
+		   ?: add_warning(op, in_memory);
+}
+
 static void
 plan_work(void *arg)
 {
@@ -44,7 +53,7 @@ plan_work(void *arg)
 
 	op->err = stor_format_dry_run(op->s->storage, &op->req, &op->text, &op->f);
 	if (op->err == 0 && op->text.has_steps)
-		op->err = note_volatile_drives(op);
+		op->err = note_volatile_storage(op);
 }
 
 static void

@@ -40,5 +40,5 @@ srv_dir_check_writable(const char *path)
 	/* The server lists the directory itself, but none of its parents. */
 	if (r == 0 && eaccess(existing, W_OK | X_OK | (fs_is_dir(path) ? R_OK : 0)) != 0)
 		r = -errno;
-	return r;
+	return r ?: fs_check_failed(existing);
 }

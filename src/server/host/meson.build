@@ -10,6 +10,7 @@ room_sources = files(
   'replica_names.c',
   'resources.c',
   'start_check.c',
+  'state_paths.c',
   'steps.c',
   'subscribers.c',
 )

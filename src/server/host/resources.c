@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "common/fs.h"
+#include "common/fs_memory.h"
 #include "common/user_file.h"
 #include "server/host/directory.h"
 #include "server/host/preflight.h"
+#include "server/host/state_paths.h"
 #include "server/host/steps.h"
 
 struct check {
@@ -172,6 +174,24 @@ check_outside_storage(struct check *c, const char *key, const char *path)
 	}
 }
 
+static void
+report_in_memory(struct check *c, const char *key, const char *path, const char *loss)
+{
+	struct fault f = FAULT_INIT;
+
+	(void)fault_plain(&f, -EINVAL, "%s is in memory on this host, so a reboot erases %s", path,
+			  loss);
+	fault_resolve(&f, "put it on a disk");
+	report(c, CFG_NOTICE, key, &f);
+}
+
+static void
+check_persists(const struct srv_state_path *p, void *arg)
+{
+	if (srv_state_path_is_in_memory(p))
+		report_in_memory(arg, p->key, p->path, "the host's pools");
+}
+
 int
 srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_problems *problems)
 {
@@ -192,5 +212,9 @@ srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_pro
 	check_metadata(&c);
 	if (srv_check_backup_dir(cfg, &f) < 0)
 		report(&c, c.severity, "ms_backup_dir", &f);
+	srv_state_paths_each(cfg, check_persists, &c);
+	if (!cfg->disable_ms_backup && !str_empty(cfg->ms_backup_dir) &&
+	    fs_is_in_memory(cfg->ms_backup_dir))
+		report_in_memory(&c, "ms_backup_dir", cfg->ms_backup_dir, "the backups");
 	return c.error;
 }
