@@ -33,7 +33,19 @@ fs_probe_flush(const char *dir)
 
 	if (fd >= 0 && write(fd, "\n", 1) == 1 && fsync(fd) == 0)
 		return 0;
-	return io_error() ?: flush_access_time(dir);
+	return errno == EROFS ? -EROFS : io_error() ?: flush_access_time(dir);
+}
+
+bool
+fs_probe_is_read_only(const char *file)
+{
+	_cleanup_(closep) int fd = -EBADF;
+	struct stat           st;
+
+	if (stat(file, &st) != 0 || !S_ISREG(st.st_mode))
+		return false;
+	fd = open(file, O_WRONLY | O_APPEND | O_NONBLOCK | O_CLOEXEC);
+	return fd < 0 && errno == EROFS;
 }
 
 int

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "health/fix_commands.h"
+#include "health/health_private.h"
 #include "health/pool_usage.h"
 
 #define POOL_NAMES_MAX 50
@@ -351,6 +352,25 @@ note_overridden(struct request *x, size_t first)
 	add_note_take(x, strbuf_take(&text));
 }
 
+/* No reason to refuse: maintenance is the way to repair such storage. */
+static void
+note_failed_storage(struct request *x)
+{
+	for (size_t i = 0; i < x->facts->n_hosts; i++) {
+		const Health__HostFacts *host = health_host_facts(x->facts->hosts[i]);
+
+		for (size_t k = 0; x->chosen[i] && host != NULL && k < host->n_storage_errors;
+		     k++) {
+			const Health__EngineError *e = host->storage_errors[k];
+
+			add_note_take(
+			    x, str_format("Rank %u cannot start again until %s is repaired: %s",
+					  e->rank, str_empty(e->path) ? "scm_mount" : e->path,
+					  e->cause));
+		}
+	}
+}
+
 /* A refusal has no notes, since they read like progress. */
 static bool
 judge(struct request *x)
@@ -368,6 +388,8 @@ judge(struct request *x)
 		if (report->problems.v[i].similar_to == HEALTH_NO_PROBLEM)
 			note_overridden(x, i);
 	health_report_fini(report);
+	if (purpose != HEALTH_FOR_REMOVAL)
+		note_failed_storage(x);
 	if (purpose == HEALTH_FOR_HOLD)
 		check(x, health_may_reboot(x->facts, x->chosen, report));
 	attach_report(x);

@@ -57,6 +57,8 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
 	X(REPLICA_DISK_FULL, WARN)                                                                 \
 	X(BACKUP_FAILED, WARN)                                                                     \
+	X(BACKUP_MISSING, WARN)                                                                    \
+	X(STORAGE_VOLATILE, WARN)                                                                  \
 	X(RELOAD_FAILED, WARN)                                                                     \
 	X(EVENT_HISTORY_FAILED, WARN)                                                              \
 	X(TELEMETRY_FAILED, WARN)                                                                  \

@@ -314,6 +314,13 @@ void health_check_volatile(struct health_run *run, const struct health_stop *sto
 /* Adds conditions if a reboot of the hosts may erase any pool data. */
 void health_check_reboot(struct health_run *run, const struct health_stop *stop);
 
+/* ---- memory.c ---- */
+
+/* The host must have facts. */
+void health_check_memory(struct health_run *run, const Health__Host *host);
+/* Adds a condition for each of the hosts that has state in memory. */
+void health_warn_of_memory(struct health_run *run, const struct health_stop *stop);
+
 /* ---- eviction.c ---- */
 
 /* Adds a reason and returns false if the pool would not evict the ranks. It must have a status. */

@@ -124,28 +124,62 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 
 	for (size_t i = 0; i < facts->n_storage_errors; i++) {
 		const Health__EngineError *error = facts->storage_errors[i];
+		struct health_fix          fix   = FIXES(
+                    STEP(RESTART_SERVER, "on these hosts: read dmesg; to repair the file system "
+							       "while the server is stopped, " HEALTH_FIX_RESTART),
+                    STEP(REPLACE_RANKS, "Only if it is beyond repair, follow "
+							      "\"Replace a rank\" in docs/repair.md"));
 
-		(void)marks_snprintf(summary, sizeof(summary),
-				     "the file system of scm_mount has failed: %s", error->cause);
-		health_add(
-		    run, HEALTH_STORAGE_FAILED,
-		    (struct health_finding){
-			.summary = summary,
-			.host    = host,
-			.rank    = &error->rank,
-			.fix     = FIXES(STEP(RESTART_SERVER,
-					      "on these hosts: read dmesg; to repair the file system "
-						  "while the server is stopped, " HEALTH_FIX_RESTART),
-					 STEP(REPLACE_RANKS, "Only if it is beyond repair, follow "
-								 "\"Replace a rank\" in docs/repair.md"))});
+		if (error->is_replaced) {
+			(void)marks_snprintf(summary, sizeof(summary),
+					     "%s is no longer the storage that was formatted: %s",
+					     error->path, error->cause);
+			fix = FIXES(
+			    STEP(MOUNT_STORAGE,
+				 "on these hosts: mount the original file system there again, "
+				 "before the ranks stop. Do not format"),
+			    STEP(REPLACE_RANKS, "Only if that storage is lost, follow "
+						"\"Replace a rank\" in docs/repair.md"));
+		} else {
+			(void)marks_snprintf(
+			    summary, sizeof(summary), "the file system of %s has failed: %s",
+			    str_empty(error->path) ? "scm_mount" : error->path, error->cause);
+		}
+		health_add(run, HEALTH_STORAGE_FAILED,
+			   (struct health_finding){
+			       .summary = summary, .host = host, .rank = &error->rank, .fix = fix});
 	}
+}
+
+/* Backups in memory are no surprise on a host whose database is there too. */
+static const char *
+describe_backup_gap(const Health__HostFacts *facts)
+{
+	if (facts->backup_gap == HEALTH__HOST_FACTS__BACKUP_GAP__NO_DIRECTORY)
+		return "the replica saves no periodic backups of the system database, because it "
+		       "has no directory for them";
+	if (facts->backup_gap != HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY ||
+	    facts->volatile_database || (facts->memory != NULL && !facts->memory->host_persists))
+		return NULL;
+	return "the replica saves its periodic backups in memory, so a reboot erases them";
 }
 
 /* A host that was removed from the replicas makes no further attempt. */
 static void
 check_backups(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
 {
-	if (str_empty(facts->backup_error) || host->role == HEALTH__HOST__ROLE__MEMBER)
+	if (host->role == HEALTH__HOST__ROLE__MEMBER)
+		return;
+	if (describe_backup_gap(facts) != NULL)
+		health_add(
+		    run, HEALTH_BACKUP_MISSING,
+		    (struct health_finding){
+			.summary = describe_backup_gap(facts),
+			.host    = host,
+			.fix     = FIX(REEXEC_SERVER,
+				       "on these hosts: set ms_backup_dir to a directory on a disk, "
+					   "or disable_ms_backup to true; then: " RUN_REEXEC)});
+	if (str_empty(facts->backup_error))
 		return;
 	health_add(
 	    run, HEALTH_BACKUP_FAILED,
@@ -210,6 +244,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 		}
 		check_devices(run, host, facts);
 		check_storage(run, host, facts);
+		health_check_memory(run, host);
 		check_backups(run, host, facts);
 		health_check_failures(run, host);
 		check_crash(run, host, facts);

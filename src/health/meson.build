@@ -18,6 +18,7 @@ room_sources = files(
   'hosts.c',
   'may_stop.c',
   'membership.c',
+  'memory.c',
   'mutes.c',
   'next_steps.c',
   'ok_to_stop.c',

@@ -495,5 +495,6 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct he
 	(void)health_check_stop(&run, &stop);
 	if (needs_reboot_check(&run, &stop))
 		health_check_reboot(&run, &stop);
+	health_warn_of_memory(&run, &stop);
 	return health_run_finish(&run, ret);
 }

@@ -174,5 +174,6 @@ health_may_reboot(const Health__SystemFacts *facts, const bool *hosts, struct he
 		return r;
 	health_stop_init(&stop, &run, hosts, HEALTH_FOR_HOLD);
 	health_check_reboot(&run, &stop);
+	health_warn_of_memory(&run, &stop);
 	return health_run_finish(&run, ret);
 }

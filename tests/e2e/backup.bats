@@ -172,6 +172,23 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	wait_until 30 dmg system health
 }
 
+@test "health says so if a replica has no directory for backups, and each way of its advice ends that" {
+	local line
+	for line in "ms_backup_dir: HOST/saved" 'disable_ms_backup: true'; do
+		[ -z "${H:-}" ] || end_host
+		new_host
+		STATE_DIRECTORY='' start_server --auto-format
+		await_ranks 1
+		wait_until 30 dmg system health --ignore BACKUP_MISSING
+		fails BACKUP_MISSING dmg system health
+		[[ $output == *ms_backup_dir*disable_ms_backup*"daos_server reexec"* ]]
+		dmg system rolling-restart --dry-run
+		config_line "${line/HOST/$H}"
+		"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+		wait_until 30 dmg system health --refresh
+	done
+}
+
 @test "a periodic backup brings the system back after the only replica lost its storage" {
 	new_hosts 2 1
 	on 1 config_line 'ms_backup_keep: 2'

@@ -22,6 +22,10 @@ struct srv_backup *srv_backup_free(struct srv_backup *s);
 bool srv_backup_is_being_read(const struct srv_backup *s);
 /* Why the latest periodic backup failed, or that it is overdue; empty if neither. */
 const char *srv_backup_error(const struct srv_backup *s);
+/* Whether this replica saves none for lack of a directory, although they are not turned off. */
+bool srv_backup_lacks_directory(const struct srv_backup *s);
+/* Whether a reboot would erase them, as of the start or the latest backup. */
+bool srv_backup_is_in_memory(const struct srv_backup *s);
 /* Wall time of the last periodic backup that this process saved; 0: none. */
 uint64_t srv_backup_saved_ms(const struct srv_backup *s);
 /* Seconds between periodic backups; 0: this server saves none. */

@@ -23,6 +23,7 @@ struct srv_backup {
 	struct loop_timer     *periodic; /* NULL: turned off, or detached */
 	struct srv_backup_job *job;      /* the periodic backup that is being saved, or NULL */
 	char                  *dir;      /* of the periodic backups */
+	bool                   lacks_dir, is_in_memory;
 	uint64_t               saved_ms;
 	uint64_t               fresh_ms; /* loop time at which no backup was missing */
 	char                   error[512];
@@ -48,6 +49,6 @@ int srv_series_next(const struct srv_series *s, const char *tag, bool is_damaged
 int srv_series_prune(const struct srv_series *s, int64_t keep, struct fault *f);
 
 /* ---- periodic.c ---- */
-int  srv_backup_start_periodic(struct srv_backup *s);
+int srv_backup_start_periodic(struct srv_backup *s);
 /* Waits a moment for a backup that is being saved. One that hangs is left behind. */
 void srv_backup_stop_periodic(struct srv_backup *s);

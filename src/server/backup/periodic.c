@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/fs_memory.h"
 #include "common/io_queue.h"
 #include "common/log.h"
 #include "common/private_file.h"
@@ -18,8 +19,9 @@
 #define RETRY_MS           60000U /* also the delay of the first backup */
 #define LEADER_AGE_MAX_MS  5000
 #define LATE_MS            10000 /* beyond two intervals */
-#define POLL_MS           20
-#define STOP_WAIT_MS      1000
+#define POLL_MS            20
+#define START_WAIT_MS      200
+#define STOP_WAIT_MS       1000
 
 /*
  * One backup. The thread of its queue uses it until the queue is idle. A worker would not do, because
@@ -32,7 +34,7 @@ struct srv_backup_job {
 	char             *path;
 	uint8_t          *data;
 	size_t            len;
-	bool              saved;
+	bool              saved, is_in_memory;
 	int               result;
 	struct fault      fault;
 	char              dir[];
@@ -59,7 +61,8 @@ save(const void *pointer)
 {
 	struct srv_backup_job *j = *(struct srv_backup_job *const *)pointer;
 
-	j->result = srv_series_next(&j->series, "", false, &j->path);
+	j->is_in_memory = fs_is_in_memory(j->dir);
+	j->result       = srv_series_next(&j->series, "", false, &j->path);
 	if (j->result == 0)
 		j->result = private_file_write(j->path, j->data, j->len, &j->fault);
 	j->saved = j->result == 0;
@@ -75,8 +78,9 @@ record_result(struct srv_backup *s, const struct srv_backup_job *j)
 	char error[sizeof(s->error)] = "";
 
 	if (j->saved) {
-		s->saved_ms = loop_wall_ms(s->host->loop);
-		s->fresh_ms = loop_now_ms(s->host->loop);
+		s->saved_ms     = loop_wall_ms(s->host->loop);
+		s->fresh_ms     = loop_now_ms(s->host->loop);
+		s->is_in_memory = j->is_in_memory;
 	}
 	if (j->result < 0)
 		(void)snprintf(error, sizeof(error), "cannot %s in %.300s: %s",
@@ -124,7 +128,8 @@ start_job(struct srv_backup_job *j, struct srv_backup *s)
 		       cfg->name, s->host->hostname, (uint32_t)sys_db_generation(db)->system_id);
 	r = sys_backup_pack(db, cfg->name, &j->data, &j->len) ?: io_queue_new(&j->queue);
 	if (r == 0)
-		r = io_queue_run(j->queue, save, (const void *)&j, sizeof(struct srv_backup_job *), 0);
+		r = io_queue_run(j->queue, save, (const void *)&j, sizeof(struct srv_backup_job *),
+				 0);
 	return r == -EINPROGRESS ? 0 : r;
 }
 
@@ -189,6 +194,12 @@ srv_backup_stop_periodic(struct srv_backup *s)
 	(void)io_queue_free(TAKE_PTR(s->job)->queue);
 }
 
+static int
+test_memory(const void *dir)
+{
+	return fs_is_in_memory(dir);
+}
+
 int
 srv_backup_start_periodic(struct srv_backup *s)
 {
@@ -203,8 +214,11 @@ srv_backup_start_periodic(struct srv_backup *s)
 		log_notice(
 		    "no periodic backups are saved, because the server has no state directory; "
 		    "set ms_backup_dir");
+		s->lacks_dir = true;
 		return 0;
 	}
+	s->is_in_memory =
+	    io_queue_run_once(test_memory, s->dir, strlen(s->dir) + 1, START_WAIT_MS) == 1;
 	s->fresh_ms = loop_now_ms(s->host->loop);
 	r           = loop_timer_new(s->host->loop, on_timer, s, &s->periodic);
 	if (r == 0)
@@ -219,6 +233,18 @@ srv_backup_error(const struct srv_backup *s)
 	    loop_now_ms(s->host->loop) - s->fresh_ms > (2 * interval_ms(s)) + LATE_MS)
 		return "the last periodic backup is older than two times ms_backup_interval";
 	return s->error;
+}
+
+bool
+srv_backup_lacks_directory(const struct srv_backup *s)
+{
+	return s->lacks_dir;
+}
+
+bool
+srv_backup_is_in_memory(const struct srv_backup *s)
+{
+	return s->is_in_memory;
 }
 
 uint64_t

@@ -13,10 +13,12 @@
 #include "server/host/host.h"
 #include "storage/storage.h"
 
-#define FOR_DATABASE (1U << HAR_INSTANCES_MAX)
+#define FOR_DATABASE    (1U << HAR_INSTANCES_MAX)
+#define FOR_ALL_ENGINES (FOR_DATABASE - 1)
 
 struct disk {
 	const char *name;  /* as an administrator knows the path */
+	char       *path;  /* the probe's, or its directory */
 	unsigned    users; /* who cannot work without it: a bit for each engine, and FOR_DATABASE */
 	bool        is_remounted; /* by a format, which an open file would hinder */
 	bool        is_storage, is_only_for_backups;
@@ -34,7 +36,23 @@ probe_written(const void *dir)
 	return fs_probe_flush(dir);
 }
 
-/* pool_dirs.c reports storage that has shut down. */
+static int
+probe_log(const void *file)
+{
+	_cleanup_(freep) char *copy = strdup(file);
+	int                    r    = copy != NULL ? fs_probe_flush(dirname(copy)) : 0;
+
+	return r == -EROFS && !fs_probe_is_read_only(file) ? 0 : r;
+}
+
+/* storage_watch.c reports a read-only one, with the ranks that need it. */
+static int
+probe_needed(const void *dir)
+{
+	return fs_probe_flush(dir) == -EIO ? -EIO : 0;
+}
+
+/* storage_watch.c reports storage that has shut down. */
 static int
 probe_storage(const void *dir)
 {
@@ -49,35 +67,50 @@ probe_read(const void *path)
 
 /* ---- the paths ---- */
 
+/* fn gets `probed`. A path that is listed twice keeps its first name and probe. */
 static void
-add(struct srv_disk_set *d, struct disk disk, io_task_fn fn, const char *path)
+add_probe(struct srv_disk_set *d, struct disk disk, io_task_fn fn, const char *path,
+	  const char *probed)
 {
-	if (str_empty(path))
-		return;
 	vec_foreach (&d->disks, known) {
-		if (str_eq(known->probe.path, path)) {
+		if (str_eq(known->path, path)) {
 			known->users |= disk.users;
 			known->is_storage |= disk.is_storage;
 			known->is_only_for_backups &= disk.is_only_for_backups;
 			return;
 		}
 	}
-	disk.probe = (struct srv_disk_probe){.fn = fn, .path = strdup(path)};
-	if (disk.probe.path == NULL || vec_push(&d->disks, disk) < 0) {
+	disk.path  = strdup(path);
+	disk.probe = (struct srv_disk_probe){.fn = fn, .path = strdup(probed)};
+	if (disk.path == NULL || disk.probe.path == NULL || vec_push(&d->disks, disk) < 0) {
+		free(disk.path);
 		free(disk.probe.path);
 		d->error = -ENOMEM;
 	}
 }
 
 static void
+add(struct srv_disk_set *d, struct disk disk, io_task_fn fn, const char *path)
+{
+	if (!str_empty(path))
+		add_probe(d, disk, fn, path, path);
+}
+
+/* Storage is probed by its directory, and a log by its file. */
+static void
 add_parent(struct srv_disk_set *d, struct disk disk, const char *file)
 {
-	_cleanup_(freep) char *copy = strdup(file ?: "");
+	_cleanup_(freep) char *copy = NULL;
 
+	if (str_empty(file))
+		return;
+	copy = strdup(file);
 	if (copy == NULL)
 		d->error = -ENOMEM;
-	else if (!str_empty(copy))
-		add(d, disk, probe_written, dirname(copy));
+	else if (disk.is_storage)
+		add(d, disk, probe_needed, dirname(copy));
+	else
+		add_probe(d, disk, probe_log, dirname(copy), file);
 }
 
 static void
@@ -93,7 +126,10 @@ add_engine(struct srv_disk_set *d, const struct cfg_engine *engine, unsigned ind
 				  .is_storage   = true},
 		    probe_storage, t->scm_mount);
 		for (size_t k = 0; t->class == CFG_CLASS_FILE && k < t->bdev_list.n; k++)
-			add_parent(d, (struct disk){.name = "bdev_list", .users = 1U << index, .is_storage = true},
+			add_parent(d,
+				   (struct disk){.name       = "bdev_list",
+						 .users      = 1U << index,
+						 .is_storage = true},
 				   t->bdev_list.v[k]);
 	}
 }
@@ -110,19 +146,23 @@ add_all(struct srv_disk_set *d, const struct srv_host *host, const struct stor_h
 		add_engine(d, &cfg->engines[i], i);
 	if (is_replica)
 		add(d,
-		    (struct disk){
-			.name = "the database", .users = FOR_DATABASE, .is_remounted = true, .is_storage = true},
+		    (struct disk){.name         = "the database",
+				  .users        = FOR_DATABASE,
+				  .is_remounted = true,
+				  .is_storage   = true},
 		    probe_storage, stor_raft_dir(storage));
 	add(d,
 	    (struct disk){.name         = "control_metadata",
+			  .users        = FOR_ALL_ENGINES,
 			  .is_remounted = !str_empty(cfg->control_metadata.device),
 			  .is_storage   = true},
-	    probe_written, cfg->control_metadata.path);
+	    probe_needed, cfg->control_metadata.path);
 	add(d, (struct disk){.name = "socket_dir"}, probe_written, cfg->socket_dir);
 	add_parent(d, (struct disk){.name = "control_log_file"}, cfg->control_log_file);
 	add_parent(d, (struct disk){.name = "helper_log_file"}, cfg->helper_log_file);
 	for (size_t i = 0; i < cfg->n_engines; i++)
-		add_parent(d, (struct disk){.name = "log_file"}, cfg->engines[i].log_file);
+		add_parent(d, (struct disk){.name = "log_file", .users = 1U << i},
+			   cfg->engines[i].log_file);
 	add(d, (struct disk){.name = "the state directory"}, probe_written, state);
 	if (is_replica && !cfg->disable_ms_backup)
 		add(d, (struct disk){.name = "ms_backup_dir", .is_only_for_backups = true},
@@ -148,7 +188,7 @@ describe(const struct srv_disk_set *d, int error, const char *what, struct strbu
 				    what);
 		else
 			strbuf_add(text, ", ");
-		strbuf_addf(text, "%s (%s)", disk->name, disk->probe.path);
+		strbuf_addf(text, "%s (%s)", disk->name, disk->path);
 	}
 }
 
@@ -157,6 +197,7 @@ srv_disk_set_describe(const struct srv_disk_set *d, struct strbuf *text)
 {
 	describe(d, -ETIMEDOUT, "hangs", text);
 	describe(d, -EIO, "returns I/O errors", text);
+	describe(d, -EROFS, "is read-only", text);
 }
 
 bool
@@ -190,19 +231,13 @@ srv_disk_set_hang_weight(const struct srv_disk_set *d)
 	return weight;
 }
 
-static int
-error_for(const struct srv_disk_set *d, unsigned user)
-{
-	vec_foreach (&d->disks, disk)
-		if ((disk->users & user) != 0 && disk->probe.error != 0)
-			return disk->probe.error;
-	return 0;
-}
-
 int
 srv_disk_set_database_error(const struct srv_disk_set *d)
 {
-	return error_for(d, FOR_DATABASE);
+	vec_foreach (&d->disks, disk)
+		if ((disk->users & FOR_DATABASE) != 0)
+			return disk->probe.error;
+	return 0;
 }
 
 bool
@@ -214,10 +249,13 @@ srv_disk_set_database_is_slow(const struct srv_disk_set *d)
 	return false;
 }
 
-int
-srv_disk_set_engine_error(const struct srv_disk_set *d, unsigned index)
+bool
+srv_disk_set_blocks_engine(const struct srv_disk_set *d, unsigned index)
 {
-	return error_for(d, 1U << index);
+	vec_foreach (&d->disks, disk)
+		if ((disk->users & (1U << index)) != 0 && disk->probe.error == -ETIMEDOUT)
+			return true;
+	return false;
 }
 
 const char *
@@ -225,7 +263,7 @@ srv_disk_set_slow_path(const struct srv_disk_set *d)
 {
 	vec_foreach (&d->disks, disk)
 		if (disk->probe.running_s > 0)
-			return disk->probe.path;
+			return disk->path;
 	return NULL;
 }
 
@@ -251,8 +289,10 @@ srv_disk_set_free(struct srv_disk_set *d)
 {
 	if (d == NULL)
 		return NULL;
-	vec_foreach (&d->disks, disk)
+	vec_foreach (&d->disks, disk) {
 		srv_disk_probe_fini(&disk->probe);
+		free(disk->path);
+	}
 	vec_fini(&d->disks);
 	free(d);
 	return NULL;

@@ -33,8 +33,8 @@ void srv_disk_set_describe(const struct srv_disk_set *d, struct strbuf *text);
 enum srv_disk_weight srv_disk_set_hang_weight(const struct srv_disk_set *d);
 /* 0, -EIO, or -ETIMEDOUT while the file system hangs. */
 int srv_disk_set_database_error(const struct srv_disk_set *d);
-/* The same for the storage of an engine. */
-int srv_disk_set_engine_error(const struct srv_disk_set *d, unsigned index);
+/* Whether any path that the engine needs hangs. */
+bool srv_disk_set_blocks_engine(const struct srv_disk_set *d, unsigned index);
 /* Whether the probe of the database has run for a second or more. */
 bool srv_disk_set_database_is_slow(const struct srv_disk_set *d);
 /* A path whose probe has run for a second or more, or NULL. */

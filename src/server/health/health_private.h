@@ -14,6 +14,7 @@
 #include "server/events/events.h"
 #include "server/health/disks.h"
 #include "server/health/health.h"
+#include "server/health/storage_watch.h"
 #include "server/host/host.h"
 #include "server/poolhistory/poolhistory.h"
 #include "server/poolquery/poolquery.h"
@@ -149,6 +150,9 @@ struct srv_health {
 	struct srv_failed_pools failed_pools[HAR_INSTANCES_MAX];
 	uint64_t pools_version, pools_generation; /* of the database, for that checksum */
 
+	struct srv_storage_watch  *storage_watch; /* the worker's, during a listing */
+	struct srv_state_in_memory memory;        /* of the last listing */
+
 	struct srv_relist relist;
 
 	/* mutes.c */
@@ -211,14 +215,16 @@ struct srv_pool_dirs {
 	size_t               n; /* engines that were listed */
 	Health__EnginePools *list[HAR_INSTANCES_MAX];
 	Health__EnginePools  engines[HAR_INSTANCES_MAX];
-	char                *mounts[HAR_INSTANCES_MAX];   /* NULL: the engine is not ready */
-	int                  failures[HAR_INSTANCES_MAX]; /* of fs_check_failed() */
-	char                *marks[HAR_INSTANCES_MAX];    /* of har_embedded_mark_path() */
+	char                *mounts[HAR_INSTANCES_MAX]; /* NULL: the engine is not ready */
+	char                *marks[HAR_INSTANCES_MAX];  /* of har_embedded_mark_path() */
 	bool                 is_embedded[HAR_INSTANCES_MAX];
 	char                *raft_dir; /* NULL: no database runs */
 	int                  raft_failure;
 	/* On a replica without a database: control_raft under the other engines. NULL: absent. */
 	char *other_raft_dirs[HAR_INSTANCES_MAX];
+
+	struct srv_storage_check   storage;
+	struct srv_state_in_memory memory;
 };
 
 /*

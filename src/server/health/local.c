@@ -67,6 +67,8 @@ struct host_message {
 	Admin__RankTargets    unopened[HAR_INSTANCES_MAX], *unopened_list[HAR_INSTANCES_MAX];
 	Health__ServerFailure failures[_SRV_FAILURE_MAX], *failure_list[_SRV_FAILURE_MAX];
 	uint32_t              volatile_ranks[HAR_INSTANCES_MAX], md_on_ssd_ranks[HAR_INSTANCES_MAX];
+	Health__StateInMemory memory;
+	uint32_t              memory_ranks[HAR_INSTANCES_MAX];
 };
 
 static void
@@ -241,16 +243,31 @@ free_drives(struct host_message *m)
 		free(m->unopened[i].targets);
 }
 
+static const char *
+storage_cause(int error)
+{
+	if (error == SRV_STORAGE_REPLACED)
+		return "it was unmounted, covered or emptied";
+	return error == -ETIMEDOUT ? "it hangs" : strerror(-error);
+}
+
 static void
-add_storage_errors(const struct srv_pool_dirs *dirs, struct host_message *m)
+add_storage_errors(const struct srv_health *s, const struct srv_pool_dirs *dirs,
+		   struct host_message *m)
 {
 	m->facts.storage_errors = m->storage_list;
-	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
-		if (dirs->failures[i] == 0)
+	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
+		const struct srv_engine_storage *e = &dirs->storage.engines[i];
+
+		/* The storage of an engine that has exited meanwhile may be gone by command. */
+		if (e->error == 0 || (e->pid != 0 && e->pid != har_instance_pid(har_harness_get(
+								   s->deps.harness, i))))
 			continue;
 		health__engine_error__init(&m->storage[i]);
-		m->storage[i].rank                           = dirs->engines[i].rank;
-		m->storage[i].cause                          = strerror(-dirs->failures[i]);
+		m->storage[i].rank                           = e->rank;
+		m->storage[i].cause                          = TEXT(storage_cause(e->error));
+		m->storage[i].path                           = TEXT(e->path);
+		m->storage[i].is_replaced                    = e->error == SRV_STORAGE_REPLACED;
 		m->storage_list[m->facts.n_storage_errors++] = &m->storage[i];
 	}
 }
@@ -262,8 +279,7 @@ add_database_failure(int error, struct host_message *m)
 	if (error == 0 || m->facts.database->state != HEALTH__DATABASE__STATE__RUNNING)
 		return;
 	(void)snprintf(m->database_cause, sizeof(m->database_cause),
-		       "the file system of control_raft has failed: %s",
-		       error == -ETIMEDOUT ? "it hangs" : strerror(-error));
+		       "the file system of control_raft has failed: %s", storage_cause(error));
 	m->failed_database       = *m->facts.database;
 	m->failed_database.state = HEALTH__DATABASE__STATE__FAILED;
 	m->failed_database.cause = m->database_cause;
@@ -309,6 +325,34 @@ add_volatile_storage(const struct srv_health *s, const struct srv_pool_dirs *dir
 		else if (has_ramdisk(&cfg->engines[i]))
 			m->volatile_ranks[m->facts.n_volatile_ranks++] = rank;
 	}
+}
+
+static void
+add_state_in_memory(const struct srv_health *s, struct host_message *m)
+{
+	if (str_empty(s->memory.paths))
+		return;
+	health__state_in_memory__init(&m->memory);
+	m->memory.paths         = TEXT(s->memory.paths);
+	m->memory.has_database  = s->memory.has_database;
+	m->memory.host_persists = s->memory.host_persists;
+	m->memory.ranks         = m->memory_ranks;
+	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
+		uint32_t rank = har_instance_rank(har_harness_get(s->deps.harness, i));
+
+		if (rank != DAOS_RANK_NIL && (s->memory.engines & (1U << i)) != 0)
+			m->memory_ranks[m->memory.n_ranks++] = rank;
+	}
+	m->facts.memory = &m->memory;
+}
+
+static Health__HostFacts__BackupGap
+backup_gap(const struct srv_health *s)
+{
+	if (srv_backup_lacks_directory(s->deps.backup))
+		return HEALTH__HOST_FACTS__BACKUP_GAP__NO_DIRECTORY;
+	return srv_backup_is_in_memory(s->deps.backup) ? HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY
+						       : HEALTH__HOST_FACTS__BACKUP_GAP__NO_GAP;
 }
 
 static const char *
@@ -373,7 +417,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	if (probe->pools != NULL) {
 		m.facts.engine_pools   = probe->pools->list;
 		m.facts.n_engine_pools = probe->pools->n;
-		add_storage_errors(probe->pools, &m);
+		add_storage_errors(s, probe->pools, &m);
 		add_database_failure(probe->pools->raft_failure, &m);
 		add_misplaced_database(probe->pools, &m);
 	}
@@ -386,9 +430,12 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));
 	add_failures(&m);
 	add_volatile_storage(s, probe->pools, &m);
+	add_state_in_memory(s, &m);
 	m.facts.crash = TEXT(recent_crash(s));
-	if (db != NULL)
+	if (db != NULL) {
 		add_copy(s, db, probe->pools != NULL, &m);
+		m.facts.backup_gap = backup_gap(s);
+	}
 	m.facts.time_ms = loop_wall_ms(s->loop);
 	report_certificates(s, add_certificate, &m);
 	add_trust(s, &m.facts);
@@ -486,8 +533,8 @@ query_engine(struct srv_health *s, size_t index)
 	q->index = (unsigned)index;
 	q->rank = ping.rank = har_instance_rank(instance);
 	/* Such an engine may answer a ping, but it serves no pool. */
-	if (srv_disk_set_engine_error(srv_disks_results(s->disks), q->index) == -ETIMEDOUT) {
-		(void)snprintf(q->error, sizeof(q->error), "its storage hangs");
+	if (srv_disk_set_blocks_engine(srv_disks_results(s->disks), q->index)) {
+		(void)snprintf(q->error, sizeof(q->error), "a file system that it needs hangs");
 		return;
 	}
 	q->for_devices = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);

@@ -13,6 +13,7 @@ room_sources = files(
   'pool_inventory.c',
   'relist.c',
   'schedule.c',
+  'storage_watch.c',
   'system_facts.c',
 )
 room_sources += vcs_tag(command: [meson.project_source_root() / 'scripts/source-commit', 'build:%H'],

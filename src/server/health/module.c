@@ -75,6 +75,8 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	srv_pools_set_locator(deps->pools, srv_inventory_ask, s);
 	r = srv_schedule_init(s) ?: srv_relist_init(s) ?: srv_disks_new(&s->deps, &s->disks);
 	if (r == 0)
+		r = srv_storage_watch_new(deps->host->cfg, deps->storage, &s->storage_watch);
+	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_LEADING, on_changed, s);
@@ -118,6 +120,7 @@ srv_health_free(struct srv_health *s)
 {
 	if (s == NULL)
 		return NULL;
+	(void)srv_storage_watch_free(s->storage_watch);
 	srv_client_certs_fini(&s->client_certs);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		vec_fini(&s->failed_pools[i].pools);

@@ -1,7 +1,7 @@
 /*
  * Lists the pools of this host's engines. Both engines keep a directory named by the pool's UUID
  * below the SCM mount. No dRPC gives that list: SmdPools knows only pools with NVMe space.
- * The same job finds failed file systems, of the mounts and of the system database.
+ * The same job examines the storage of the ranks and of the system database.
  */
 #include <dirent.h>
 #include <fcntl.h>
@@ -96,20 +96,30 @@ list_serviceless(const char *mount, bool is_embedded, Health__EnginePools *engin
 	}
 }
 
+static int
+check_database(const struct srv_pool_dirs *dirs)
+{
+	if (dirs->storage.is_database_replaced ||
+	    (access(dirs->raft_dir, F_OK) != 0 && errno == ENOENT))
+		return SRV_STORAGE_REPLACED;
+	return fs_check_failed(dirs->raft_dir);
+}
+
 static void
 list_mounts(void *arg)
 {
 	struct srv_pool_dirs *dirs = arg;
 
+	srv_state_find_in_memory(dirs->owner->deps.host->cfg, &dirs->memory);
+	srv_storage_watch_check(dirs->owner->storage_watch, &dirs->storage);
 	if (dirs->raft_dir != NULL)
-		dirs->raft_failure = fs_check_failed(dirs->raft_dir);
+		dirs->raft_failure = check_database(dirs);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
 		if (dirs->other_raft_dirs[i] != NULL && !fs_exists(dirs->other_raft_dirs[i]))
 			free(TAKE_PTR(dirs->other_raft_dirs[i]));
 		dirs->is_embedded[i] = har_embedded_is_marked(dirs->marks[i]);
 		if (dirs->mounts[i] == NULL)
 			continue;
-		dirs->failures[i] = fs_check_failed(dirs->mounts[i]);
 		if (!list_mount(dirs->mounts[i], &dirs->engines[i].uuids))
 			continue;
 		list_serviceless(dirs->mounts[i], dirs->is_embedded[i], &dirs->engines[i]);
@@ -123,6 +133,7 @@ on_listed(void *arg)
 	struct srv_pool_dirs *dirs = arg;
 
 	dirs->owner->pool_dirs = NULL;
+	dirs->owner->memory    = dirs->memory;
 	srv_local_take_pool_dirs(dirs->owner, dirs);
 }
 
@@ -177,13 +188,16 @@ srv_pool_dirs_list(struct srv_health *s)
 		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
 		const struct cfg_tier     *scm    = cfg_engine_scm(&s->deps.host->cfg->engines[i]);
 
-		dirs->marks[i] = har_embedded_mark_path(engine);
+		dirs->marks[i]                = har_embedded_mark_path(engine);
+		dirs->storage.engines[i].rank = har_instance_rank(engine);
 		if (i > 0 && scm != NULL && srv_db_is_replica(s->deps.database) &&
 		    srv_health_db(s) == NULL)
 			dirs->other_raft_dirs[i] = fs_join(scm->scm_mount, "control_raft");
 		/* With metadata on SSD, an engine recreates the directories while it starts. */
 		if (scm == NULL || har_instance_state(engine) != HAR_STATE_READY)
 			continue;
+		dirs->storage.engines[i].pid  = har_instance_pid(engine);
+		dirs->storage.engines[i].uuid = *har_instance_uuid(engine);
 		health__engine_pools__init(&dirs->engines[i]);
 		dirs->engines[i].rank = har_instance_rank(engine);
 		dirs->mounts[i]       = strdup(scm->scm_mount);

@@ -510,6 +510,45 @@ a_silent_host_may_have_a_ramdisk(void **state)
 }
 
 static void
+state_in_memory_is_a_warning_and_never_a_reason(void **state)
+{
+	Health__StateInMemory memory      = HEALTH__STATE_IN_MEMORY__INIT;
+	uint32_t              ranks[]     = {14, 15};
+	bool                  held[HOSTS] = {[7] = true};
+
+	memory.paths           = TEXT("scm_mount (/scm)");
+	memory.ranks           = ranks;
+	memory.n_ranks         = 2;
+	s.host_facts[7].memory = &memory;
+	assert_string_equal(problems(), "");
+	memory.host_persists = true;
+	assert_string_equal(problems(), "STORAGE_VOLATILE");
+	assert_string_equal(report.problems.v[0].ranks, "14-15");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_RESTART), "");
+	s.status.rd_fac = 0;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REDUNDANCY(u)");
+	health_report_fini(&report);
+	assert_int_equal(health_may_reboot(&s.facts, held, &report), 0);
+	assert_int_equal(report.problems.n, 1);
+	assert_non_null(strstr(report.problems.v[0].summary, memory.paths));
+}
+
+static void
+a_replica_without_lasting_backups_is_a_warning(void **state)
+{
+	s.host_facts[3].backup_gap = HEALTH__HOST_FACTS__BACKUP_GAP__NO_DIRECTORY;
+	assert_string_equal(problems(), "");
+	s.host_facts[0].backup_gap = HEALTH__HOST_FACTS__BACKUP_GAP__NO_DIRECTORY;
+	assert_string_equal(problems(), "BACKUP_MISSING");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+	s.host_facts[0].backup_gap = HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY;
+	assert_string_equal(problems(), "BACKUP_MISSING");
+	use_ramdisk(0);
+	assert_string_equal(problems(), "");
+}
+
+static void
 a_held_ramdisk_is_a_condition_of_a_stop(void **state)
 {
 	reserve(7, "14-15");
@@ -2129,6 +2168,8 @@ main(void)
 	    CASE(a_repeated_stop_passes),
 	    CASE(a_held_host_is_degraded_only_if_the_pool_tolerates_it),
 	    CASE(a_silent_host_may_have_a_ramdisk),
+	    CASE(state_in_memory_is_a_warning_and_never_a_reason),
+	    CASE(a_replica_without_lasting_backups_is_a_warning),
 	    CASE(a_held_ramdisk_is_a_condition_of_a_stop),
 	    CASE(a_stopped_ramdisk_is_a_condition_of_a_stop),
 	    CASE(a_drain_needs_its_server),
