@@ -3,9 +3,12 @@
 
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/cli_private.h"
+#include "common/fs.h"
 #include "common/pasted.h"
+#include "common/user_file.h"
 
 static const struct cli_app *program;
 static struct strbuf         repeated;
@@ -54,11 +57,25 @@ find_place(const char *command)
 	return 0;
 }
 
+/* Links stay, because their targets can be replaced. Only this process has its descriptors. */
+static char *
+lasting_path(const char *config)
+{
+	_cleanup_(freep) char *cwd = NULL;
+
+	if (user_file_descriptor(config, STDIN_FILENO) >= 0)
+		return str_eq(config, "-") ? NULL : realpath(config, NULL);
+	if (config[0] == '/')
+		return strdup(config);
+	cwd = get_current_dir_name();
+	return cwd != NULL ? fs_join(cwd, config) : NULL;
+}
+
 /* The path works in any directory. A pipe cannot be read again, and becomes a placeholder. */
 static void
 add_config(const char *config)
 {
-	_cleanup_(freep) char *path = str_eq(config, "-") ? NULL : realpath(config, NULL);
+	_cleanup_(freep) char *path = lasting_path(config);
 	struct stat            st;
 	bool is_file = path != NULL && stat(path, &st) == 0 && S_ISREG(st.st_mode);
 

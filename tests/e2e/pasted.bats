@@ -25,6 +25,21 @@ advised() { "$@" 2>&1 | sed -n 's/^    \(d[a-z_]* \)/\1/p' | head -n 1; }
 	await_ranks 2
 }
 
+@test "a path keeps its links, because their targets can be replaced" {
+	new_system 2
+	dmg system stop --ranks 1
+	cd "$H"
+	mkdir v1
+	cp conf/{control,server}.yml v1
+	ln -s v1 now
+	expected="dmg -o $H/now/control.yml system start --ranks 1"
+	[ "$(advised "$DMG" -o "$H/now/control.yml" system health)" = "$expected" ]
+	[ "$(advised "$DMG" -o now/control.yml system health)" = "$expected" ]
+	[ "$(DAOS_CONTROL_CONFIG=now/control.yml advised "$DMG" system health)" = "$expected" ]
+	[ "$(cd now && advised "$DMG" -o control.yml system health)" = "$expected" ]
+	[[ $(advised "$DMG" -o /dev/stdin system health <now/control.yml) == "dmg -o /"*"/v1/control.yml system start"* ]]
+}
+
 @test "errors and commands within sentences have -o and -i too" {
 	new_host
 	start_server --insecure --auto-format
