@@ -94,3 +94,103 @@ reboots_all() {
 @test "--degrade" {
 	reboots_all --degrade degraded
 }
+
+# add_host [LINE]: starts a fourth host, with that line in its configuration.
+add_host() {
+	# shellcheck disable=SC2034 # lib.bash reads it
+	N_HOSTS=4
+	on 4 write_host 1 "$REPLICAS"
+	[ -z "${1:-}" ] || on 4 config_line "$1"
+	on 4 config_line "control_addr: $NET.4"
+	on 4 config_line "fault_path: /host4"
+	on 4 start_server
+	on 4 wait_until 20 await_format
+}
+# serve_reboots STEP...: restarts the server of each of these requests.
+serve_reboots() {
+	for step in "$@"; do
+		wait_until 120 requested "$step"
+		on "$(last_host)" stop_server
+		on "$(last_host)" start_server
+	done
+}
+# retire HOST: an administrator excludes its rank.
+retire() { dmg system exclude --ranks "$(member "$1" rank)"; }
+
+@test "a retired rank beside a joined one is named, and not awaited" {
+	add_host
+	dmg storage format -l "$NET.4" --wait
+	old=$(member 4 rank)
+	on 4 stop_server
+	rm -r "$H/4/scm0" && mkdir "$H/4/scm0"
+	on 4 start_server
+	on 4 wait_until 20 await_format
+	dmg storage format -l "$NET.4" --wait
+	dmg system exclude --ranks "$old"
+	wait_until 30 dmg system health
+	run -0 "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
+	dry_run=$output
+	start_script --timeout 30
+	serve_reboots 1 2 3 4
+	script_ends 0
+	grep -x 'All hosts have rebooted' "$H/out"
+	[[ $dry_run == *"Rank $old of $NET.4 is adminexcluded, and stays so"* && $dry_run != *'Would not'* ]]
+	unreserved
+}
+
+@test "a host whose ranks are all excluded is named in the dry run and at the end" {
+	left_out="  $NET.3: an administrator has excluded all its ranks ($(member 3 rank))"
+	retire 3
+	wait_until 30 dmg system health --ignore RANK_ADMIN_EXCLUDED
+	run -0 "${SCRIPT[@]}" --dry-run --ignore RANK_ADMIN_EXCLUDED "${REQUEST[@]}"
+	[[ $output == *$'Would not reboot these hosts:\n'"$left_out"* ]]
+	start_script --ignore RANK_ADMIN_EXCLUDED
+	serve_reboots 1 2
+	script_ends 0
+	[ "$(sort "$H/requests" | xargs)" = "$NET.1 $NET.2" ]
+	[ "$(tail -n 1 "$H/out")" = "$left_out" ]
+	run -1 grep 'All hosts' "$H/out"
+}
+
+@test "a replica without a rank is named" {
+	REPLICAS=${REPLICAS/$NET.3/$NET.4} add_host 'engine_path: /bin/false'
+	dmg storage format -l "$NET.4"
+	dmg system replica add "$NET.4"
+	run "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
+	[[ $output == *"  $NET.4: it is a replica without a rank"* ]]
+}
+
+@test "the wait ends when an administrator excludes the last rank of the host" {
+	start_script --ignore RANK_ADMIN_EXCLUDED
+	wait_until 60 grep 'Waiting for the ranks' "$H/out"
+	first=$(last_host)
+	retire "$first"
+	serve_reboots 2 3
+	script_ends 0
+	[[ $(tail -n 1 "$H/out") == "  $NET.$first: an administrator has excluded all its ranks"* ]]
+	unreserved
+}
+
+@test "the wait ends when an engine fails at its start" {
+	start_script
+	wait_until 60 grep 'Waiting for the ranks' "$H/out"
+	host=$(last_host)
+	on "$host" stop_server
+	on "$host" config_line 'engine_path: /bin/false'
+	on "$host" start_server
+	wait_until 60 grep "of $NET.$host have failed at their start" "$H/out"
+	script_ends 1
+}
+
+@test "the target of a linked configuration may be replaced during the run" {
+	cd "$H"
+	mkdir v1
+	cp conf/control.yml v1
+	ln -s v1 now
+	REQUEST=(sh -c "cp -a v1 v2 && ln -sfn v2 now && rm -r v1 && echo {} >>requests")
+	start_script -o now/control.yml
+	serve_reboots 1
+	script_ends 1 # the command fails for the second host
+	grep '^\[2/3\] Rebooting' "$H/out"
+	[ "$(grep -cF -- " -o $H/now/control.yml " "$H/out")" = 2 ]
+}
