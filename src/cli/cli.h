@@ -74,6 +74,8 @@ struct cli_option {
 	/* CLI_CUSTOM: checks `value` and stores it at `target`; on failure puts the reason into
 	 * `why` and returns -EINVAL. */
 	int (*parse)(const char *value, void *target, struct strbuf *why);
+	/* CLI_CUSTOM: only `=` gives a value; without one, parse() gets NULL. */
+	bool value_is_optional;
 };
 #define CLI_OPTIONS_END                                                                            \
 	{                                                                                          \

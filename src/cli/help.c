@@ -96,8 +96,9 @@ name_option(const struct cli_option *o, struct strbuf *out)
 		strbuf_add(out, "    ");
 	cli_option_name(o, out);
 	if (o->type != CLI_BOOL) {
-		strbuf_add_char(out, '=');
+		strbuf_add(out, o->value_is_optional ? "[=" : "=");
 		cli_option_value(o, out);
+		strbuf_add(out, o->value_is_optional ? "]" : "");
 	}
 }
 

@@ -72,9 +72,9 @@ add_options(struct strbuf *out, const struct cli_option *options)
 		strbuf_add(out, ".TP\n.B ");
 		add_text(out, strbuf_str(&name));
 		if (o->type != CLI_BOOL) {
-			strbuf_add(out, " \\fI");
+			strbuf_add(out, o->value_is_optional ? "[=\\fI" : " \\fI");
 			cli_option_value(o, out);
-			strbuf_add(out, "\\fR");
+			strbuf_add(out, o->value_is_optional ? "\\fR]" : "\\fR");
 		}
 		strbuf_add(out, o->required ? " (required)\n" : "\n");
 		add_text(out, o->help ? o->help : "");

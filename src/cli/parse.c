@@ -184,6 +184,8 @@ take_option(struct parser *p, const struct cli_option *o, void *base, const char
 			return fail_option(p, o, "bool flag", " cannot have an argument");
 		return store_value(p, o, base, NULL);
 	}
+	if (value == NULL && o->value_is_optional)
+		return store_value(p, o, base, NULL);
 	if (value == NULL) {
 		if (!may_take || p->next == p->end)
 			return fail_option(p, o, "expected argument for flag", "");

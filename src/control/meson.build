@@ -60,6 +60,8 @@ room_sources = files(
   'pool_size_max.c',
   'pools.c',
   'ranks.c',
+  'rebuild_progress.c',
+  'rebuild_wait.c',
   'reintegration.c',
   'replicas.c',
   'retry.c',

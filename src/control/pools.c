@@ -7,6 +7,7 @@
 #include "common/foreign_phrases.h"
 #include "config/config.h"
 #include "control/control_private.h"
+#include "control/rebuild_wait.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
@@ -63,8 +64,8 @@ take_drain(const ProtobufCMessage *message, void *arg)
 }
 
 int
-daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
-		     struct daosctl_pool_results *ret, struct daosctl_error *e)
+ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
+		 struct daosctl_pool_results *ret, bool *ret_was_repeated, struct daosctl_error *e)
 {
 	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
 	Mgmt__SystemDrainReq                                   m = MGMT__SYSTEM_DRAIN_REQ__INIT;
@@ -93,9 +94,20 @@ daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *r
 			      e);
 	if (was_repeated && strstr(status.message ?: "", FOREIGN_NO_POOL_RANKS) != NULL)
 		r = 0; /* an earlier copy has left nothing to do */
-	if (r == 0)
-		*ret = resp;
-	return r;
+	if (r != 0)
+		return r;
+	*ret              = resp;
+	*ret_was_repeated = was_repeated;
+	return 0;
+}
+
+int
+daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
+		     struct daosctl_pool_results *ret, struct daosctl_error *e)
+{
+	bool was_repeated;
+
+	return ctl_system_drain(c, req, ret, &was_repeated, e);
 }
 
 /* ---- rebuild ---- */

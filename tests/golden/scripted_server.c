@@ -251,6 +251,8 @@ fail_call(struct rpc_call *c, const json_t *json)
 	} else if (json_object_get(json, "not_leader") != NULL) {
 		rpc_status_not_leader(&s, json_string_value(json_object_get(json, "not_leader")),
 				      list, n);
+		if (json_object_get(json, "leader_lost") != NULL)
+			s.cause = RPC_CAUSE_LEADER_LOST;
 	} else if (json_object_get(json, "pool_label") != NULL) {
 		rpc_status_pool_not_found(
 		    &s, NULL, json_string_value(json_object_get(json, "pool_label")), NULL);

@@ -19,6 +19,7 @@ void script_free(struct script *s);
  * JSON of fail, one of: {"code": 2, "message": "…"}, {"fault": 603, "description": "…"}, {"status":
  * -1005},
  * {"not_leader": "HINT", "replicas": […]}, {"not_replica": […]},
+ * the first of these with "leader_lost": true from a server that had begun the change,
  * {"pool_label": "NAME"} for a pool that there is not
  *
  * A text `*` of a wanted request stands for any.

@@ -188,6 +188,13 @@ static const struct cli_option start_options[] = {
 
 static const struct cli_option ranks_options[] = {RANKS_OPTION, RANK_HOSTS_OPTION, CLI_OPTIONS_END};
 
+static const struct cli_option drain_options[] = {
+    RANKS_OPTION,
+    RANK_HOSTS_OPTION,
+    REBUILD_WAIT_OPTION(struct dmg_system_args),
+    CLI_OPTIONS_END,
+};
+
 #define FLAG_OPTION(type_, letter_, name_, member_, help_)                                         \
 	{                                                                                          \
 		letter_, name_, CLI_BOOL, offsetof(type_, member_), .help = help_                  \
@@ -478,9 +485,9 @@ const struct cli_command dmg_commands[] = {
 	    ranks_options, struct dmg_system_args, dmg_system_exclude, NULL),
     COMMAND("system clear-exclude", NULL, "Let excluded ranks join again", ranks_options,
 	    struct dmg_system_args, dmg_system_clear_exclude, NULL),
-    COMMAND("system drain", NULL, "Move the data of all pools off some ranks", ranks_options,
+    COMMAND("system drain", NULL, "Move the data of all pools off some ranks", drain_options,
 	    struct dmg_system_args, dmg_system_drain, NULL),
-    COMMAND("system reintegrate", "reint", "Take ranks back into all pools", ranks_options,
+    COMMAND("system reintegrate", "reint", "Take ranks back into all pools", drain_options,
 	    struct dmg_system_args, dmg_system_reintegrate, NULL),
     {.path = "system erase",
      .help = "Erase the whole system (destroys all data)",

@@ -142,11 +142,19 @@ struct dmg_leader_args {
 	bool down;
 };
 
+/* --wait[=TIMEOUT] of the commands that start a rebuild */
+struct dmg_rebuild_wait {
+	bool     is_wanted;
+	uint64_t timeout_ms; /* 0: none */
+};
+
 /* query, stop and start, exclude */
 struct dmg_system_args {
 	const char *ranks, *rank_hosts;
 	uint32_t    states;
 	bool        verbose, not_ok, force, full, ignore_admin_excluded, wait;
+
+	struct dmg_rebuild_wait rebuild;
 };
 /* Refuses ranks and hosts together. */
 int                        dmg_check_filter(const struct dmg_system_args *a, struct cli_error *e);

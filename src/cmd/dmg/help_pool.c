@@ -40,7 +40,7 @@ const struct cli_page dmg_pool_help[] = {
 	 "The pool reserves space on the new ranks, and upstream's engine moves a share of "
 	 "the data there. With the embedded engine, only new containers use them. An excluded "
 	 "rank needs `dmg pool reintegrate` instead.",
-     .examples = "dmg pool extend tank --ranks 8-9"},
+     .examples = "dmg pool extend tank --ranks 8-9 --wait"},
     {.path        = "pool get-prop",
      .description = "Shows all properties, or the named ones. Their keys are in parentheses.",
      .examples    = "dmg pool get-prop tank\n"
@@ -109,13 +109,15 @@ const struct cli_page dmg_pool_help[] = {
 	 "engine makes their values available again.\n"
 	 "Run `dmg system health` first. If it reports POOL_RD_FAC_EXCEEDED or "
 	 "CONTAINERS_UNCHECKED, read docs/repair.md before you go on.",
-     .examples = "dmg pool reintegrate tank --ranks 2"},
+     .examples = "dmg pool reintegrate tank --ranks 2 --wait"},
     {.path = "pool drain",
      .description =
 	 "The pool moves the targets' data to its other targets in the background, and then "
 	 "stops using them. `dmg pool query` shows the progress. The embedded engine moves "
 	 "nothing, and refuses ranks that hold values.",
-     .examples = "dmg pool drain tank --ranks 2"},
+     .examples = "dmg pool drain tank --ranks 2\n"
+		 "# Wait up to two hours; the drain goes on after a timeout\n"
+		 "dmg pool drain tank --ranks 2 --wait=2h"},
     {.path = "pool exclude",
      .description =
 	 "The pool stops using the targets at once, and rebuilds their data from other "

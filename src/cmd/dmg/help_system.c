@@ -131,15 +131,15 @@ const struct cli_page dmg_system_help[] = {
 	 "copy is lost.\n"
 	 "Run `dmg system health` first. If it reports POOL_RD_FAC_EXCEEDED or "
 	 "CONTAINERS_UNCHECKED, read docs/repair.md before you go on.",
-     .examples = "dmg system reintegrate --ranks 2"},
+     .examples = "dmg system reintegrate --ranks 2 --wait"},
     {.path = "system drain",
      .description =
 	 "Give --ranks or --rank-hosts. Each pool moves the ranks' data to its other ranks in "
 	 "the background; `dmg pool query` shows the progress. The engines keep running. The "
 	 "embedded engine moves nothing, and refuses ranks that hold values.\n"
 	 "`dmg system maintenance enter --drain` and `dmg system remove` also check the space "
-	 "and the redundancy first, and wait for the end.",
-     .examples = "dmg system drain --rank-hosts node4"},
+	 "and the redundancy first.",
+     .examples = "dmg system drain --rank-hosts node4 --wait=2h"},
     {.path = "system exclude",
      .description =
 	 "Give --ranks or --rank-hosts. The ranks become AdminExcluded, and cannot join until "

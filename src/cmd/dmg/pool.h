@@ -31,6 +31,8 @@ struct dmg_pool_args {
 	struct dmg_id pool;
 	const char   *ranks, *targets;
 	bool          recursive, force;
+
+	struct dmg_rebuild_wait rebuild;
 };
 
 struct dmg_pool_query_args {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "pool.h"
+#include "pool_wait.h"
 
 #define POOL_WORD(type_)                                                                           \
 	{                                                                                          \
@@ -26,6 +27,7 @@
 		    .kind = "target list", .parse = dmg_parse_nonempty,                            \
 		    .help = "Targets of each rank, separated by commas; all when not given"        \
 	}
+#define POOL_WAIT REBUILD_WAIT_OPTION(struct dmg_pool_args)
 
 static const struct cli_word pool_word[] = {POOL_WORD(struct dmg_pool_args), {0}};
 
@@ -35,21 +37,24 @@ static const struct cli_option pool_destroy_options[] = {
     CLI_OPTIONS_END,
 };
 
-static const struct cli_option pool_extend_options[] = {POOL_RANKS, CLI_OPTIONS_END};
+static const struct cli_option pool_extend_options[] = {POOL_RANKS, POOL_WAIT, CLI_OPTIONS_END};
 
 static const struct cli_option pool_exclude_options[] = {
     POOL_RANKS,
     POOL_TARGETS,
+    POOL_WAIT,
     POOL_FLAG('f', "force", force,
 	"Exclude even beyond the engine's limit of failures, which can lose data"),
     CLI_OPTIONS_END,
 };
 
-static const struct cli_option pool_targets_options[] = {POOL_RANKS, POOL_TARGETS, CLI_OPTIONS_END};
+static const struct cli_option pool_targets_options[] = {POOL_RANKS, POOL_TARGETS, POOL_WAIT,
+							 CLI_OPTIONS_END};
 
 static const struct cli_option pool_reintegrate_options[] = {
     POOL_RANKS,
     POOL_TARGETS,
+    POOL_WAIT,
     POOL_FLAG('f', "force", force, "Accept that an emptied rank has lost its values (embedded engine)"),
     CLI_OPTIONS_END,
 };

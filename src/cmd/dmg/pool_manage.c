@@ -9,6 +9,7 @@
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "pool.h"
+#include "pool_wait.h"
 
 /* Puts the heading in the place of "COMMAND failed", or before the text. */
 static void
@@ -93,6 +94,31 @@ common_ranks(const char *asked, const char *of_pool)
 	return rank_set_text(&both);
 }
 
+static int
+await_extension(struct cli_call *call, const struct dmg_pool_args *a, uint32_t version_before,
+		struct cli_error *e)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	VEC(struct daosctl_pool_result) added          = {0};
+	int r                                          = rank_set_parse(&ranks, a->ranks, NULL);
+
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&ranks, &rank); rank++) {
+		struct daosctl_pool_result row = {.pool = a->pool.s, .rank = (uint32_t)rank};
+
+		r = vec_push(&added, row);
+	}
+	if (r == 0) {
+		const struct daosctl_pool_results changed = {.v = added.v, .n = added.n};
+
+		r = dmg_await_rebuild(call, &a->rebuild,
+				      (struct ctl_rebuild_wait){.changed        = &changed,
+								.version_before = version_before},
+				      e);
+	}
+	vec_fini(&added);
+	return r;
+}
+
 /* No engine names the ranks that a pool has already. For an excluded one, upstream's says DER_BUSY. */
 int
 dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
@@ -105,12 +131,14 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 	       .pool = a->pool.s, .health_only = true, .enabled_ranks = true, .no_self_heal = true};
 	struct daosctl_pool  before;
 	struct daosctl_error error;
+	uint32_t             version = 0;
 	int                  r;
 
 	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
 	if (daosctl_pool_query(c, &query, &before, &error) == 0) {
 		enabled  = common_ranks(a->ranks, before.enabled_ranks);
 		disabled = common_ranks(a->ranks, before.disabled_ranks);
+		version  = before.version;
 		daosctl_pool_fini(&before);
 	}
 	daosctl_set_timeout(c, 0);
@@ -121,6 +149,12 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 		cli_notice("still excluded from the pool: ranks %s; to bring them back, run: " CMD(
 			       "dmg pool reintegrate --ranks " OPT_ARG " " ARG),
 			   disabled, disabled, a->pool.s);
+	if (r == 0 && a->rebuild.is_wanted) {
+		int waited = await_extension(call, a, version, e);
+
+		if (waited != 0)
+			return waited;
+	}
 	return report(call, "Extend", "succeeded", "failed", r, &error, e);
 }
 
@@ -206,9 +240,12 @@ change_ranks(struct cli_call *call, const struct dmg_pool_args *a, enum daosctl_
 	struct targets              targets = {0};
 	struct daosctl_pool_results resp;
 	struct daosctl_error        error;
-	int                         r = read_targets(a->targets, &targets, e);
+	struct ctl_rebuild_wait     wait = {.changed     = &resp,
+					    .are_leaving = op != DAOSCTL_POOL_REINTEGRATE};
+	int                         r    = read_targets(a->targets, &targets, e);
 
 	if (r == 0) {
+		wait.version_before = dmg_version_before(call, &a->rebuild, a->pool.s);
 		r = daosctl_pool_ranks(dmg_control(call), op,
 				       &(struct daosctl_pool_ranks_req){.pool      = a->pool.s,
 									.ranks     = a->ranks,
@@ -219,12 +256,14 @@ change_ranks(struct cli_call *call, const struct dmg_pool_args *a, enum daosctl_
 		if (r != 0)
 			(void)dmg_error(e, r, &error);
 	}
-	vec_fini(&targets.list);
-	if (r != 0)
+	if (r != 0) {
+		vec_fini(&targets.list);
 		return r;
-	r = call->json ? 0 : dmg_print_pool_ranks(call, &resp, e);
-	if (r == 0)
-		r = dmg_pool_ranks_error(e, &resp);
+	}
+	wait.targets   = targets.list.v;
+	wait.n_targets = targets.list.n;
+	r = dmg_conclude_pool_ranks(call, &resp, dmg_await_rebuild(call, &a->rebuild, wait, e), e);
+	vec_fini(&targets.list);
 	cli_print_envelope(call, write_ranks, &resp, e);
 	daosctl_pool_results_fini(&resp);
 	return r;

@@ -8,6 +8,7 @@
 
 #include "common/foreign_phrases.h"
 #include "pool.h"
+#include "pool_wait.h"
 #include "control/reintegration.h"
 
 /* Ends a command whose request failed. */
@@ -57,16 +58,15 @@ write_drain(struct cli_json *j, const void *data)
 }
 
 static int
-show_drain(struct cli_call *call, const struct daosctl_pool_results *resp, struct cli_error *e)
+show_drain(struct cli_call *call, const struct daosctl_pool_results *resp, int waited,
+	   struct cli_error *e)
 {
-	int r = 0;
+	int r = waited;
 
-	if (resp->n == 0)
+	if (resp->n > 0)
+		r = dmg_conclude_pool_ranks(call, resp, waited, e);
+	else if (waited == 0)
 		cli_print(call, "No pool ranks processed\n");
-	else if (!call->json)
-		r = dmg_print_pool_ranks(call, resp, e);
-	if (r == 0)
-		r = dmg_pool_ranks_error(e, resp);
 	cli_print_envelope(call, write_drain, resp, e);
 	return r;
 }
@@ -77,21 +77,25 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	const char                 *what = reintegrate ? "system reintegrate" : "system drain";
 	struct daosctl_pool_results resp;
 	struct daosctl_error        error;
+	struct daosctl_rank_filter  filter = dmg_filter(a);
+	struct ctl_rebuild_wait     wait   = {.changed = &resp, .are_leaving = !reintegrate};
+	bool                        was_repeated;
 	int                         r = dmg_check_filter(a, e);
 
 	if (r == 0 && str_empty(a->ranks) && str_empty(a->rank_hosts))
 		r = cli_error_set(e, -EINVAL, "no ranks or hosts specified");
 	if (r == 0 && reintegrate)
-		r = dmg_confirm_reintegration(call, NULL, dmg_filter(a), e);
+		r = dmg_confirm_reintegration(call, NULL, filter, e);
 	if (r != 0)
 		return failed(e, r, NULL, what);
-	r = daosctl_system_drain(
+	r = ctl_system_drain(
 	    dmg_control(call),
-	    &(struct daosctl_system_drain_req){.filter = dmg_filter(a), .reintegrate = reintegrate},
-	    &resp, &error);
+	    &(struct daosctl_system_drain_req){.filter = filter, .reintegrate = reintegrate},
+	    &resp, &was_repeated, &error);
 	if (r != 0)
 		return failed(e, r, &error, what);
-	r = show_drain(call, &resp, e);
+	wait.unreported = was_repeated ? &filter : NULL;
+	r = show_drain(call, &resp, dmg_await_rebuild(call, &a->rebuild, wait, e), e);
 	daosctl_pool_results_fini(&resp);
 	return r == 0 ? 0 : failed(e, r, NULL, what);
 }

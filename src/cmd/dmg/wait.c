@@ -23,6 +23,7 @@ struct line {
 	bool        is_quiet;     /* no notice of the cause of a delay */
 	char        notice[1600]; /* the latest */
 	uint64_t    notice_ms;
+	char        activity[128];
 };
 
 static void
@@ -42,7 +43,8 @@ show_line(struct line *l, uint64_t elapsed_ms, const char *trouble)
 	_cleanup_(freep) char *named = trouble != NULL ? host_names_text(trouble) : NULL;
 
 	escape_addf(&text, "%s: %u s%s%s", l->what, (unsigned)(elapsed_ms / 1000),
-		    named != NULL ? ", " : "", named != NULL ? diag_make_plain(named) : "");
+		    named != NULL || l->activity[0] != '\0' ? ", " : "",
+		    named != NULL ? diag_make_plain(named) : l->activity);
 	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1)
 		width = size.ws_col - 1U;
 	(void)fprintf(stderr, "\r\033[K%.*s", (int)width, strbuf_str(&text));
@@ -88,6 +90,12 @@ void
 dmg_hide_delay_notices(void)
 {
 	line.is_quiet = true;
+}
+
+void
+dmg_show_activity(const char *text)
+{
+	(void)snprintf(line.activity, sizeof(line.activity), "%s", text);
 }
 
 void

@@ -12,3 +12,5 @@
 void dmg_show_progress(const struct cli_call *call);
 /* For a command that gives up soon, and whose error then names the cause with other advice. */
 void dmg_hide_delay_notices(void);
+/* Sets what that line says while nothing goes wrong. */
+void dmg_show_activity(const char *text);

@@ -1,0 +1,35 @@
+/* For dmg: waits until pools have moved the data of targets that were changed. */
+#pragma once
+
+#include <daos_control/pool.h>
+
+struct ctl_rebuild_wait {
+	/* The pools and ranks of the change. Those that have failed are left out. */
+	const struct daosctl_pool_results *changed;
+	/*
+	 * A request for all pools that was sent twice reports only what its last copy did. Then this is
+	 * its filter, and every pool is asked about those ranks. Otherwise NULL.
+	 */
+	const struct daosctl_rank_filter *unreported;
+	const uint32_t                   *targets; /* of each rank; none: all */
+	size_t                            n_targets;
+	bool                              are_leaving;    /* an exclusion or a drain */
+	uint32_t                          version_before; /* ctl_pool_map_version(); 0: not known */
+	uint64_t                          timeout_ms;     /* 0: none */
+	/* Gets a short description of the progress. May be NULL. */
+	void (*on_progress)(const char *text);
+};
+
+/* The version of a pool's map, or 0 if the pool does not answer at once. */
+uint32_t ctl_pool_map_version(struct daosctl *c, const char *pool);
+/*
+ * Waits for every pool, also after one has failed, and through outages of the pools and of the
+ * management service. -ETIMEDOUT, -EREMOTEIO or -ENOMEM.
+ */
+int ctl_rebuild_wait(struct daosctl *c, const struct ctl_rebuild_wait *req,
+		     struct daosctl_error *e);
+
+/* daosctl_system_drain(), which also says whether an earlier copy of the request may have acted. */
+int ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
+		     struct daosctl_pool_results *ret, bool *ret_was_repeated,
+		     struct daosctl_error *e);

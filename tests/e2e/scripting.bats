@@ -1,0 +1,42 @@
+#!/usr/bin/env bats
+# What scripts and shells get from dmg: see docs/scripting.md.
+bats_require_minimum_version 1.5.0
+load lib
+load pools
+
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+
+@test "--wait returns with the embedded engine, which moves no data" {
+	new_system 3
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0-1 tank
+	dmg pool extend tank --ranks 2 --wait=1m
+	for command in 'pool drain tank' 'pool reintegrate tank' 'pool exclude tank' 'system reintegrate' 'system drain'; do
+		# shellcheck disable=SC2086 # several words
+		dmg $command --ranks 2 --wait=1m
+	done
+}
+
+# target_is STATE VERSION REBUILD: what the scripted engine says about its pool from now on.
+target_is() {
+	answer PoolQueryTarget "{\"infos\": [{\"state\": \"$1\"}]}"
+	answer PoolQuery "{\"uuid\": \"$U1\", \"total_targets\": 1, \"total_engines\": 1, \"version\": $2,
+		\"rebuild\": {\"state\": \"$3\", \"objects\": 7}}"
+}
+
+@test "--wait shows its progress on a terminal, and outlasts a restart of the server" {
+	new_host
+	script_engine
+	start_server --auto-format
+	await_ranks 1
+	create "$U1" tank
+	target_is DRAIN 2 BUSY
+	script -qfec "$DMG -o $H/conf/control.yml pool drain tank --ranks 0 --wait=2m" "$H/out" </dev/null >/dev/null 3>&- &
+	job=$!
+	wait_until 30 grep -s 'pool drain: .* s, rebuilding, 7 objects moved' "$H/out"
+	stop_server
+	wait_until 30 grep 'refused the connection' "$H/out"
+	target_is DOWN_OUT 3 DONE
+	start_server
+	wait $job
+	grep '^tank 0 *OK' "$H/out"
+}
