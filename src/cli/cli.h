@@ -26,6 +26,8 @@ struct cli_error {
 	char   *resolution;  /* owned; complete line, NULL for none */
 	char   *advice;      /* owned; a list of common/advice.h, NULL for none */
 
+	const char *cause; /* static; a stable name for scripts, NULL for none */
+
 	/* Only for people; see common/diagnostic.h. */
 	char         *verdict; /* owned; shown in the place of `text`; NULL for none */
 	struct strbuf details; /* lines between the verdict and the fix */

@@ -344,6 +344,8 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 	cli_json_set_string(&j, "error", failed ? (e->text ? e->text : "out of memory") : NULL);
 	cli_json_set_i64(&j, "status",
 			 !failed ? 0 : (e->daos_status != 0 ? e->daos_status : -DER_MISC));
+	if (failed && e->cause != NULL)
+		cli_json_set_string(&j, "cause", e->cause);
 	if (failed && !str_empty(e->advice))
 		cli_json_set_actions(&j, "actions", e->advice);
 	cli_json_object_end(&j);

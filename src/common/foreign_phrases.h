@@ -4,6 +4,7 @@
  * the place of such a program, it sends the same phrase, so none of them may be reworded.
  *
  * The summaries in mutes of earlier releases stand beside their kinds, in health/finding_kinds.h.
+ * Our own phrases that give an error its cause for scripts are in error_cause.h.
  * No decision depends on any other wording: use a fault code, a field or an errno instead.
  */
 #pragma once
@@ -14,8 +15,9 @@
 #define FOREIGN_UNINITIALIZED    "system is uninitialized (storage format required?)"
 #define FOREIGN_EMPTY_GROUP      "empty group map (all ranks excluded?)"
 
-/* The same file: the text of a pool that is not found, which the library passes on without a code. */
+/* The same file: the texts of a pool that is not found, which the library passes on without a code. */
 #define FOREIGN_NO_SUCH_LABEL "unable to find pool service with label "
+#define FOREIGN_NO_SUCH_UUID  "unable to find pool service with uuid "
 
 /* The same file: the refusal of a join, which a host keeps only as text. */
 #define FOREIGN_ADMIN_EXCLUDED "has been administratively excluded"

@@ -10,6 +10,7 @@ room_sources = files(
   'diagnostic_plain.c',
   'engine_faults.c',
   'engine_program.c',
+  'error_cause.c',
   'escape.c',
   'event_ids.c',
   'fault.c',

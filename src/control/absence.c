@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "common/error_cause.h"
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
@@ -31,8 +32,8 @@ add_servers(const struct hostset *hosts, const struct rank_set *ranks, struct st
 	_cleanup_(freep) char *ranks_text = rank_set_text(ranks);
 
 	if (hosts_text != NULL && ranks_text != NULL && !rank_set_empty(ranks))
-		strbuf_addf(out, "daos_server on %.150s (%s %.80s) does not answer", hosts_text,
-			    rank_set_count(ranks) == 1 ? "rank" : "ranks", ranks_text);
+		strbuf_addf(out, "daos_server on %.150s (%s %.80s" CAUSE_TEXT_SERVER_ABSENT,
+			    hosts_text, rank_set_count(ranks) == 1 ? "rank" : "ranks", ranks_text);
 }
 
 static void
@@ -42,8 +43,9 @@ add_ranks(const struct rank_set *ranks, struct strbuf *out)
 	bool                   one  = rank_set_count(ranks) == 1;
 
 	if (text != NULL && !rank_set_empty(ranks))
-		strbuf_addf(out, "%s%s %.80s %s not run", out->len > 0 ? ", and " : "",
-			    one ? "rank" : "ranks", text, one ? "does" : "do");
+		strbuf_addf(out, "%s%s %.80s %s", out->len > 0 ? ", and " : "",
+			    one ? "rank" : "ranks", text,
+			    one ? CAUSE_TEXT_RANK_ABSENT : CAUSE_TEXT_RANKS_ABSENT);
 }
 
 static const char *

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "common/advice.h"
+#include "common/error_cause.h"
 #include "common/marks.h"
 #include "common/str.h"
 
@@ -85,9 +86,8 @@ explain_engines(const struct ctl_survey *s, enum ctl_need need, struct strbuf *t
 	if (first == NULL)
 		return CTL_OUTLOOK_HEALTHY;
 	strbuf_addf(text, "%s: %s: %s",
-		    need == CTL_NEED_MEMBER
-			? "no engine has joined the system"
-			: "no replica of the management service has a running engine",
+		    need == CTL_NEED_MEMBER ? "no engine has joined the system"
+					    : CAUSE_TEXT_NO_ENGINE,
 		    first->host, first->engine_cause);
 	return CTL_OUTLOOK_PERMANENT;
 }
@@ -104,8 +104,8 @@ explain_no_quorum(const struct tally *t, size_t n, struct strbuf *text)
 	size_t answers = n - t->count[CTL_DB_UNREACHABLE];
 	size_t lacking = count_without_database(t);
 
-	strbuf_addf(text, "the management service has no quorum: %zu of %zu replicas %s", answers,
-		    n, answers == 1 ? "answers" : "answer");
+	strbuf_addf(text, "the " CAUSE_TEXT_NO_QUORUM ": %zu of %zu replicas %s", answers, n,
+		    answers == 1 ? "answers" : "answer");
 	if (lacking > 0)
 		strbuf_addf(text, ", %zu of them without a usable database", lacking);
 	strbuf_addf(text, ", and a majority of %zu is needed", n / 2 + 1);
@@ -156,7 +156,7 @@ explain_no_leader(const struct tally *t, size_t n, struct strbuf *text)
 		strbuf_add(text, "the management service is starting");
 	} else if (usable >= majority) {
 		strbuf_addf(text,
-			    "the management service has no leader: waiting for an election among "
+			    "the " CAUSE_TEXT_NO_LEADER ": waiting for an election among "
 			    "%zu of %zu replicas",
 			    usable, n);
 	} else {

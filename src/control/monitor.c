@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/error_cause.h"
 #include "common/foreign_phrases.h"
 #include "rpc/policy.h"
 
@@ -201,7 +202,7 @@ ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_error *e
 	if (!found && m->absence.text[0] == '\0')
 		return;
 	/* Scripts look for the beginning. */
-	(void)fault_set(&f, FAULT_CLIENT_RPC_TIMEOUT, "control.%sReq request timed out: %s",
+	(void)fault_set(&f, FAULT_CLIENT_RPC_TIMEOUT, "control.%s" CAUSE_TEXT_TIMED_OUT "%s",
 			m->method, found ? m->diagnosis.text : m->absence.text);
 	fault_resolve(&f, "find the cause: " CMD("dmg system health") "; then repeat the command");
 	ctl_error_from_fault(e, &f);

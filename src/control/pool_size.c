@@ -7,6 +7,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/error_cause.h"
 #include "common/size.h"
 #include "common/str.h"
 
@@ -382,7 +383,7 @@ pool_size_request_resolve(struct pool_size_request *r, uint64_t max_scm_bytes,
 	scm = (uint64_t)((double)max_scm_bytes * share);
 	if (scm == 0)
 		return fault_plain(f, -ENOSPC,
-				   "Not enough SCM storage available with ratio %d%%: SCM storage "
+				   CAUSE_TEXT_NO_SCM " with ratio %d%%: SCM storage "
 				   "capacity or ratio should be increased",
 				   (int)(share * 100));
 	r->tier_bytes[0] = scm;

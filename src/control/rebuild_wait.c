@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/error_cause.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "control/control_private.h"
@@ -116,8 +117,8 @@ add_unreported(struct wait *w, struct daosctl_error *e)
 {
 	const struct daosctl_system_query_req query = {.filter = *w->req->unreported};
 	struct daosctl_system_query_resp      resp;
-	int r = daosctl_pool_list(w->c, false, &w->all_pools, e)
-		    ?: daosctl_system_query(w->c, &query, &resp, e);
+	int                                   r = daosctl_pool_list(w->c, false, &w->all_pools, e)
+						      ?: daosctl_system_query(w->c, &query, &resp, e);
 
 	if (r != 0)
 		return r;
@@ -342,15 +343,14 @@ fail_rebuild(struct wait *w, struct pool *p, enum ctl_rebuild_verdict verdict)
 	char         status[160];
 
 	if (verdict == CTL_REBUILD_STOPPED) {
-		(void)fault_plain(&f, -ECANCELED, "pool %s rebuild stopped before completing",
-				  p->name);
+		(void)fault_plain(&f, -ECANCELED, "pool %s" CAUSE_TEXT_REBUILD_STOPPED, p->name);
 	} else if (verdict == CTL_REBUILD_FAILED) {
-		(void)fault_plain(&f, -EIO, "pool %s rebuild failed: %s", p->name,
+		(void)fault_plain(&f, -EIO, "pool %s" CAUSE_TEXT_REBUILD_FAILED "%s", p->name,
 				  der_format(p->progress.last_failure, status, sizeof(status)));
 	} else {
-		(void)fault_plain(&f, -EIO, "pool %s rebuild failed: targets of rank %u are %s",
-				  p->name, p->astray_rank,
-				  w->req->are_leaving ? "still in use" : "not in use");
+		(void)fault_plain(
+		    &f, -EIO, "pool %s" CAUSE_TEXT_REBUILD_FAILED "targets of rank %u are %s",
+		    p->name, p->astray_rank, w->req->are_leaving ? "still in use" : "not in use");
 	}
 	ctl_error_from_fault(&w->error, &f);
 	if (verdict == CTL_REBUILD_FAILED)
@@ -442,8 +442,8 @@ poll_pool(struct wait *w, struct pool *p)
 static bool
 report_progress(struct wait *w)
 {
-	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
-	size_t                               n_left  = 0, n_moving = 0;
+	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
+	size_t                               n_left = 0, n_moving = 0;
 	uint64_t                             objects = 0;
 
 	vec_foreach (&w->pools, p) {
@@ -489,8 +489,9 @@ conclude(struct wait *w, struct daosctl_error *e)
 	vec_foreach (&w->pools, p) {
 		if (p->has_ended)
 			continue;
-		(void)ctl_error_set(&w->error, 0, "pool %s rebuild did not complete within %s",
-				    p->name, ctl_duration(w->req->timeout_ms, limit, sizeof(limit)));
+		(void)ctl_error_set(&w->error, 0, "pool %s" CAUSE_TEXT_REBUILD_TIMEOUT "%s",
+				    p->name,
+				    ctl_duration(w->req->timeout_ms, limit, sizeof(limit)));
 		(void)marks_snprintf(w->error.resolution, sizeof(w->error.resolution),
 				     "the change stays in effect; watch the rebuild: " CMD(
 					 "dmg pool query --health-only " ARG),

@@ -40,3 +40,43 @@ target_is() {
 	wait $job
 	grep '^tank 0 *OK' "$H/out"
 }
+
+# cause_is CAUSE ARGUMENT...
+cause_is() {
+	run -1 --separate-stderr dmg_json "${@:2}"
+	echo "$output"
+	[ "$(jq -r .cause <<<"$output")" = "$1" ]
+}
+
+@test "errors about pools have a cause" {
+	new_system 2
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 tank
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 1 other
+	cause_is no-such-pool pool query tonk
+	cause_is no-such-pool pool destroy "$U1"
+	cause_is no-such-pool pool drain tonk --ranks 0-1
+	cause_is no-such-pool pool acknowledge tonk
+	cause_is label-in-use pool create --scm-size 32M tank
+	cause_is label-in-use pool set-prop other label:tank
+	cause_is no-space pool create --scm-size 100TB huge
+	cause_is null pool create --scm-size 32M --ranks 7 elsewhere
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/agent.yml"
+	"$BIN/daos_kv" -o "$H/conf/agent.yml" cont create tank box
+	cause_is pool-not-empty pool destroy tank
+	cause_is not-permitted -o "$H/conf/agent.yml" pool destroy tank
+	cause_is not-permitted -o "$H/conf/agent.yml" storage scan
+	dmg system stop --ranks 1
+	cause_is pool-waiting-for-host pool query other
+	dmg_json pool query tank | jq -e 'has("cause") | not'
+}
+
+has_no_leader() { [[ $(dmg system health) == *MS_NO_QUORUM* ]]; }
+
+@test "a lost quorum has a cause" {
+	new_hosts_system 3
+	on 2 stop_server
+	on 3 stop_server
+	wait_until 30 has_no_leader
+	cause_is no-quorum system maintenance enter "$NET.1"
+	cause_is no-quorum system rolling-restart
+}

@@ -4,6 +4,7 @@
 #include <daos_control/advice.h>
 #include <string.h>
 
+#include "causes.h"
 #include "cli/table.h"
 #include "common/advice.h"
 #include "common/hostlist.h"
@@ -196,5 +197,6 @@ dmg_host_errors(struct cli_error *e, const struct daosctl_host_errors *errors)
 	dmg_add_count(&text, errors->n_hosts, "host");
 	(void)cli_error_set(e, -EREMOTEIO, "%s had errors", strbuf_str(&text));
 	e->advice = advice_of_hosts(errors);
+	e->cause  = dmg_cause_of_hosts(errors);
 	return -EREMOTEIO;
 }

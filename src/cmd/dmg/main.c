@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "causes.h"
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "common/open_files.h"
@@ -53,6 +54,7 @@ dmg_error(struct cli_error *e, int r, const struct daosctl_error *from)
 {
 	(void)cli_error_set(e, r, "%s", from->text);
 	e->daos_status = from->daos_status;
+	e->cause       = dmg_cause(from->text);
 	if (from->resolution[0] != '\0')
 		e->resolution = strdup(from->resolution);
 	e->advice = strdup(daosctl_error_advice(from));
@@ -191,6 +193,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 		r = set_up_log(call, e);
 	if (r != 0 || (traits != NULL && traits->local))
 		return r;
+	dmg_causes_start(call->command);
 	r = dmg_choose_config(call);
 	if (r != 0)
 		return r;

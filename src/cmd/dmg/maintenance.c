@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "causes.h"
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/time_parse.h"
@@ -134,6 +135,8 @@ refused(const struct cli_call *call, const struct daosctl_error *error,
 
 	(void)failed(call, -EBUSY, error, e);
 	cli_error_reword(e, "%s", error->text);
+	for (size_t i = 0; e->cause == NULL && i < reasons->n_problems; i++)
+		e->cause = dmg_cause(reasons->problems[i].summary);
 	details = cli_error_details(e);
 	dmg_add_problems(&details, reasons, true, false);
 	return -EBUSY;

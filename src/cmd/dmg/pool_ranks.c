@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "causes.h"
 #include "cli/table.h"
 #include "common/ranks.h"
 #include "common/vec.h"
@@ -113,5 +114,9 @@ dmg_pool_ranks_error(struct cli_error *e, const struct daosctl_pool_results *r)
 			    rank_set_count(&set) == 1 ? "" : "s", ranks == NULL ? "?" : ranks,
 			    r->v[i].pool);
 	}
-	return text.len == 0 ? 0 : cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	if (text.len == 0)
+		return 0;
+	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	e->cause = dmg_cause_of_pools(r);
+	return -EREMOTEIO;
 }

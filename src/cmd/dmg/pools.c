@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "causes.h"
 #include "common/foreign_phrases.h"
 #include "pool.h"
 #include "pool_wait.h"
@@ -207,6 +208,7 @@ rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_res
 	if (text.len == 0)
 		return 0;
 	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	e->cause = dmg_cause_of_pools(r);
 	group_rebuild_errors(e, op, r, skip_idle);
 	return -EREMOTEIO;
 }
@@ -318,7 +320,11 @@ cleanup_error(struct cli_error *e, const struct daosctl_pool_results *r)
 	for (size_t i = 0; i < r->n; i++)
 		if (r->v[i].errored)
 			strbuf_addf(&text, "%s%s", n++ > 0 ? ", " : "", r->v[i].msg);
-	return n == 0 ? 0 : cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	if (n == 0)
+		return 0;
+	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	e->cause = dmg_cause_of_pools(r);
+	return -EREMOTEIO;
 }
 
 /* A list, an address or a name with a port would match no handle. */

@@ -1,6 +1,8 @@
 /* Words the refusals. The rules are those of system/reservation.h. */
 #include "server/pools/pool_guard.h"
 
+#include "common/error_cause.h"
+
 /* ---- the end of a drain by dmg 0.3.0 ---- */
 
 int
@@ -50,12 +52,12 @@ refuse(const Admin__Reservation *msg, uint32_t rank, struct fault *f)
 	if (reservation_is_step(msg))
 		return fault_plain(
 		    f, -EINVAL,
-		    "rank %u is being restarted, so the pool cannot be destroyed: " MARK_FIX
+		    "rank %u is being restarted" CAUSE_TEXT_HELD ": " MARK_FIX
 		    "let " CMD_NAME("dmg system rolling-restart") " finish first",
 		    rank);
 	return fault_plain(
 	    f, -EINVAL,
-	    "rank %u is in maintenance, so the pool cannot be destroyed: " MARK_FIX
+	    "rank %u is in maintenance" CAUSE_TEXT_HELD ": " MARK_FIX
 	    "first end the maintenance: " CMD("dmg system maintenance exit " HOST_ARG),
 	    rank, msg->name);
 }

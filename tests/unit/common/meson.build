@@ -4,6 +4,7 @@ unit_tests = [
   'advice',
   'crc',
   'diagnostic',
+  'error_cause',
   'escape',
   'fault',
   'fault_codes',
