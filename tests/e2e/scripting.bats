@@ -80,3 +80,26 @@ has_no_leader() { [[ $(dmg system health) == *MS_NO_QUORUM* ]]; }
 	cause_is no-quorum system maintenance enter "$NET.1"
 	cause_is no-quorum system rolling-restart
 }
+
+@test "pool create names the hosts that a maintenance makes it leave out" {
+	new_hosts_system 3
+	run -0 --separate-stderr dmg pool create --scm-size 32M before
+	# shellcheck disable=SC2154 # run sets it
+	[[ $stderr != *maintenance* ]]
+	dmg pool destroy before
+	rank=$(dmg_json system query --rank-hosts "$NET.3:$PORT" | jq '.response.members[0].rank')
+	dmg system maintenance enter "$NET.3"
+	run -0 --separate-stderr dmg_json pool create --scm-size 32M tank
+	echo "$stderr"
+	[[ $stderr == *"left out of the pool: $NET.3:$PORT (ranks $rank)"* && $stderr != *rd_fac* ]]
+	extend=${stderr##*run: }
+	for ranks in --nranks=1 --ranks=$(((rank + 1) % 3)); do
+		run -0 dmg pool create --size 64M "$ranks" "pool${ranks//[-=]/}"
+		[[ $output != *maintenance* ]]
+	done
+	run -1 dmg pool create --scm-size 32M -P rd_fac:2 wide
+	[[ $output == *"not available for the pool: $NET.3:$PORT"* ]]
+	dmg system maintenance exit "$NET.3"
+	eval "$extend"
+	dmg_json pool query tank | jq -e '.response.total_engines == 3'
+}

@@ -27,7 +27,7 @@ const struct cli_page dmg_pool_help[] = {
 	 "Give the size in one of three ways: in total with --size, for each rank with "
 	 "--scm-size and --nvme-size, or with --meta-size and --data-size if the engines keep "
 	 "their metadata on SSDs. By default the pool spans all available ranks, and belongs "
-	 "to you.\n"
+	 "to you. A notice names the hosts that are left out because of a maintenance.\n"
 	 "The property rd_fac is the number of failed hosts that the pool's containers "
 	 "tolerate by default. It needs at least one host more than that. The embedded engine "
 	 "always keeps one copy.",
@@ -63,7 +63,8 @@ const struct cli_page dmg_pool_help[] = {
 	 "The pool and all data in it are lost for good, and the command does not ask. It "
 	 "refuses a pool that has containers unless you give --recursive, and one with "
 	 "connected clients unless you give --force. With both, it also takes the UUID of a pool "
-	 "that `dmg system health` reports as POOL_UNLISTED.",
+	 "that `dmg system health` reports as POOL_UNLISTED.\n"
+	 "With upstream's engine, it is refused while a hold keeps one of the pool's ranks down.",
      .examples = "# Destroy a pool only if it has no containers\n"
 		 "dmg pool destroy scratch"},
 

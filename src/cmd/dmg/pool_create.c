@@ -8,6 +8,7 @@
 #include "common/acl.h"
 #include "common/pool_prop.h"
 #include "pool.h"
+#include "pool_left_out.h"
 
 /* ---- options ---- */
 
@@ -206,6 +207,15 @@ parse_properties(const struct dmg_texts *properties, struct pool_settings *s)
 		(void)pool_settings_add(s, properties->v[i], NULL);
 }
 
+static bool
+has_property(const struct dmg_texts *properties, const char *name)
+{
+	_cleanup_(pool_settings_fini) struct pool_settings s = {0};
+
+	parse_properties(properties, &s);
+	return pool_settings_find(&s, name) != NULL;
+}
+
 #define SVC_RF_MAX 4
 
 /* Both engines store --nsvc as svc_rf, rounded down, and then apply the given properties. */
@@ -237,28 +247,23 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 	int r = daosctl_pool_create(dmg_control(call), req, &created, &error);
 	/* Only the answer tells whether the system uses MD-on-SSD, where a low ratio is usual. */
 	const char *notice = pool_size_notice(size, r == 0 && created.md_on_ssd);
+	bool        has_rd_fac = has_property(&a->properties, "rd_fac");
 
 	if (r == 0)
 		announce(call, size, true);
 	if (notice != NULL && (r == 0 || !cli_errors_on_terminal()))
 		cli_print_notice(notice);
-	if (r != 0)
-		return dmg_error(e, r, &error);
+	if (r != 0) {
+		(void)dmg_error(e, r, &error);
+		dmg_explain_left_out(call, req, &error, has_rd_fac, e);
+		return r;
+	}
 	warn_of_unused_nsvc(a);
+	dmg_note_left_out(call, req, &created, has_rd_fac);
 	r = call->json ? 0 : print_pool(call, &created, e);
 	cli_print_envelope(call, write_pool, &created, NULL);
 	daosctl_pool_created_fini(&created);
 	return r;
-}
-
-/* Whether a label is among the properties that were given. */
-static bool
-has_label(const struct dmg_texts *properties)
-{
-	_cleanup_(pool_settings_fini) struct pool_settings s = {0};
-
-	parse_properties(properties, &s);
-	return pool_settings_find(&s, POOL_PROP_LABEL) != NULL;
 }
 
 /* `label` is `label:NAME`. An empty name is none: the service tells whether it wants one. */
@@ -268,7 +273,7 @@ add_label(struct dmg_texts *properties, const char *label, struct cli_error *e)
 	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
 	int                                  r;
 
-	if (has_label(properties))
+	if (has_property(properties, POOL_PROP_LABEL))
 		return cli_error_set(e, -EINVAL,
 				     "can't set label property: the label \"%s\" is given already",
 				     strchr(label, ':') + 1);

@@ -2,6 +2,7 @@
 #include "server/pools/pool_guard.h"
 
 #include "common/error_cause.h"
+#include "common/timestamp.h"
 
 /* ---- the end of a drain by dmg 0.3.0 ---- */
 
@@ -49,17 +50,23 @@ srv_returns_fini(struct srv_returns *returns)
 static int
 refuse(const Admin__Reservation *msg, uint32_t rank, struct fault *f)
 {
+	char end[TIMESTAMP_SIZE] = "";
+
 	if (reservation_is_step(msg))
 		return fault_plain(
 		    f, -EINVAL,
 		    "rank %u is being restarted" CAUSE_TEXT_HELD ": " MARK_FIX
-		    "let " CMD_NAME("dmg system rolling-restart") " finish first",
+		    "try again when " CMD_NAME("dmg system rolling-restart") " has finished",
 		    rank);
-	return fault_plain(
-	    f, -EINVAL,
-	    "rank %u is in maintenance" CAUSE_TEXT_HELD ": " MARK_FIX
-	    "first end the maintenance: " CMD("dmg system maintenance exit " HOST_ARG),
-	    rank, msg->name);
+	if (msg->end_ms != 0)
+		timestamp_utc(msg->end_ms / 1000 * 1000000000, end);
+	return fault_plain(f, -EINVAL,
+			   "rank %u is in maintenance" CAUSE_TEXT_HELD ": " MARK_FIX
+			   "try again when the maintenance of %s has ended%s%s. " MARK_OR
+			   "If the work on that host is done, end it now: " CMD(
+			       "dmg system maintenance exit " HOST_ARG),
+			   rank, msg->name, end[0] != '\0' ? "; it is planned until " : "", end,
+			   msg->name);
 }
 
 int

@@ -82,6 +82,7 @@ reserve(Admin__Reservation__Kind kind, Admin__Reservation__Phase phase, bool deg
 	msg.kind    = kind;
 	msg.phase   = phase;
 	msg.degrade = degrade;
+	msg.end_ms  = 1800000000500;
 	text        = sys_attr_from_message(&msg.base);
 	set_attr(SYS_ATTR_RESERVATION HOST, text);
 }
@@ -158,6 +159,9 @@ a_pool_with_a_held_rank_that_is_down_is_not_destroyed(void **state)
 	await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL));
 	assert_int_equal(srv_guard_destruction(x.db, &with, &f), -EINVAL);
 	assert_non_null(strstr(f.description, "dmg system maintenance exit " HOST));
+	assert_non_null(strstr(f.description,
+			       "try again when the maintenance of " HOST
+			       " has ended; it is planned until 2027-01-15T08:00:00Z."));
 	assert_int_equal(srv_guard_destruction(x.db, &without, NULL), 0);
 	set_attr(SYS_ATTR_POOL_POLICY POOL, "0803"); /* it was extended to the rank */
 	assert_int_equal(srv_guard_destruction(x.db, &without, NULL), -EINVAL);
