@@ -59,6 +59,19 @@ enum cli_type {
 	CLI_CUSTOM, /* parse() stores it */
 };
 
+/* One request for the values that may stand where the last word of a command line ends. */
+struct cli_completion {
+	const void    *globals; /* the flags and texts among the global options so far */
+	const char    *word;    /* as far as it is typed */
+	const char    *item;    /* its end that is completed: the value, or the last item of a list */
+	struct strbuf *out;
+};
+typedef void (*cli_complete_fn)(struct cli_completion *c);
+/* For a list: completes only what follows the last comma. */
+void cli_complete_list(struct cli_completion *c);
+/* Offers value and suffix if they begin with the item. */
+void cli_offer(struct cli_completion *c, const char *value, const char *suffix);
+
 struct cli_option {
 	char          short_name; /* 0: none */
 	const char   *long_name;  /* NULL: none; both empty end a table */
@@ -78,6 +91,7 @@ struct cli_option {
 	int (*parse)(const char *value, void *target, struct strbuf *why);
 	/* CLI_CUSTOM: only `=` gives a value; without one, parse() gets NULL. */
 	bool value_is_optional;
+	cli_complete_fn complete; /* NULL: the choices, if any */
 };
 #define CLI_OPTIONS_END                                                                            \
 	{                                                                                          \
@@ -98,6 +112,7 @@ struct cli_word {
 	 */
 	int (*parse)(const char *value, void *target, struct strbuf *why);
 	const char *value_name; /* in help, such as POOL; NULL: `name` */
+	cli_complete_fn complete; /* may be NULL */
 };
 
 struct cli_words {
@@ -196,8 +211,8 @@ int cli_refuse_extra(const struct cli_call *call, struct cli_error *e);
 int cli_main(const struct cli_app *app, int argc, char *const *argv);
 
 /*
- * What may stand in place of the last word of argv, one a line: commands, or long options behind a
- * `-`. cli_main() prints that when the environment has GO_FLAGS_COMPLETION, the name that
+ * What may stand in place of the last word of argv, one a line: commands, values, or long options
+ * behind a `-`. cli_main() prints that when the environment has GO_FLAGS_COMPLETION, the name that
  * completion scripts of DAOS set.
  */
 void cli_complete(const struct cli_app *app, int argc, char *const *argv, struct strbuf *out);

@@ -36,6 +36,9 @@ const struct cli_command **cli_command_children(const struct cli_app     *app,
 						const struct cli_command *parent, size_t *ret_n);
 /* Options end with a row that has no name. */
 bool cli_option_is_end(const struct cli_option *o);
+/* By the first len bytes of long_name, or by short_name if that is NULL. NULL if there is none. */
+const struct cli_option *cli_option_find(const struct cli_option *options, char short_name,
+					 const char *long_name, size_t len);
 /* "-o, --config-path" */
 void cli_option_name(const struct cli_option *o, struct strbuf *out);
 /* What stands for the option's value in help: "FILE", "on|off". */

@@ -49,8 +49,9 @@ fail_option(struct parser *p, const struct cli_option *o, const char *before, co
 	return cli_error_set(p->e, -EINVAL, "%s `%s'%s", before, strbuf_str(&name), after);
 }
 
-static const struct cli_option *
-find_in(const struct cli_option *options, char short_name, const char *long_name, size_t len)
+const struct cli_option *
+cli_option_find(const struct cli_option *options, char short_name, const char *long_name,
+		size_t len)
 {
 	for (const struct cli_option *o = options; o != NULL && !cli_option_is_end(o); o++) {
 		if (long_name == NULL && o->short_name == short_name)
@@ -69,14 +70,14 @@ find_option(struct parser *p, char short_name, const char *long_name, size_t len
 	const struct cli_option *o;
 
 	for (size_t i = p->path.n; i-- > 0;) {
-		o = find_in(p->path.v[i]->options, short_name, long_name, len);
+		o = cli_option_find(p->path.v[i]->options, short_name, long_name, len);
 		if (o != NULL) {
 			*ret_struct = p->args;
 			return o;
 		}
 	}
 	*ret_struct = p->call->globals;
-	o           = find_in(p->app->globals, short_name, long_name, len);
+	o           = cli_option_find(p->app->globals, short_name, long_name, len);
 	if (o == NULL &&
 	    (long_name ? len == 4 && memcmp(long_name, "help", 4) == 0 : short_name == 'h'))
 		o = &help_option;

@@ -25,6 +25,7 @@ room_sources = files(
   'health_collect.c',
   'health_fallback.c',
   'health_hostlist.c',
+  'health_ids.c',
   'health_report.c',
   'host_state.c',
   'hostlist_names.c',

@@ -44,8 +44,7 @@ target_is() {
 # cause_is CAUSE ARGUMENT...
 cause_is() {
 	run -1 --separate-stderr dmg_json "${@:2}"
-	echo "$output"
-	[ "$(jq -r .cause <<<"$output")" = "$1" ]
+	jq -e --arg cause "$1" 'debug | (.cause | tostring) == $cause' <<<"${lines[*]}"
 }
 
 @test "errors about pools have a cause" {
@@ -70,7 +69,7 @@ cause_is() {
 	dmg_json pool query tank | jq -e 'has("cause") | not'
 }
 
-has_no_leader() { [[ $(dmg system health) == *MS_NO_QUORUM* ]]; }
+has_no_leader() { [ -z "$(leader)" ]; }
 
 @test "a lost quorum has a cause" {
 	new_hosts_system 3
@@ -102,4 +101,47 @@ has_no_leader() { [[ $(dmg system health) == *MS_NO_QUORUM* ]]; }
 	dmg system maintenance exit "$NET.3"
 	eval "$extend"
 	dmg_json pool query tank | jq -e '.response.total_engines == 3'
+}
+
+# offers LINE: what bash inserts in the place of the last word. bash splits the words at = and :.
+offers() {
+	COMP_LINE="$DMG $1" bash -c '. "$1"
+		COMP_POINT=${#COMP_LINE}
+		read -ra COMP_WORDS <<<"$(sed "s/[=:]/ & /g" <<<"$COMP_LINE")"
+		[[ $COMP_LINE != *" " ]] || COMP_WORDS+=("")
+		COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+		_dmg dmg "${COMP_LINE##*[ =:]}"
+		echo "${COMPREPLY[*]}"' - "$TOP/packaging/bash-completion/dmg" | xargs -r -n 1 | sort | xargs
+}
+
+@test "completion offers pool labels, property names and check ids" {
+	new_system 1
+	for label in tank tape job:17; do dmg pool create --scm-size 17M "$label"; done
+	config="-o $H/conf/control.yml"
+	[ "$(offers "$config pool query ta")" = 'tank tape' ]
+	[ "$(offers "pool drain --ranks 0 --wait --config-path=$H/conf/control.yml tan")" = tank ]
+	[ "$(DAOS_CONTROL_CONFIG=$H/conf/control.yml offers 'system events --pool=tap')" = tape ]
+	[ "$(HOME=$H offers '-o ~/conf/control.yml pool destroy job:')" = 17 ]
+	[ "$(offers "$config pool query tank ")" = '' ]
+	[ "$(offers "$config pool create ta")" = '' ]
+	[ "$(offers 'pool get-prop tank label,rd')" = label,rd_fac ]
+	[ "$(offers 'pool set-prop tank scrub:off,rd')" = off,rd_fac: ]
+	[[ $(offers 'pool create -P svc_') == *svc_rf:* && $(offers 'pool create -P svc_') != *svc_list* ]]
+	[ "$(offers 'system set-prop self')" = self_heal: ]
+	[ "$(offers 'system mute RANK_N')" = RANK_NOT_JOINED ]
+	[ "$(offers 'system health --ignore=CLOCK_SKEW,VERS')" = CLOCK_SKEW,VERSION_MIXED ]
+	[ "$(offers 'pool qu')" = 'query query-targets' ]
+}
+
+@test "completion gives up on a server that hangs, and on a file that never opens" {
+	new_system 1
+	dmg pool create --scm-size 17M tank
+	mkfifo "$H/fifo"
+	kill -STOP "$SERVER_PID"
+	for config in conf/control.yml fifo; do
+		GO_FLAGS_COMPLETION=1 run timeout 20 "$DMG" -o "$H/$config" pool query ''
+		outcomes+="$status$output;"
+	done
+	kill -CONT "$SERVER_PID"
+	[ "$outcomes" = '0;0;' ]
 }

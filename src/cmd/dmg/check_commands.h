@@ -24,7 +24,8 @@ static const struct cli_word check_pools_word[] = {
      .rest   = true,
      .parse  = dmg_parse_id,
      .help = "Labels or UUIDs of pools (default: all)",
-     .value_name = "POOL"},
+     .value_name = "POOL",
+     .complete = dmg_complete_pool},
     {0},
 };
 

@@ -246,23 +246,24 @@ static const struct cli_option manpage_options[] = {
 };
 
 /* Commands that take one list. */
-#define LIST_WORD(name_, text_, required_, value_name_, help_)                                     \
+#define LIST_WORD(name_, text_, required_, value_name_, help_, complete_)                          \
 	static const struct cli_word name_[] = {{.name     = text_,                                \
 						 .offset   = offsetof(struct dmg_list_args, list), \
 						 .required = required_,                            \
 						 .help     = help_,                                \
+						 .complete = complete_,                            \
 						 .value_name = value_name_},                       \
 						{0}}
 LIST_WORD(set_attr_word, "system attributes to set (key:val[,key:val...])", true,
-	  "KEY:VALUE[,...]", "The attributes to set");
+	  "KEY:VALUE[,...]", "The attributes to set", NULL);
 LIST_WORD(get_attr_word, "system attributes to get (key[,key...])", false, "KEY[,...]",
-	  "The attributes to show (default: all)");
+	  "The attributes to show (default: all)", NULL);
 LIST_WORD(del_attr_word, "system attributes to delete (key[,key...])", true, "KEY[,...]",
-	  "The attributes to delete");
+	  "The attributes to delete", NULL);
 LIST_WORD(set_prop_word, "system properties to set (key:val[,key:val...])", true,
-	  "KEY:VALUE[,...]", "The properties to set");
+	  "KEY:VALUE[,...]", "The properties to set", dmg_complete_system_settings);
 LIST_WORD(get_prop_word, "system properties to get (key[,key...])", false, "KEY[,...]",
-	  "The properties to show (default: all)");
+	  "The properties to show (default: all)", dmg_complete_system_keys);
 
 /* ---- the tree ---- */
 

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/json.h"
 #include "cli/table.h"
+#include "complete.h"
 #include "show/show.h"
 
 /* The time for a query that only serves a notice: the command works without its answer. */
@@ -34,6 +35,8 @@ extern const size_t             dmg_n_commands;
 /* The control context of a call. */
 struct daosctl;
 struct daosctl *dmg_control(const struct cli_call *call);
+/* For daosctl_new_cached(); may be NULL. */
+const char *dmg_session_cache_dir(void);
 /* From an error of the control library. Returns r. */
 int dmg_error(struct cli_error *e, int r, const struct daosctl_error *from);
 /* Error `--KEY may not be mixed with --OTHER`. */

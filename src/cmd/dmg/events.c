@@ -75,7 +75,7 @@ const struct cli_option dmg_events_options[] = {
     {0, "hosts", CLI_CUSTOM, AT(req.hosts), .kind = "host set", .parse = dmg_parse_nonempty_hosts,
      .help = "Events on these hosts or about their ranks"},
     {'p', "pool", CLI_CUSTOM, AT(req.pool), .kind = "pool", .parse = dmg_parse_nonempty,
-     .help = "Events about the pool with this label or UUID"},
+     .help = "Events about the pool with this label or UUID", .complete = dmg_complete_pool},
     {'n', "count", CLI_CUSTOM, 0, .kind = "count", .parse = parse_count,
      .help = "Show so many of the newest events, or all (default: 100)"},
     {0, "after", CLI_CUSTOM, AT(req.after), .kind = "cursor", .parse = dmg_parse_nonempty,

@@ -18,7 +18,8 @@ const struct cli_option dmg_health_options[] = {
     {0, "refresh", CLI_BOOL, offsetof(struct dmg_health_args, refresh),
      .help = "Ask every host and pool now, also in a large system (up to 30 s)"},
     {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
-     .help = "Leave out these checks (ids, separated by commas) and the warnings that they cause"},
+     .help = "Leave out these checks (ids, separated by commas) and the warnings that they cause",
+     .complete = dmg_complete_checks},
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
      .help = "Print each problem in full, and in an outage the way to a blank system"},
     CLI_OPTIONS_END,
@@ -37,7 +38,8 @@ const struct cli_word dmg_acknowledge_words[] = {
      .offset     = offsetof(struct dmg_acknowledge_args, pool),
      .required   = true,
      .help       = "The pool's label or UUID",
-     .value_name = "POOL"},
+     .value_name = "POOL",
+     .complete   = dmg_complete_pool},
     {0},
 };
 

@@ -163,8 +163,8 @@ set_hosts(struct daosctl *c, const struct cli_call *call, void *args, struct cli
 }
 
 /* Never below the home directory, which may be shared between hosts and is backed up. */
-static const char *
-session_cache_dir(void)
+const char *
+dmg_session_cache_dir(void)
 {
 	static char dir[PATH_MAX];
 	const char *chosen  = getenv("DMG_SESSION_CACHE");
@@ -199,7 +199,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	r = daosctl_new_cached(
 	    &(struct daosctl_options){.config_path = g->config_path, .insecure = g->insecure},
-	    session_cache_dir(), &c, &error);
+	    dmg_session_cache_dir(), &c, &error);
 	if (r != 0) {
 		(void)dmg_error(e, r, &error);
 		dmg_explain_config(e);

@@ -28,7 +28,7 @@ parse_duration(const char *value, void *target, struct strbuf *why)
     {'r', "ranks", CLI_CUSTOM, AT(filter.ranks), .kind = "rank set", .parse = dmg_parse_nonempty_ranks, \
      .help = "Only the problems of these ranks"}, \
     {'p', "pool", CLI_CUSTOM, AT(filter.pool), .kind = "pool", .parse = dmg_parse_nonempty, \
-     .help = "Only the problems of the pool with this label or UUID"}
+     .help = "Only the problems of the pool with this label or UUID", .complete = dmg_complete_pool}
 // clang-format on
 
 const struct cli_option dmg_mute_options[] = {
@@ -46,7 +46,8 @@ const struct cli_word dmg_mute_words[] = {
      .offset     = AT(filter.id),
      .required   = true,
      .help       = "The health check, such as RANK_NOT_JOINED",
-     .value_name = "ID"},
+     .value_name = "ID",
+     .complete   = dmg_complete_check},
     {0},
 };
 

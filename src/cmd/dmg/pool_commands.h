@@ -9,7 +9,8 @@
 #define POOL_WORD(type_)                                                                           \
 	{                                                                                          \
 		.name = "<pool label or UUID>", .offset = offsetof(type_, pool), .required = true, \
-		.parse = dmg_parse_id, .help = "The pool's label or UUID", .value_name = "POOL"    \
+		.parse = dmg_parse_id, .help = "The pool's label or UUID", .value_name = "POOL",   \
+		.complete = dmg_complete_pool                                                      \
 	}
 #define POOL_FLAG(letter_, name_, member_, help_)                                                  \
 	{                                                                                          \
@@ -140,7 +141,8 @@ static const struct cli_option pool_create_options[] = {
     {'a', "acl-file", CLI_STRING, offsetof(struct dmg_pool_create_args, acl_file),
      .help = "File with the access control list", .value_name = "FILE"},
     {'P', "properties", CLI_CUSTOM, offsetof(struct dmg_pool_create_args, properties), .bare = true,
-     .parse = dmg_parse_new_pool_settings, .help = "Properties, KEY:VALUE[,...]; may be repeated"},
+     .parse = dmg_parse_new_pool_settings, .help = "Properties, KEY:VALUE[,...]; may be repeated",
+     .complete = dmg_complete_pool_settings},
     CLI_OPTIONS_END,
 };
 
@@ -189,7 +191,8 @@ static const struct cli_word pool_set_prop_words[] = {
      .required = true,
      .parse    = dmg_parse_pool_settings,
      .help = "The properties to set; quote a value that has semicolons",
-     .value_name = "KEY:VALUE[,...]"},
+     .value_name = "KEY:VALUE[,...]",
+     .complete = dmg_complete_pool_settings},
     {0},
 };
 
@@ -199,7 +202,8 @@ static const struct cli_word pool_get_prop_words[] = {
      .offset = offsetof(struct dmg_prop_args, list),
      .parse  = dmg_parse_pool_prop_names,
      .help = "The properties to show (default: all)",
-     .value_name = "KEY[,...]"},
+     .value_name = "KEY[,...]",
+     .complete = dmg_complete_pool_keys},
     {0},
 };
 

@@ -15,6 +15,14 @@ run_nothing(struct cli_call *call, void *args, struct cli_error *e)
 	return 0;
 }
 
+static void
+complete_names(struct cli_completion *c)
+{
+	cli_complete_list(c);
+	cli_offer(c, "alpha", "");
+	cli_offer(c, *(const bool *)c->globals ? "json" : "text", ":");
+}
+
 static const struct cli_option globals[] = {
     {'j', "json", CLI_BOOL, 0, .help = "JSON"},
     {'x', "secret", CLI_BOOL, 0, .help = "no", .hidden = true},
@@ -22,11 +30,11 @@ static const struct cli_option globals[] = {
 };
 static const struct cli_option query_options[] = {
     {'v', "verbose", CLI_BOOL, 0, .help = ".starts with a dot \\ and a backslash"},
-    {0, "not-ok", CLI_STRING, 0, .help = "x", .required = true},
+    {0, "not-ok", CLI_STRING, 0, .help = "x", .required = true, .complete = complete_names},
     CLI_OPTIONS_END,
 };
 static const struct cli_word words[] = {
-    {.name = "<name>", .required = true},
+    {.name = "<name>", .required = true, .complete = complete_names},
     {0},
 };
 static const struct cli_command commands[] = {
@@ -51,7 +59,7 @@ static void
 test_what_may_follow(void **state)
 {
 	static const struct {
-		const char *argv[6];
+		const char *argv[8];
 		const char *out;
 	} rows[] = {
 	    {{"tool", ""}, "system\nversion\n"},
@@ -63,6 +71,13 @@ test_what_may_follow(void **state)
 	    {{"tool", "sys", "q", "--n"}, "--not-ok\n"},
 	    {{"tool", "-"}, "--json\n--help\n"},
 	    {{"tool"}, "system\nversion\n"},
+	    {{"tool", "sys", "q", ""}, "alpha\ntext:\n"},
+	    {{"tool", "sys", "q", "-vj", "alpha,j"}, "alpha,json:\n"},
+	    {{"tool", "sys", "q", "alpha", ""}, ""},
+	    {{"tool", "sys", "q", "alpha", "--not-ok", "a"}, "alpha\n"},
+	    {{"tool", "sys", "q", "--not-ok=x,a"}, "--not-ok=x,alpha\n"},
+	    {{"tool", "sys", "q", "--not-ok", "x", "--what", "a"}, "alpha\n"},
+	    {{"tool", "sys", "q", "--what=a"}, ""},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
