@@ -43,8 +43,8 @@ target_is() {
 
 # cause_is CAUSE ARGUMENT...
 cause_is() {
-	run -1 --separate-stderr dmg_json "${@:2}"
-	jq -e --arg cause "$1" 'debug | (.cause | tostring) == $cause' <<<"${lines[*]}"
+	local answer
+	! answer=$(dmg_json "${@:2}") && jq -e --arg cause "$1" '(.cause | tostring) == $cause' <<<"$answer"
 }
 
 @test "errors about pools have a cause" {
