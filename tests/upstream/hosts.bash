@@ -323,7 +323,7 @@ engine_is_up() {
 start_site() {
 	local i
 	for ((i = 1; i <= N_HOSTS; i++)); do
-		start_host "$1" $i
+		start_host "$1" $i "$([ $i -le 3 ] || echo 'listening on')" # only replicas become followers
 	done
 	each_host wait_until 240 engine_is_up
 	wait_until 120 all_joined $((N_HOSTS * N_ENGINES))
