@@ -1,5 +1,6 @@
 # Containers under workload.py, whose every file and snapshot has a local copy.
 # shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # the cases read programs_failed, and bats sets output
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
 
