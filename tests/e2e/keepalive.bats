@@ -36,7 +36,11 @@ connect_peer() {
 TCP_REPAIR = 19
 peer = socket.create_connection(("127.0.0.1", int(sys.argv[1])), source_address=(sys.argv[2], 0))
 peer.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
 print("connected", flush=True)
+signal.sigwait([signal.SIGUSR1])
+peer.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 0)
+peer.send(b"a late reply")
 signal.pause()' "$FABRIC_PORT" "${1:-127.0.0.1}" >"$H/peer" 3>&- &
 	PEER=$!
 	wait_until 20 grep -qs connected "$H/peer"
@@ -101,7 +105,8 @@ for info in glob.glob(f"/proc/{sys.argv[1]}/fdinfo/*"):
         epoll = libc.syscall(PIDFD_GETFD, pidfd, int(os.path.basename(info)), 0)
         os.dup2(libc.syscall(PIDFD_GETFD, pidfd, number, 0), number) # epoll knows it by this number
         sys.exit(libc.epoll_ctl(epoll, EPOLL_CTL_MOD, number, struct.pack("=IQI", 0, int(entry[1], 16), 0)))
-sys.exit(1)' "$(engine_pids)" "$(ss -Htnp state established "sport = :$FABRIC_PORT" | sed 's/.*"daos_engine",pid=[0-9]*,fd=\([0-9]*\).*/\1/')"
+sys.exit(1)' "$(engine_pids)" "$(ss -Htnp state established "sport = :$FABRIC_PORT" | sed 's/.*"daos_engine",pid=[0-9]*,fd=\([0-9]*\).*/\1/')" &&
+		kill -USR1 "$PEER" # a connection without any input counts as one that is still being opened
 }
 
 @test "the server resets a connection that a new engine has stopped reading" {
