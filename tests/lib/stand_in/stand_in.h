@@ -67,7 +67,7 @@ enum {
 	PARITY_EPOCH = 28,
 	PASS_START   = 40,
 	PASS_END     = 41,
-	STRIPE_WORDS,
+	STRIPE_WORDS = 42,
 };
 
 typedef int (*extent_cb)(uint64_t iterator, void *extent, int type, void *query, void *arg,

@@ -19,6 +19,7 @@ presents(const struct fixture *f, const struct test_cert *expected)
 	SSL                  *ssl     = SSL_new(ctx);
 	bool                  is_same;
 
+	assert_true(fd >= 0);
 	assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(
 	    poll(&(struct pollfd){f->server->listen_fd, POLLIN, 0}, 1, FIXTURE_WAIT_MS), 1);
