@@ -55,31 +55,44 @@ is_same_file(const struct stat *a, const struct stat *b)
 	       a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
+/* As a start would find it now, because a link on the way can have changed. NULL if there is none. */
+static char *
+find_binary(const struct har_instance *i)
+{
+	const struct cfg_server *cfg    = i->h->opts.cfg;
+	char                    *binary = NULL;
+
+	return har_launch_find_binary(cfg, &cfg->engines[i->idx], i->h->server_path, getenv("PATH"),
+				      &binary, NULL) == 0
+		   ? binary
+		   : NULL;
+}
+
 const struct har_version *
 har_instance_next_version(struct har_instance *i)
 {
-	struct har_sources   *s = &i->sources;
-	struct engine_program program;
-	struct stat           state;
+	struct har_sources    *s      = &i->sources;
+	_cleanup_(freep) char *binary = s->program == NULL ? find_binary(i) : NULL;
+	const char            *path   = s->program != NULL ? s->program : binary;
+	struct engine_program  program;
+	struct stat            state;
 
-	if (s->program == NULL || stat(s->program, &state) != 0 ||
-	    is_same_file(&state, &s->program_state))
+	if (path == NULL || stat(path, &state) != 0 || is_same_file(&state, &s->program_state))
 		return &s->next_version;
-	program          = engine_program_read(s->program);
+	program          = engine_program_read(path);
 	s->program_state = state;
 	s->next_version  = judge_version(i, &program);
+	s->next_version.is_unqualified &= !program.is_script; /* its program is not known yet */
 	return &s->next_version;
 }
 
 void
 har_faults_init(struct har_instance *i)
 {
-	const struct cfg_server *cfg     = i->h->opts.cfg;
-	struct engine_program    program = {0};
-	_cleanup_(freep) char   *binary  = NULL;
+	_cleanup_(freep) char *binary  = find_binary(i);
+	struct engine_program  program = {0};
 
-	if (har_launch_find_binary(cfg, &cfg->engines[i->idx], i->h->server_path, getenv("PATH"),
-				   &binary, NULL) == 0)
+	if (binary != NULL)
 		program = engine_program_read(binary);
 	i->faults = (struct har_faults){.left = engine_release_find(program.version)->faults};
 }
@@ -94,13 +107,13 @@ har_faults_fini(struct har_instance *i)
 
 /* A wrapper script is expected to run the same path again, which an update may have replaced. */
 static char *
-find_next_program(const struct har_instance *i, const char *exe)
+find_wrapped_program(const struct har_instance *i, const char *exe)
 {
 	static const char deleted[]      = " (deleted)";
 	char              path[PATH_MAX] = "";
 
 	if (!engine_program_read(i->binary).is_script || readlink(exe, path, sizeof(path) - 1) <= 0)
-		return i->binary != NULL ? strdup(i->binary) : NULL;
+		return NULL;
 	if (str_ends(path, deleted))
 		path[strlen(path) - strlen(deleted)] = '\0';
 	return strdup(path);
@@ -113,7 +126,7 @@ read_running_program(struct har_instance *i)
 	struct engine_program program;
 
 	(void)snprintf(exe, sizeof(exe), "/proc/%d/exe", har_process_engine_pid(i));
-	i->sources.program = find_next_program(i, exe);
+	i->sources.program = find_wrapped_program(i, exe);
 	program            = engine_program_read(exe);
 	return str_empty(program.version) ? engine_program_read(i->binary) : program;
 }

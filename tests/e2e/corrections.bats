@@ -178,6 +178,7 @@ config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2
 	run -0 dmg system status
 	[[ $output == *'; engine 2.8.0'* && $output != *2.8.9* ]]
 	run -0 dmg system rolling-restart
+	echo "$output"
 	[[ $output == *'Warning: rank 0 will start engine 2.8.9, which runs without corrections'*estart* ]]
 
 	IDS=ENGINE_ reports ENGINE_UNQUALIFIED
