@@ -38,7 +38,6 @@ FIO_PATTERNS = (
     "--rw=randwrite --bssplit=4k/40:64k/20:128k/20:256k/10:512k/10 --number_ios=6",
     "--rw=randwrite --bsrange=512-700k --bs_unaligned=1 --blockalign=512 --norandommap --number_ios=4",
 )
-# With only reads, writes and truncations, a seed gives the same file on each file system.
 FSX = f"fsx -q -R -W -F -H -z -C -I -J -B -K -E -0 -a -u -N 120 -l {MAX_BYTES}"
 GIT = "git -c user.name=test -c user.email=test@localhost -c pack.threads=1"
 
@@ -72,7 +71,7 @@ class Writer:
         local = self.copy / file
         if local.is_file() and local.stat().st_nlink > 1:  # shared with a snapshot
             Path(shutil.copy(local, self.scratch / "unshared")).replace(local)
-        self.record(file, command.replace(FIO, "fio").replace(FSX, "fsx").replace(f"{self.scratch}/", ""))
+        self.record(file, command.replace(FIO, "fio").replace(f"{self.scratch}/", ""))
         self.shell(file, command, self.copy)
         self.shell(file, command, self.mount)
 
@@ -106,8 +105,11 @@ class Writer:
         self.shell(file, f"cmp {file} {self.copy / file}", self.mount)
 
     def fsx(self, _):
-        self.both(f"fsx{self.steps}", f"{FSX} -o {self.random.choice([70_000, 900_000])} -P {self.scratch}/ "
-                                      f"-S {self.random.randint(1, 1 << 30)} fsx{self.steps}")
+        """Its steps depend on the file system, so it checks its file itself, and the copy is taken from the mount."""
+        name = f"fsx{self.steps}"
+        options = f"-o {self.random.choice([70_000, 900_000])} -S {self.random.randint(1, 1 << 30)}"
+        self.record(name, f"fsx {options}")
+        self.shell(name, f"{FSX} {options} -P {self.scratch}/ {name}; cp {name} {self.copy}", self.mount)
 
     def tree(self, _):
         """git's files differ from run to run, so it checks them itself, and the copy is taken from the mount."""
