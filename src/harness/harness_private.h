@@ -34,7 +34,7 @@ struct output_ring {
 struct har_sources {
 	int                report; /* -EBADF: the process has none */
 	off_t              report_size;
-	char              *program; /* the file that the next start is expected to run */
+	char              *program; /* what the wrapper script has run, or NULL */
 	struct stat        program_state;
 	struct har_version next_version;
 };
