@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The server turns TCP keep-alive on for its engines. It runs without CAP_SYS_PTRACE, as under its unit.
+# shellcheck disable=SC2030 # each case has its own PEER
 load lib
 load pools
 
@@ -96,6 +97,7 @@ for number in os.listdir(f"/proc/{sys.argv[1]}/fd"):
 }
 
 # pause_connection: the engine no longer polls the accepted connection for input, as after a late reply.
+# shellcheck disable=SC2031 # PEER is that of the calling case
 pause_connection() {
 	python3 -c 'import ctypes, glob, os, re, struct, sys
 PIDFD_GETFD, EPOLL_CTL_MOD = 438, 3
