@@ -11,7 +11,8 @@ engine_release_find(const char *version)
 	    {"2.8.0", ENGINE_FAULTS_ALL,
 	     ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS | ENGINE_FAULT_SKIPPED_OBJECTS |
 		 ENGINE_FAULT_ZEROED_BYTES | ENGINE_FAULT_FAILING_REBUILDS |
-		 ENGINE_FAULT_UNDONE_TRUNCATIONS | ENGINE_FAULT_RACING_OPENS},
+		 ENGINE_FAULT_UNDONE_TRUNCATIONS | ENGINE_FAULT_RACING_OPENS |
+		 ENGINE_FAULT_STALE_SHARDS},
 	    {"", ENGINE_FAULTS_ALL, 0},
 	};
 	const struct engine_release *release = releases;
@@ -51,6 +52,8 @@ engine_fault_name(enum engine_fault fault)
 		return "undone truncations";
 	case ENGINE_FAULT_RACING_OPENS:
 		return "racing opens";
+	case ENGINE_FAULT_STALE_SHARDS:
+		return "stale shards";
 	}
 	return "unknown fault";
 }

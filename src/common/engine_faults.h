@@ -16,10 +16,11 @@ enum engine_fault {
 	/* Both concern the rebuild of what was truncated or removed after a snapshot. */
 	ENGINE_FAULT_FAILING_REBUILDS   = 1 << 7, /* if it is replicated */
 	ENGINE_FAULT_UNDONE_TRUNCATIONS = 1 << 8, /* if it is erasure-coded */
-	ENGINE_FAULT_RACING_OPENS = 1 << 9, /* they stop a container on a target that returns */
+	ENGINE_FAULT_RACING_OPENS = 1 << 9,  /* they stop a container on a target that returns */
+	ENGINE_FAULT_STALE_SHARDS = 1 << 10, /* a rebuild revives what its target had before */
 };
 
-#define ENGINE_FAULTS_ALL       ((uint32_t)((ENGINE_FAULT_RACING_OPENS << 1) - 1))
+#define ENGINE_FAULTS_ALL       ((uint32_t)((ENGINE_FAULT_STALE_SHARDS << 1) - 1))
 #define ENGINE_VERSION_EMBEDDED "embedded"
 
 /* With this setting, upstream's engine commits each write before it replies, and has no stale reads. */

@@ -9,15 +9,8 @@
 #include "common/util.h"
 #include "corrections/aggregation_private.h"
 
-#define IN_PROGRESS (-2018) /* DER_INPROGRESS: aggregation tries again, and logs nothing */
-#define UUID_SIZE   16
-#define STATE_SIZE  1024 /* more than the engine's state of a pass, which contains the stripe */
-
-/* The beginning of the engine's parameters of a container's aggregation. */
-struct parameters {
-	const unsigned char *state; /* begins with the pool's UUID, or with zeroes until a pass */
-	void                *container;
-};
+#define UUID_SIZE  16
+#define STATE_SIZE 1024 /* more than the engine's state of a pass, which contains the stripe */
 
 typedef int pass_fn(void *container, void *epochs, uint32_t flags, struct parameters *parameters);
 
@@ -110,7 +103,6 @@ earliest_safe_epoch(const void *stripe)
 	for (const struct aggregator *a = aggregators; a != NULL; a = a->next)
 		if ((uintptr_t)stripe - (uintptr_t)a->parameters->state < STATE_SIZE)
 			return a->safe_epoch;
-	correction_revoke(ENGINE_FAULT_WRONG_BLOCKS);
 	return 0;
 }
 
@@ -126,3 +118,8 @@ struct import aggregation_import = {OBJECT_MODULE, "cont_aggregate_interval", ag
 				    dependencies};
 struct import rebuild_import     = {"librebuild.so", "ds_pool_child_lookup", look_up_for_rebuild};
 struct import last_write_import  = {"libvos_srv.so", "vos_ilog_last_update", last_write_to_key};
+
+const struct correction correction_wrong_parity = {
+    .fault   = ENGINE_FAULT_WRONG_PARITY,
+    .imports = (struct import *const[]){&aggregation_import, NULL},
+};

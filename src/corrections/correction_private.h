@@ -31,6 +31,7 @@ void correction_revoke(uint32_t faults);
 extern const struct correction correction_failing_rebuilds;
 extern const struct correction correction_racing_opens;
 extern const struct correction correction_skipped_objects;
+extern const struct correction correction_stale_shards;
 extern const struct correction correction_undone_truncations;
 extern const struct correction correction_wrong_blocks;
 extern const struct correction correction_wrong_parity;

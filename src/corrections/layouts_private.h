@@ -9,6 +9,10 @@ struct name { /* of an object or a key */
 	uint64_t words[3];
 };
 
+struct epochs { /* daos_epoch_range_t */
+	uint64_t first, last;
+};
+
 struct range { /* daos_recx_t */
 	uint64_t start, length;
 };

@@ -22,7 +22,7 @@
 static const struct correction *const corrections[] = {
     &correction_wrong_parity, &correction_wrong_blocks,     &correction_skipped_objects,
     &correction_zeroed_bytes, &correction_failing_rebuilds, &correction_undone_truncations,
-    &correction_racing_opens,
+    &correction_racing_opens, &correction_stale_shards,
 };
 
 static int report = -1;

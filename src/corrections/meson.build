@@ -4,13 +4,14 @@ room_sources = files(
   'hole_epochs.c',
   'import.c',
   'library.c',
-  'parity_lookup.c',
   'punches.c',
   'racing_opens.c',
   'skipped_objects.c',
   'small_extents.c',
+  'snapshots.c',
+  'stale_shards.c',
+  'stripes.c',
   'wrong_blocks.c',
-  'wrong_parity.c',
   'zeroed_bytes.c',
 )
 # It runs inside other programs, so it exports nothing and needs only libc, also in a build with sanitizers.

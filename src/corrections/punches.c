@@ -136,14 +136,7 @@ unpack(struct name object, void *keys, int n_keys, void *data, void *checksums,
 
 struct import unpack_import = {OBJECT_MODULE, "dc_obj_enum_unpack", unpack};
 
-static struct import *const imports[] = {&unpack_import, NULL};
-
 const struct correction correction_failing_rebuilds = {
     .fault   = ENGINE_FAULT_FAILING_REBUILDS,
-    .imports = imports,
-};
-
-const struct correction correction_undone_truncations = {
-    .fault   = ENGINE_FAULT_UNDONE_TRUNCATIONS,
-    .imports = imports,
+    .imports = (struct import *const[]){&unpack_import, NULL},
 };

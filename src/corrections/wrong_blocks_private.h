@@ -13,5 +13,5 @@ const char          *merge_check(void);
 /* small_extents.c */
 extern struct import size_import;
 
-/* parity_lookup.c */
-extern struct import iterate_import;
+/* stripes.c */
+extern struct import iterate_import, fetch_import, remove_import;

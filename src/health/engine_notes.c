@@ -120,9 +120,12 @@ health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reserva
 		strbuf_add(out,
 			   ". Truncating an erasure-coded file while a rank is out can zero its "
 			   "last byte");
-	if ((faults & ~ENGINE_FAULT_ZEROED_BYTES) != 0)
+	if ((faults & (ENGINE_FAULT_FAILING_REBUILDS | ENGINE_FAULT_UNDONE_TRUNCATIONS)) != 0)
 		strbuf_add(out,
 			   ". If a container has a snapshot, moving its data can fail, or damage "
 			   "files that were truncated or removed since");
+	if ((faults & ENGINE_FAULT_STALE_SHARDS) != 0)
+		strbuf_add(out, ". The return of a rank can bring back what was truncated or "
+				"removed while it was out");
 	strbuf_add(out, "; see docs/engine-faults.md");
 }

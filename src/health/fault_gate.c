@@ -43,7 +43,8 @@ health_unseen_faults(bool degrades, bool drains)
 	if (degrades)
 		faults |= ENGINE_FAULT_ZEROED_BYTES;
 	if (degrades || drains)
-		faults |= ENGINE_FAULT_FAILING_REBUILDS | ENGINE_FAULT_UNDONE_TRUNCATIONS;
+		faults |= ENGINE_FAULT_FAILING_REBUILDS | ENGINE_FAULT_UNDONE_TRUNCATIONS |
+			  ENGINE_FAULT_STALE_SHARDS;
 	return faults;
 }
 

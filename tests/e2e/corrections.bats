@@ -5,9 +5,9 @@ load lib
 load reexec
 
 STAND_IN=$LIB/stand_in
-BLOCKS='rebuild keys small encoding snapshot holes early' # and epochs
-ALL="objects restart epochs $BLOCKS zeroed failing undone opens"
-LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens'
+BLOCKS='rebuild keys small encoding snapshot parity holes early' # and epochs
+ALL="objects restart epochs $BLOCKS zeroed failing undone twice merged opens discard moved"
+LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens, stale shards'
 
 setup() {
 	new_host
@@ -24,6 +24,7 @@ use_stand_in() {
 	mkdir -p "$H/modules"
 	cp "$STAND_IN/libobject_$2.so" "$H/modules/libobj.so"
 	cp "$STAND_IN/libcontainer_$2.so" "$H/modules/libcont.so"
+	cp "$STAND_IN/libpool_$2.so" "$H/modules/libpool.so"
 	cp "$STAND_IN/librebuild_$2.so" "$H/modules/librebuild.so"
 	cp "$STAND_IN/libvos_srv_$2.so" "$H/modules/libvos_srv.so"
 }

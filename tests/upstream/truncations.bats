@@ -30,6 +30,36 @@ truncate_while_a_rank_is_out() {
 	compare_all
 }
 
+# have_begun_passes EPOCH N: counts the passes of aggregation beyond the epoch, also those that fail.
+have_begun_passes() {
+	awk -v after="x$1" -v all="$2" '/: Aggregating \{/ && "x" substr($13, 1, 16) > after { n++ } END { exit n < all }' \
+		"$H"/*/log/engine0.log*
+}
+
+# Aggregation needs the other parity shard, and does not know that it has failed to replicate a stripe.
+truncate_without_a_parity_shard() {
+	modelled_site 4
+	posix_box box rd_fac:1 --file-oclass EC_2P2G1 --dir-oclass RP_3G1
+	both box 'for i in $(seq 24); do dd if=$DATA of=$i bs=1M count=1 status=none; done; truncate -s 600k *'
+	lose_rank 3
+	wait_until 400 have_begun_passes "$(epoch)" 12
+	moves 0 dmg pool reintegrate tank --ranks 3
+}
+
+@test "off: aggregation shortens truncated files while a parity shard is out" {
+	UNCORRECTED=1 truncate_without_a_parity_shard
+	finds "$WRONG_LIVE"
+	[[ $output == *'has the size 524288 and returns 524288 of 614400 bytes'* ]]
+}
+
+@test "on: aggregation keeps truncated files while a parity shard is out" {
+	truncate_without_a_parity_shard
+	compare_all
+	await_pass vos "$(epoch)"
+	lose_rank 1
+	compare_all
+}
+
 # A file's name says what happens to it before the snapshot, and what after it.
 change_around_a_snapshot() {
 	both box 'for f in {none,overwrite,truncate}-{none,overwrite,truncate,rewrite,remove}.{1,2} truncate-truncate.{3..20}; do
@@ -69,9 +99,8 @@ health_reports_failures() {
 @test "remedy: a rebuild that keeps failing ends once the snapshot is destroyed" {
 	fail_to_rebuild
 	health_reports_failures
-	daos container destroy-snap tank box --epc "$snapshot"
+	destroy_snapshot box "$snapshot"
 	wait_until 300 is_rebuilt tank 2
-	rm -r "$H/copies/snap/box/$snapshot"
 	compare_all
 }
 
@@ -139,6 +168,89 @@ overwrite_after_two_snapshots() {
 
 @test "on: an overwrite after two snapshots and two rebuilds leaves right parity" {
 	overwrite_after_two_snapshots
+	compare_all
+}
+
+# No rank fails. The two aggregations race for each file, so several containers give several chances.
+destroy_snapshots_of_rewritten_files() {
+	local box
+	local -A snapshots
+	modelled_site 3
+	for box in a b c d; do
+		posix_box $box rd_fac:1 --file-oclass EC_2P1G1
+		both $box 'for i in $(seq 16); do dd if=$DATA of=$i bs=1M count=1 status=none; done'
+		take_snapshot $box
+		snapshots[$box]=$snapshot
+		both $box 'for i in $(seq 16); do dd if=$DATA of=$i bs=600k count=1 status=none; done'
+	done
+	await_pass vos "$(epoch)"
+	for box in a b c d; do
+		destroy_snapshot $box "${snapshots[$box]}"
+	done
+	await_pass vos "$(epoch)"
+}
+
+@test "off: destroying a snapshot gives rewritten files their old length" {
+	UNCORRECTED=1 destroy_snapshots_of_rewritten_files
+	finds "$WRONG_LIVE"
+	[[ $output == *'has the size 1048576 and returns 1048576 of 614400 bytes'* ]]
+}
+
+@test "on: destroying a snapshot keeps the length of rewritten files" {
+	destroy_snapshots_of_rewritten_files
+	compare_all
+	lose_rank 1
+	compare_all
+}
+
+# The rank leaves with overwrites that await aggregation. It resumes that a few seconds after its return,
+# so it needs enough objects to be still discarding them.
+return_during_aggregation() {
+	modelled_site 3
+	posix_box box rd_fac:1 --file-oclass RP_2GX
+	both box 'for i in $(seq 300); do touch $i; done'
+	(cd "$H/copies/mnt/box" && seq 300 | xargs -P 4 -n 25 sh -ec 'for i; do for k in 1 2 3; do
+		dd if="$0" of=$i bs=$((9000 - k * 1000)) count=2 conv=notrunc status=none; done; done' "$H/data")
+	lose_rank 2
+	both box 'truncate -s 0 *; truncate -s 16k *'
+	await_pass vos "$(epoch)"
+	moves 0 dmg pool reintegrate tank --ranks 2
+	lose_rank 1
+}
+
+@test "off: a rank that returns during its aggregation brings truncated data back" {
+	UNCORRECTED=1 return_during_aggregation
+	finds "$WRONG_LIVE"
+}
+
+@test "on: a rank that returns during its aggregation brings nothing back" {
+	return_during_aggregation
+	compare_all
+	run -1 grep -as 'discard object pool' "$H"/*/log/engine0.log*
+}
+
+# A rebuild starts 5 s after its command, so the first writes go to both places.
+use_a_spare_twice() {
+	modelled_site 3
+	posix_box box rd_fac:1 --file-oclass RP_2G1
+	moves 2 dmg pool drain tank --ranks 2
+	moves 0 reintegrate_and_write
+	both box 'truncate -s 600k *; truncate -s 2M *'
+	moves 2 dmg pool drain tank --ranks 2
+	lose_rank 1
+}
+reintegrate_and_write() {
+	dmg pool reintegrate tank --ranks 2
+	both box 'for i in $(seq 32); do dd if=$DATA of=$i bs=2M status=none; done'
+}
+
+@test "off: a second drain brings back what was written during a reintegration, and truncated since" {
+	UNCORRECTED=1 use_a_spare_twice
+	finds "$WRONG_LIVE"
+}
+
+@test "on: a second drain brings back nothing that was written during a reintegration" {
+	use_a_spare_twice
 	compare_all
 }
 

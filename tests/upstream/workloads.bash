@@ -80,6 +80,12 @@ take_snapshot() {
 	cp -r "$H/copies/copy/$1" "$H/copies/snap/$1/$snapshot"
 }
 
+# destroy_snapshot BOX EPOCH
+destroy_snapshot() {
+	daos container destroy-snap tank "$1" --epc "$2"
+	rm -r "$H/copies/snap/$1/$2"
+}
+
 # finds PATTERN: the comparison fails, and its last line matches.
 finds() {
 	run -1 upstream_path "$BATS_TEST_DIRNAME/workload_check.py" tank "$H/copies" "${BOXES[@]}"

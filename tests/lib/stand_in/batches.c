@@ -82,3 +82,31 @@ drops_punch(void)
 	assert(r.rc == 0);
 	return r.sum != 2 * SUM_OF_STARTS || r.punches != 2;
 }
+
+static int
+first_listed(uint64_t epochs[2])
+{
+	uint64_t object = 3;
+
+	return dsc_obj_list_obj(object, epochs, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+				NULL, &object);
+}
+
+/* The snapshots are 10, 20 and 21. A range can take several calls. */
+bool
+lists_an_epoch_twice(void)
+{
+	uint64_t ranges[][2] = {{0, 10}, {10, 20}, {20, 21}, {22, 30}};
+	int      first[4];
+
+	next_thread();
+	for (int i = 0; i < 4; i++) {
+		int again;
+
+		first[i] = first_listed(ranges[i]);
+		again    = first_listed(ranges[i]);
+		assert(again == first[i]);
+	}
+	assert(first[0] == 0 && first[3] == 22);
+	return first[1] != 11 || first[2] != 21;
+}

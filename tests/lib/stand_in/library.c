@@ -54,15 +54,34 @@ next_turn(void)
 	turn++;
 }
 
-/* A nested iteration finds nothing. One by name finds parity, and a hole or data in two objects. */
+/* It fails. */
+int
+dsc_obj_fetch(uint64_t object, uint64_t epoch, void *dkey, unsigned n_values, struct value *values,
+	      void *data, void *maps, uint32_t flags, void *arg, void *checksums)
+{
+	return BUSY;
+}
+
+int
+vos_obj_array_remove(uint64_t container, struct object_id id, void *epochs, const uint64_t *dkey,
+		     const uint64_t *akey, const uint64_t range[2])
+{
+	return 0;
+}
+
+/*
+ * A nested iteration finds nothing. One by name finds parity, and in two objects also a hole in half
+ * of the range, or data in all of it.
+ */
 int
 vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb enter, void *leave,
 	    void *arg, void *dtx)
 {
 	bool finds = query[QUERY_START] >= PARITY_BIT || query[QUERY_OBJECT] == REBUILT ||
 		     (query[QUERY_OBJECT] == HOLED && (query[QUERY_FLAGS] & SKIP_HOLES) == 0);
+	uint64_t extent[5] = {[4] = query[QUERY_LENGTH] / (query[QUERY_OBJECT] == HOLED ? 2 : 1)};
 
-	return query[QUERY_ITERATOR] == 0 && finds ? enter(0, NULL, type, query, arg, NULL) : 0;
+	return query[QUERY_ITERATOR] == 0 && finds ? enter(0, extent, type, query, arg, NULL) : 0;
 }
 
 uint64_t

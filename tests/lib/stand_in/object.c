@@ -129,11 +129,16 @@ print_faults(void)
 	(void)printf("%s", flattens_small_extents() ? " small" : "");
 	(void)printf("%s", shows_in_aggregation(encodes_before_rebuild) ? " encoding" : "");
 	(void)printf("%s", shows_in_aggregation(stops_at_snapshot) ? " snapshot" : "");
+	(void)printf("%s", shows_in_aggregation(removes_needed_parity) ? " parity" : "");
 	(void)printf("%s", changes_holes() ? " holes" : "");
 	(void)printf("%s", shows_in_aggregation(aggregates_early) ? " early" : "");
 	(void)printf("%s", misses_record_in_parity() ? " zeroed" : "");
 	(void)printf("%s", fails_at_punch() ? " failing" : "");
 	(void)printf("%s", drops_punch() ? " undone" : "");
-	(void)printf("%s.\n", opens_overlap() ? " opens" : "");
+	(void)printf("%s", lists_an_epoch_twice() ? " twice" : "");
+	(void)printf("%s", merges_stale_parity() ? " merged" : "");
+	(void)printf("%s", opens_overlap() ? " opens" : "");
+	(void)printf("%s", discard_gives_up() ? " discard" : "");
+	(void)printf("%s.\n", keeps_moved_writes() ? " moved" : "");
 	(void)fflush(stdout);
 }

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define BUSY              (-1012)
 #define NO_SUCH_CONTAINER (-2050)
 #define PARITY_BIT        (UINT64_C(1) << 63)
 #define HOLED             7 /* objects with extents after their parity */
@@ -60,6 +61,7 @@ enum {
 	OBJECT       = 0,
 	CLASS        = 5,
 	ITERATOR     = 9,
+	DKEY         = 10,
 	NUMBER       = 18,
 	LAST_WRITE   = 19,
 	FIRST_WRITE  = 20,
@@ -75,6 +77,11 @@ typedef int (*extent_cb)(uint64_t iterator, void *extent, int type, void *query,
 
 struct object_id {
 	uint64_t low, high, shard;
+};
+
+struct shard {
+	int      error, failures; /* of its next discards */
+	uint64_t discarded_to;
 };
 
 struct value {
@@ -118,6 +125,11 @@ uint64_t    sched_cur_seq(void);
 void        next_turn(void);
 int         vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb enter,
 			void *leave, void *arg, void *dtx);
+int         dsc_obj_fetch(uint64_t object, uint64_t epoch, void *dkey, unsigned n_values,
+			  struct value *values, void *data, void *maps, uint32_t flags, void *arg,
+			  void *checksums);
+int         vos_obj_array_remove(uint64_t container, struct object_id id, void *epochs,
+				 const uint64_t *dkey, const uint64_t *akey, const uint64_t range[2]);
 uint64_t    daos_iods_len(const uint64_t *size, int count);
 int         ds_cont_fetch_ec_agg_boundary(unsigned *requests, unsigned char *uuid);
 void       *ds_pool_child_lookup(void *uuid);
@@ -136,25 +148,47 @@ int   dss_sleep(uint64_t ms);
 /* Runs both functions as user-level threads, which switch where one sleeps. */
 void run_threads(void (*first)(void), void (*second)(void));
 
+/* shards.c */
+int  vos_discard(struct shard *s, void *object, const uint64_t epochs[2], void *yield, void *arg);
+bool pl_obj_layout_contains(void *map, void *layout, uint32_t rank, uint32_t target, uint32_t shard,
+			    bool after_failure);
+
+/* snapshots.c */
+int  ABT_key_create(void *destructor, uint64_t **ret);
+int  ABT_key_get(const uint64_t *key, uint64_t *ret);
+int  ABT_key_set(uint64_t *key, uint64_t value);
+void next_thread(void); /* forgets the value */
+int  dsc_obj_list_obj(uint64_t object, const uint64_t epochs[2], void *dkey, void *akey, void *size,
+		      void *count, void *keys, void *data, void *anchor, void *dkey_anchor,
+		      void *akey_anchor, const uint64_t *checksums);
+int  vos_aggregate(uint64_t container, const uint64_t epochs[2], void *yield, void *arg,
+		   uint32_t flags);
+
 /* vos_srv.c */
 void     vos_ilog_last_update(const uint64_t *key, uint32_t type, uint64_t *ret, bool standalone);
 uint64_t last_write_of(uint64_t key);
 
 /* container.c */
 bool opens_overlap(void);
+bool merges_stale_parity(void);
+
+/* pool.c */
+bool discard_gives_up(void);
 
 /* rebuild.c */
 void start_rebuild(uint64_t pool);
+bool keeps_moved_writes(void);
 
 /* aggregation.c: each returns whether the fault shows. */
 bool        shows_in_aggregation(scenario_fn *scenario);
 scenario_fn skips_after_restart, skips_after_rebuild, aggregates_early, stops_at_snapshot,
-    encodes_before_rebuild;
+    encodes_before_rebuild, removes_needed_parity;
 
 /* batches.c: the same */
 bool changes_holes(void);
 bool fails_at_punch(void);
 bool drops_punch(void);
+bool lists_an_epoch_twice(void);
 
 /* object.c */
 void print_faults(void);

@@ -1,25 +1,32 @@
 /*
  * For each stripe with overwrites, aggregation looks up the parity. It then reads the data and
- * writes new parity at the epoch of the stripe's last write. This corrects both inputs.
+ * writes new parity at the epoch of the stripe's last write. A truncated stripe gets copies of
+ * its data instead. This corrects the lookup, that epoch, and the removal of the parity.
  */
 #include "common/util.h"
 #include "corrections/aggregation_private.h"
 #include "corrections/layouts_private.h"
 #include "corrections/wrong_blocks_private.h"
 
-#define EXTENTS      6   /* the type of an iteration */
-#define ANCHOR_WORDS 128 /* more than its anchors take */
-#define PARITY_BIT   (UINT64_C(1) << 63)
-#define NO_PARITY    UINT64_MAX
-#define VISIBLE      1U /* flags of an iteration */
-#define SKIP_HOLES   4U
+#define EXTENTS         6   /* the type of an iteration */
+#define ANCHOR_WORDS    128 /* more than its anchors take */
+#define PARITY_BIT      (UINT64_C(1) << 63)
+#define NO_PARITY       UINT64_MAX
+#define VISIBLE         1U /* flags of an iteration */
+#define SKIP_HOLES      4U
+#define FOR_AGGREGATION 0x80U /* flag of a fetch */
 
-/* The beginnings of two structures of the engine. is_known_layout() confirms them at each call. */
+/* The beginnings of three structures of the engine. find_parity() confirms query and stripe. */
 struct query {
 	uint64_t    container, iterator;
 	struct name object, dkey, akey;
 	uint64_t    start, length, first_epoch, last_epoch, unused[4];
 	uint32_t    flags;
+};
+
+struct extent {
+	uint64_t     unused[3];
+	struct range range;
 };
 
 struct stripe {
@@ -123,7 +130,7 @@ find_parity(struct query *q, int type, bool recursive, void *anchors, void *ente
 
 	if (rc != 0 || type != EXTENTS || dtx != NULL)
 		return rc; /* the module's other iterations have other arguments */
-	if (!is_known_layout(q, s)) {
+	if (!is_known_layout(q, s) || earliest_safe_epoch(s) == 0) {
 		correction_revoke(ENGINE_FAULT_WRONG_BLOCKS);
 		return 0;
 	}
@@ -134,3 +141,45 @@ find_parity(struct query *q, int type, bool recursive, void *anchors, void *ente
 		s->last_write = MAX(s->last_write, MIN(earliest_safe_epoch(s), q->last_epoch));
 	return rc;
 }
+
+/* Leaves nothing to store after a failure, instead of whatever the buffer held. */
+static int
+fetch(uint64_t object, uint64_t epoch, void *dkey, unsigned n_values, struct value *values,
+      void *data, void *maps, uint32_t flags, void *arg, void *checksums)
+{
+	int rc = ORIGINAL(fetch_import, fetch)(object, epoch, dkey, n_values, values, data, maps,
+					       flags, arg, checksums);
+
+	if (rc != 0 && flags == FOR_AGGREGATION)
+		values->count = 0;
+	return rc;
+}
+
+static int
+subtract(uint64_t iterator, struct extent *e, int type, void *query, uint64_t *left, void *actions)
+{
+	*left -= e->range.length;
+	return 0;
+}
+
+/* The engine also gets here if it has no copies, as when the other parity shard has failed. */
+static int
+remove_range(uint64_t container, struct name object, void *epochs, struct name *dkey,
+	     struct name *akey, struct range *range)
+{
+	if ((range->start & PARITY_BIT) != 0 && earliest_safe_epoch(dkey) != 0) {
+		struct stripe *s    = container_of(dkey, struct stripe, dkey);
+		uint64_t       left = (uint64_t)s->data_cells * s->cell_length;
+		struct query   q    = {container, 0, object, *dkey, *akey, s->number * left, left};
+
+		q.first_epoch = s->parity_epoch;
+		q.last_epoch  = s->pass_last_epoch;
+		q.flags       = VISIBLE;
+		if (list_extents(&q, subtract, &left) != 0 || left != 0)
+			return IN_PROGRESS;
+	}
+	return ORIGINAL(remove_import, remove_range)(container, object, epochs, dkey, akey, range);
+}
+
+struct import fetch_import  = {OBJECT_MODULE, "dsc_obj_fetch", fetch};
+struct import remove_import = {OBJECT_MODULE, "vos_obj_array_remove", remove_range};

@@ -1,0 +1,20 @@
+/* The discard of a shard, in the stand-in's library. A container has a single shard. */
+#include "stand_in.h"
+
+int
+vos_discard(struct shard *s, void *object, const uint64_t epochs[2], void *yield, void *arg)
+{
+	if (s->failures > 0) {
+		s->failures--;
+		return s->error;
+	}
+	s->discarded_to = epochs[1];
+	return 0;
+}
+
+bool
+pl_obj_layout_contains(void *map, void *layout, uint32_t rank, uint32_t target, uint32_t shard,
+		       bool after_failure)
+{
+	return false;
+}
