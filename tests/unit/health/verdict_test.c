@@ -6,6 +6,9 @@
 
 #include <cmocka.h>
 
+#include "common/engine_faults.h"
+#include "health/planned.h"
+
 #define HOSTS 6
 
 static const char *const addresses[HOSTS] = {"a:1", "b:1", "c:1", "d:1", "e:1", "f:1"};
@@ -186,6 +189,51 @@ a_request_is_refused_with_its_reasons_or_granted_with_notes(void **state)
 	assert_true(d->granted->drive);
 	assert_null(s.admission.next_leader);
 	assert_int_equal(admit(req, 0), ENOENT);
+}
+
+/* Of a granted request for host 5, while only the engine of host 2 has faults. */
+static const char *
+warning_for(Admin__ReserveReq req, uint32_t faults)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.engines[i].absent_faults = ENGINE_FAULTS_ALL & ~(i == 2 ? faults : 0);
+	assert_int_equal(admit(req, 1U << 5), 0);
+	for (size_t i = 0; i < s.admission.notes.n; i++)
+		if (strstr(s.admission.notes.v[i], "corrections are missing on rank 2.") != NULL)
+			return s.admission.notes.v[i];
+	return "";
+}
+
+static void
+a_treatment_warns_of_the_faults_that_it_provokes(void **state)
+{
+	Admin__ReserveReq hold = ADMIN__RESERVE_REQ__INIT, degrade = hold, drain = hold;
+
+	degrade.degrade = true;
+	drain.phase     = ADMIN__RESERVATION__PHASE__DRAINING;
+	assert_string_equal(warning_for(hold, ENGINE_FAULTS_ALL), "");
+	assert_string_equal(warning_for(degrade, 0), "");
+	assert_string_equal(warning_for(drain, ENGINE_FAULT_ZEROED_BYTES), "");
+	assert_non_null(strstr(warning_for(degrade, ENGINE_FAULT_ZEROED_BYTES), "last byte"));
+	assert_non_null(strstr(warning_for(drain, ENGINE_FAULT_FAILING_REBUILDS), "snapshot"));
+	assert_non_null(strstr(warning_for(drain, ENGINE_FAULT_UNDONE_TRUNCATIONS), "snapshot"));
+	assert_non_null(strstr(warning_for(drain, ENGINE_FAULT_STALE_SHARDS), "bring back"));
+	assert_null(strstr(warning_for(degrade, ENGINE_FAULT_STALE_SHARDS), "snapshot"));
+}
+
+static void
+a_rebuild_that_keeps_failing_is_no_progress(void **state)
+{
+	struct rank_set ranks = {&(struct rank_range){5, 5}, 1, 1};
+
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_int_equal(health_progress(&s.facts, &ranks, HEALTH_GOAL_DRAINED, &s.why),
+			 HEALTH_IN_PROGRESS);
+	s.status.rebuild               = HEALTH__POOL_STATUS__REBUILD__FAILED;
+	s.status.rebuild_keeps_failing = true;
+	assert_int_equal(health_progress(&s.facts, &ranks, HEALTH_GOAL_DRAINED, &s.why),
+			 HEALTH_STALLED);
+	assert_reason("rebuild that failed");
 }
 
 static void
@@ -441,6 +489,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    CASE(a_request_is_refused_with_its_reasons_or_granted_with_notes),
+	    CASE(a_treatment_warns_of_the_faults_that_it_provokes),
+	    CASE(a_rebuild_that_keeps_failing_is_no_progress),
 	    CASE(only_maintenance_and_removals_are_admitted),
 	    CASE(a_replica_without_ranks_is_removed_without_a_reservation),
 	    CASE(a_note_names_fifty_pools_and_counts_the_rest),
