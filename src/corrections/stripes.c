@@ -8,13 +8,12 @@
 #include "corrections/layouts_private.h"
 #include "corrections/wrong_blocks_private.h"
 
-#define EXTENTS         6   /* the type of an iteration */
-#define ANCHOR_WORDS    128 /* more than its anchors take */
-#define PARITY_BIT      (UINT64_C(1) << 63)
-#define NO_PARITY       UINT64_MAX
-#define VISIBLE         1U /* flags of an iteration */
-#define SKIP_HOLES      4U
-#define FOR_AGGREGATION 0x80U /* flag of a fetch */
+#define EXTENTS      6   /* the type of an iteration */
+#define ANCHOR_WORDS 128 /* more than its anchors take */
+#define PARITY_BIT   (UINT64_C(1) << 63)
+#define NO_PARITY    UINT64_MAX
+#define VISIBLE      1U /* flags of an iteration */
+#define SKIP_HOLES   4U
 
 /* The beginnings of three structures of the engine. find_parity() confirms query and stripe. */
 struct query {
@@ -142,19 +141,6 @@ find_parity(struct query *q, int type, bool recursive, void *anchors, void *ente
 	return rc;
 }
 
-/* Leaves nothing to store after a failure, instead of whatever the buffer held. */
-static int
-fetch(uint64_t object, uint64_t epoch, void *dkey, unsigned n_values, struct value *values,
-      void *data, void *maps, uint32_t flags, void *arg, void *checksums)
-{
-	int rc = ORIGINAL(fetch_import, fetch)(object, epoch, dkey, n_values, values, data, maps,
-					       flags, arg, checksums);
-
-	if (rc != 0 && flags == FOR_AGGREGATION)
-		values->count = 0;
-	return rc;
-}
-
 static int
 subtract(uint64_t iterator, struct extent *e, int type, void *query, uint64_t *left, void *actions)
 {
@@ -162,7 +148,7 @@ subtract(uint64_t iterator, struct extent *e, int type, void *query, uint64_t *l
 	return 0;
 }
 
-/* The engine also gets here if it has no copies, as when the other parity shard has failed. */
+/* The engine also gets here if it has no copies, because a rebuild has just begun. */
 static int
 remove_range(uint64_t container, struct name object, void *epochs, struct name *dkey,
 	     struct name *akey, struct range *range)
@@ -181,5 +167,4 @@ remove_range(uint64_t container, struct name object, void *epochs, struct name *
 	return ORIGINAL(remove_import, remove_range)(container, object, epochs, dkey, akey, range);
 }
 
-struct import fetch_import  = {OBJECT_MODULE, "dsc_obj_fetch", fetch};
 struct import remove_import = {OBJECT_MODULE, "vos_obj_array_remove", remove_range};

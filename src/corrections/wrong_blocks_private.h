@@ -14,4 +14,4 @@ const char          *merge_check(void);
 extern struct import size_import;
 
 /* stripes.c */
-extern struct import iterate_import, fetch_import, remove_import;
+extern struct import iterate_import, remove_import;

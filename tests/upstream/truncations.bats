@@ -30,36 +30,6 @@ truncate_while_a_rank_is_out() {
 	compare_all
 }
 
-# have_begun_passes EPOCH N: counts the passes of aggregation beyond the epoch, also those that fail.
-have_begun_passes() {
-	awk -v after="x$1" -v all="$2" '/: Aggregating \{/ && "x" substr($13, 1, 16) > after { n++ } END { exit n < all }' \
-		"$H"/*/log/engine0.log*
-}
-
-# Aggregation needs the other parity shard, and does not know that it has failed to replicate a stripe.
-truncate_without_a_parity_shard() {
-	modelled_site 4
-	posix_box box rd_fac:1 --file-oclass EC_2P2G1 --dir-oclass RP_3G1
-	both box 'for i in $(seq 24); do dd if=$DATA of=$i bs=1M count=1 status=none; done; truncate -s 600k *'
-	lose_rank 3
-	wait_until 400 have_begun_passes "$(epoch)" 12
-	moves 0 dmg pool reintegrate tank --ranks 3
-}
-
-@test "off: aggregation shortens truncated files while a parity shard is out" {
-	UNCORRECTED=1 truncate_without_a_parity_shard
-	finds "$WRONG_LIVE"
-	[[ $output == *'has the size 524288 and returns 524288 of 614400 bytes'* ]]
-}
-
-@test "on: aggregation keeps truncated files while a parity shard is out" {
-	truncate_without_a_parity_shard
-	compare_all
-	await_pass vos "$(epoch)"
-	lose_rank 1
-	compare_all
-}
-
 # A file's name says what happens to it before the snapshot, and what after it.
 change_around_a_snapshot() {
 	both box 'for f in {none,overwrite,truncate}-{none,overwrite,truncate,rewrite,remove}.{1,2} truncate-truncate.{3..20}; do
@@ -209,10 +179,10 @@ return_during_aggregation() {
 	modelled_site 3
 	posix_box box rd_fac:1 --file-oclass RP_2GX
 	both box 'for i in $(seq 300); do touch $i; done'
-	(cd "$H/copies/mnt/box" && seq 300 | xargs -P 4 -n 25 sh -ec 'for i; do for k in 1 2 3; do
-		dd if="$0" of=$i bs=$((9000 - k * 1000)) count=2 conv=notrunc status=none; done; done' "$H/data")
+	(cd "$H/copies/mnt/box" && seq 300 | xargs -P 4 -n 25 sh -ec 'for i; do for k in 1 2 3 4 5; do
+		dd if="$0" of=$i bs=8k count=1 conv=notrunc status=none; done; done' "$H/data")
 	lose_rank 2
-	both box 'truncate -s 0 *; truncate -s 16k *'
+	both box 'truncate -s 0 *; truncate -s 8k *'
 	await_pass vos "$(epoch)"
 	moves 0 dmg pool reintegrate tank --ranks 2
 	lose_rank 1

@@ -150,16 +150,6 @@ encodes_before_rebuild(struct aggregation *a)
 	       encoded_at(a, UINT64_MAX, before, after, 3, NULL) == before;
 }
 
-/* The number of extents that are left to store after a fetch has failed. */
-static uint64_t
-stored_after_failure(uint32_t flags)
-{
-	struct value value = {.count = 1};
-
-	(void)dsc_obj_fetch(0, 0, NULL, 1, &value, NULL, NULL, flags, NULL, NULL);
-	return value.count;
-}
-
 static bool
 removes(const uint64_t *stripe, uint64_t object, uint64_t start)
 {
@@ -170,11 +160,9 @@ removes(const uint64_t *stripe, uint64_t object, uint64_t start)
 bool
 removes_needed_parity(struct aggregation *a)
 {
-	enum { FOR_AGGREGATION = 0x80 };
 	const uint64_t  words[STRIPE_WORDS] = {[NUMBER] = 3, [LAST_WRITE] = 20, [PASS_END] = 30};
 	const uint64_t *s                   = look_up(a, words, NULL);
 
-	assert(stored_after_failure(0) == 1 && removes(s, REBUILT, PARITY_BIT));
-	assert(removes(s, HOLED, 0));
-	return stored_after_failure(FOR_AGGREGATION) != 0 || removes(s, HOLED, PARITY_BIT);
+	assert(removes(s, REBUILT, PARITY_BIT) && removes(s, HOLED, 0));
+	return removes(s, HOLED, PARITY_BIT);
 }

@@ -54,14 +54,6 @@ next_turn(void)
 	turn++;
 }
 
-/* It fails. */
-int
-dsc_obj_fetch(uint64_t object, uint64_t epoch, void *dkey, unsigned n_values, struct value *values,
-	      void *data, void *maps, uint32_t flags, void *arg, void *checksums)
-{
-	return BUSY;
-}
-
 int
 vos_obj_array_remove(uint64_t container, struct object_id id, void *epochs, const uint64_t *dkey,
 		     const uint64_t *akey, const uint64_t range[2])

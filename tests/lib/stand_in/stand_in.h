@@ -125,9 +125,6 @@ uint64_t    sched_cur_seq(void);
 void        next_turn(void);
 int         vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb enter,
 			void *leave, void *arg, void *dtx);
-int         dsc_obj_fetch(uint64_t object, uint64_t epoch, void *dkey, unsigned n_values,
-			  struct value *values, void *data, void *maps, uint32_t flags, void *arg,
-			  void *checksums);
 int         vos_obj_array_remove(uint64_t container, struct object_id id, void *epochs,
 				 const uint64_t *dkey, const uint64_t *akey, const uint64_t range[2]);
 uint64_t    daos_iods_len(const uint64_t *size, int count);
