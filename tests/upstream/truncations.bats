@@ -174,15 +174,14 @@ destroy_snapshots_of_rewritten_files() {
 }
 
 # The rank leaves with overwrites that await aggregation. It resumes that a few seconds after its return,
-# so it needs enough objects to be still discarding them.
+# so it needs enough extents to be still discarding them.
 return_during_aggregation() {
 	modelled_site 3
-	posix_box box rd_fac:1 --file-oclass RP_2GX
-	both box 'for i in $(seq 300); do touch $i; done'
-	(cd "$H/copies/mnt/box" && seq 300 | xargs -P 4 -n 25 sh -ec 'for i; do for k in 1 2 3 4 5; do
-		dd if="$0" of=$i bs=8k count=1 conv=notrunc status=none; done; done' "$H/data")
+	posix_box box rd_fac:1 --file-oclass RP_2GX --chunk-size 32768
+	both box 'touch file'
+	"$BATS_TEST_DIRNAME/dfs_write.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank box file scatter 90
 	lose_rank 2
-	both box 'truncate -s 0 *; truncate -s 8k *'
+	both box 'truncate -s 0 file; truncate -s $((90 * 32))k file'
 	await_pass vos "$(epoch)"
 	moves 0 dmg pool reintegrate tank --ranks 2
 	lose_rank 1
