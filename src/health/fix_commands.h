@@ -10,6 +10,8 @@
 #define RUN_CHRONYC_MAKESTEP CMD("chronyc makestep")
 #define RUN_CONTAINER_GET_PROP_STATUS                                                              \
 	CMD("daos container get-prop {pool} CONTAINER --properties status")
+#define RUN_CONTAINER_GET_PROP_STATUS_ANY                                                          \
+	CMD("daos container get-prop POOL CONTAINER --properties status")
 #define RUN_CONTAINER_GET_PROP          CMD("daos container get-prop {pool} CONTAINER")
 #define RUN_CONTAINER_CHECK             CMD("daos container check {pool} CONTAINER")
 #define RUN_CERT_ISSUE_AGENT            CMD("daos_server cert issue CA_DIR --role agent --name NAME")

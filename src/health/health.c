@@ -49,5 +49,6 @@ health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
 	health_check_pools(&run);
 	health_apply_mutes(&run);
 	health_find_causes(&run);
+	health_merge_reintegrations(&run);
 	return health_run_finish(&run, ret);
 }

@@ -19,7 +19,8 @@ struct health_run {
 	int                        error;       /* the first failure; checks do not test for it */
 	/* The ranks of hosts in maintenance, and those of them that are there with --degrade. */
 	struct rank_set maintained_ranks, degraded_ranks;
-	struct rank_set held_ranks; /* those of them in a hold that has not failed */
+	struct rank_set held_ranks;   /* those of them in a hold that has not failed */
+	struct rank_set moving_ranks; /* a reservation drains or reintegrates them now */
 	/* These count as down even if they run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
@@ -120,6 +121,10 @@ uint32_t health_variant(enum health_kind kind, const char *object);
 void     health_apply_mutes(struct health_run *run);
 void     health_find_causes(struct health_run *run);
 
+/* ---- reintegration.c: called after those ---- */
+
+void health_merge_reintegrations(struct health_run *run);
+
 /* ---- advice.c and next_steps.c: called by health_run_finish() ---- */
 
 /* Bits of enum advice_need. */
@@ -167,6 +172,12 @@ bool health_rank_is_cut_off(const struct health_run *run, const Health__Rank *ra
 /* Whether a hold accounts for the rank, and its host is not known to have lost its storage. */
 bool        health_rank_is_held(const struct health_run *run, uint32_t rank);
 const char *health_pool_name(const Health__Pool *pool);
+/*
+ * Whether the finding is about a listed pool; *at is then its index. The search begins at *at, so a
+ * pass over all findings, which arrive pool by pool, takes linear time.
+ */
+bool health_find_item_pool(const Health__SystemFacts *facts, const struct health_item *item,
+			   size_t *at);
 /* Whether the pool is degraded, or has a rebuild that runs, has failed or was stopped. */
 bool health_pool_lacks_redundancy(const Health__PoolStatus *status);
 /* Whether the pool's rebuild shows as busy only because the leader delays it for a reservation. */

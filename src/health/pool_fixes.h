@@ -4,6 +4,7 @@
 #include "health/health_private.h"
 
 #define START_TEXT RUN_START_RANKS
+#define HELD_TEXT  "ranks of the pool are held, so new clients wait until they run again"
 #define FIX_RANKS  FIX(INSPECT, "bring the ranks back; to see why they are down: " RUN_QUERY)
 #define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS)
 #define FIX_WAIT                                                                                   \

@@ -59,14 +59,42 @@ report_silent(const struct answer_check *c)
 		     STEP(STOP_RANKS, "If it works, " FIX_RESTART_ALL)));
 }
 
+/*
+ * A client that waits for a held rank locks the pool, so its map is often not known in a hold. The
+ * leader overrides the self_heal of a pool that has such a rank.
+ */
+static void
+find_held_ranks(const struct answer_check *c, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+
+	if (c->pool->history != NULL &&
+	    rank_set_parse(&excluded, c->pool->history->excluded_ranks, NULL) < 0)
+		health_note_error(c->run, -EBADMSG);
+	rank_set_foreach(&c->run->held_ranks, number)
+	{
+		uint32_t rank = (uint32_t)number;
+		bool     uses = rank_set_has(&c->loss->service_down, rank) ||
+			    (c->pool->policy_overridden && !rank_set_has(&excluded, rank));
+
+		if (uses && health_rank_is_held(c->run, rank) &&
+		    !health_rank_is_up(c->run, health_find_rank(c->run, rank)))
+			health_note_error(c->run, rank_set_add(ret, rank));
+	}
+}
+
 static void
 report_unanswered(const struct answer_check *c)
 {
-	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT, held = RANK_SET_INIT;
 
 	health_find_needed_ranks(c->run, c->pool, &needed);
+	find_held_ranks(c, &held);
 	if (rank_set_empty(&needed) && is_silent_while_ranks_run(c))
 		report_silent(c);
+	else if (rank_set_empty(&needed) && !rank_set_empty(&held))
+		report(c, HEALTH_POOL_HELD, KIND(RANKS_DOWN),
+		       HELD_TEXT "; targets and space were not checked", &held, FIX_EXIT);
 	else if (rank_set_empty(&needed))
 		report_unchecked(c, KIND(STATUS_UNKNOWN), "targets and space were");
 	else

@@ -6,14 +6,16 @@
 #include "health/pool_fixes.h"
 #include "health/pool_space.h"
 
-#define KIND(name) HEALTH_KIND_##name
-#define FIX_KEEP   health_fix_for_last_copies()
+#define KIND(name)         HEALTH_KIND_##name
+#define FIX_KEEP           health_fix_for_last_copies()
+#define FIX_FOLLOW_REBUILD FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY)
 
 struct pool_check {
 	struct health_run      *run;
 	const Health__Pool     *pool;
 	struct health_pool_loss loss;
 	char                    targets_out[32]; /* "2 of 16" */
+	size_t                  first_item;      /* of the run, that is about this pool */
 };
 
 static void
@@ -375,6 +377,27 @@ report_blocked(const struct pool_check *c, const char *summary, struct rank_set 
 				      ?: health_ranks_remove(missed, &unopened));
 }
 
+/* Ranks that are back need not wait for those that are still away. */
+static void
+report_excluded(const struct pool_check *c, const char *summary, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set back = RANK_SET_INIT, away = RANK_SET_INIT;
+
+	rank_set_foreach(ranks, number)
+	{
+		const Health__Rank *rank  = health_find_rank(c->run, (uint32_t)number);
+		bool                is_up = rank != NULL && health_rank_is_up(c->run, rank);
+
+		health_note_error(c->run, rank_set_add(is_up ? &back : &away, (uint32_t)number));
+	}
+	if (!rank_set_empty(&back))
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &back,
+		       health_fix_for_excluded(c->pool, true));
+	if (!rank_set_empty(&away))
+		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &away,
+		       health_fix_for_excluded(c->pool, false));
+}
+
 static void
 report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
 {
@@ -403,13 +426,52 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (are_not_members(c, missed))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
 		       fix_for_non_members(c, missed));
-	else if (!rank_set_empty(missed))
-		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
-		       health_fix_for_excluded(c->pool, are_up(c, missed)));
+	else
+		report_excluded(c, summary, missed);
 	/* This comes last, because the restart can make one of the ranks above the leader. */
 	if (!rank_set_empty(&leader))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,
 		       verdict == HEALTH_GATE_MOVE_LEADER ? FIX_MOVE_LEADER : FIX_ONLY_LEADER);
+}
+
+static bool
+is_reported_unavailable(const struct pool_check *c)
+{
+	for (size_t i = c->run->items.n; i-- > c->first_item;)
+		if (c->run->items.v[i].check == HEALTH_POOL_UNAVAILABLE)
+			return true;
+	return false;
+}
+
+/*
+ * A new client needs every rank that the pool uses, whatever its rd_fac. The pool excludes a failed
+ * rank that it tolerates, but never a held one.
+ */
+static void
+report_ranks_down(const struct pool_check *c, const struct rank_set *down)
+{
+	_cleanup_(rank_set_fini) struct rank_set held = RANK_SET_INIT, failed = RANK_SET_INIT;
+	bool                                     is_unavailable = is_reported_unavailable(c);
+
+	rank_set_foreach(down, rank)
+	{
+		bool is_held = !is_unavailable && health_rank_is_held(c->run, (uint32_t)rank) &&
+			       !rank_set_has(&c->loss.no_shard, (uint32_t)rank);
+
+		health_note_error(c->run, rank_set_add(is_held ? &held : &failed, (uint32_t)rank));
+	}
+	if (!rank_set_empty(&held))
+		report(c, HEALTH_POOL_HELD, KIND(RANKS_DOWN),
+		       c->pool->status->single_copy ? "ranks of the pool are held" : HELD_TEXT,
+		       &held, FIX_EXIT);
+	if (!health_ranks_within(&failed, &c->loss.no_shard))
+		report(
+		    c, HEALTH_POOL_DEGRADED, KIND(RANKS_DOWN),
+		    c->pool->status->single_copy
+			? "ranks of the pool are not running"
+			: "ranks of the pool are not running, so new clients wait until they run "
+			  "or are excluded",
+		    &failed, fix_for_down(c, &failed));
 }
 
 static void
@@ -421,9 +483,7 @@ check_targets(struct pool_check *c)
 
 	find_missed_ranks(c, &missed);
 	find_failed(c, &c->loss.down, &failed);
-	if (!health_ranks_within(&failed, &c->loss.no_shard))
-		report(c, HEALTH_POOL_DEGRADED, KIND(RANKS_DOWN),
-		       "ranks of the pool are not running", &failed, fix_for_down(c, &failed));
+	report_ranks_down(c, &failed);
 	(void)snprintf(c->targets_out, sizeof(c->targets_out), "%u of %u", status->disabled_targets,
 		       status->total_targets);
 	(void)snprintf(summary, sizeof(summary), "%s targets are excluded", c->targets_out);
@@ -469,6 +529,21 @@ report_failing_rebuild(const struct pool_check *c)
 	       fix_for_failing_rebuild(error));
 }
 
+/* With the ranks that a maintenance drains or reintegrates, which makes it a result of that. */
+static void
+report_running_rebuild(const struct pool_check *c, const char *summary)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, moving = RANK_SET_INIT;
+
+	if (!rank_set_empty(&c->run->moving_ranks) &&
+	    health_ranks_within(&c->loss.unrebuilt, &c->run->moving_ranks))
+		health_note_error(c->run,
+				  health_pool_ranks(c->pool->status, &all)
+				      ?: rank_set_intersect(&all, &c->run->moving_ranks, &moving));
+	report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RUNNING), summary, &moving,
+	       FIX_FOLLOW_REBUILD);
+}
+
 static void
 check_rebuild(const struct pool_check *c)
 {
@@ -503,10 +578,11 @@ check_rebuild(const struct pool_check *c)
 		       FIXES(STEP(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY),
 			     STEP(START_REBUILD, "If it stays at 0 objects, it was delayed "
 						 "earlier: " RUN_POOL_REBUILD_START)));
+	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0)
+		report_running_rebuild(c, summary);
 	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
-		report(c, HEALTH_POOL_REBUILDING,
-		       error != 0 ? KIND(REBUILD_RETRIED) : KIND(REBUILD_RUNNING), summary, NULL,
-		       FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY));
+		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RETRIED), summary, NULL,
+		       FIX_FOLLOW_REBUILD);
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
 		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_STOPPED), "the rebuild was stopped",
 		       NULL, FIX(START_REBUILD, RUN_POOL_REBUILD_START));
@@ -559,8 +635,10 @@ check_service(const struct pool_check *c)
 	(void)snprintf(summary, sizeof(summary), "%zu of %zu pool service replicas are down%s",
 		       rank_set_count(&failed), c->pool->n_service_ranks,
 		       has_quorum ? "" : ", so the service has no quorum");
-	report(c, has_quorum ? HEALTH_POOL_DEGRADED : outage_check(c, &failed), KIND(SERVICE_DOWN),
-	       summary, &failed, fix_for_down(c, &failed));
+	/* Otherwise POOL_HELD reports these ranks, with the others that the pool waits for. */
+	if (!has_quorum || !are_held(c, &failed))
+		report(c, has_quorum ? HEALTH_POOL_DEGRADED : outage_check(c, &failed),
+		       KIND(SERVICE_DOWN), summary, &failed, fix_for_down(c, &failed));
 	return has_quorum;
 }
 
@@ -763,7 +841,8 @@ health_check_pools(struct health_run *run)
 	if (run->facts->checker_enabled)
 		return;
 	for (size_t i = 0; i < run->facts->n_pools; i++) {
-		struct pool_check c = {.run = run, .pool = run->facts->pools[i]};
+		struct pool_check c = {
+		    .run = run, .pool = run->facts->pools[i], .first_item = run->items.n};
 
 		health_pool_loss_init(&c.loss, run, c.pool, NULL);
 		check_pool(&c);

@@ -398,6 +398,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	rank_set_fini(&run->maintained_ranks);
 	rank_set_fini(&run->degraded_ranks);
 	rank_set_fini(&run->held_ranks);
+	rank_set_fini(&run->moving_ranks);
 	if (r < 0)
 		health_report_fini(&report);
 	else

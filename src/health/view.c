@@ -27,9 +27,13 @@ note_reservation(struct health_run *run, const Admin__Reservation *r)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
-	if (!reservation_is_for_host(r) || !reservation_is_in_force(r))
+	if (!reservation_is_for_host(r))
 		return;
 	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
+	if (reservation_moves_data(r))
+		health_note_error(run, rank_set_merge(&run->moving_ranks, &ranks));
+	if (!reservation_is_in_force(r))
+		return;
 	health_note_error(run, rank_set_merge(&run->maintained_ranks, &ranks));
 	if (reservation_is_degraded(r))
 		health_note_error(run, rank_set_merge(&run->degraded_ranks, &ranks));
@@ -249,6 +253,21 @@ const char *
 health_pool_name(const Health__Pool *pool)
 {
 	return str_empty(pool->label) ? pool->uuid : pool->label;
+}
+
+bool
+health_find_item_pool(const Health__SystemFacts *facts, const struct health_item *item, size_t *at)
+{
+	for (size_t i = 0; !str_empty(item->pool) && i < facts->n_pools; i++) {
+		size_t index = (*at + i) % facts->n_pools;
+
+		/* The finding points into the facts. Two pools can have equal labels. */
+		if (health_pool_name(facts->pools[index]) == item->pool) {
+			*at = index;
+			return true;
+		}
+	}
+	return false;
 }
 
 bool

@@ -10,6 +10,7 @@
 #include "alloc_fault.h"
 #include "common/str.h"
 #include "health/closed_containers.h"
+#include "health/conditions.h"
 #include "health/planned.h"
 
 #define HOSTS   40
@@ -946,7 +947,7 @@ health_does_not_advise_undoing_a_maintenance(void **state)
 	s.engines[14].state = s.engines[15].state = HEALTH__ENGINE__STATE__STOPPED;
 	s.pool.policy_overridden = s.status.self_heal_off = true;
 	s.status.n_tiers                                  = 0;
-	assert_string_equal(problems(), "HOST_MAINTENANCE RANK_NOT_JOINED POOL_DEGRADED");
+	assert_string_equal(problems(), "HOST_MAINTENANCE RANK_NOT_JOINED POOL_HELD");
 	assert_false(advises("system start"));
 
 	reservation->degrade = s.status.degraded = true;
@@ -1272,7 +1273,9 @@ drained_and_retired_ranks_are_no_degradation(void **state)
 	s.ranks[15].state = TEXT("adminexcluded");
 	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
 	s.status.degraded = true;
-	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED POOL_DEGRADED");
+	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED POOL_DEGRADED POOL_DEGRADED");
+	assert_string_equal(report.problems.v[1].ranks, "14"); /* which runs */
+	assert_string_equal(report.problems.v[2].ranks, "15");
 }
 
 static void
@@ -2149,6 +2152,228 @@ excluded_ranks_that_run_need_no_start(void **state)
 	assert_true(advises("start the ranks") && advises("once the ranks are joined"));
 }
 
+/* ---- the views ---- */
+
+/* The conditions of the first pool and of a rank: "Held maintenance". */
+static const char *
+conditions_of(uint32_t rank)
+{
+	_cleanup_(health_conditions_fini) struct health_conditions found = {0};
+	static char                                                text[64];
+
+	(void)problems();
+	assert_int_equal(health_find_conditions(&s.facts, &report, &found), 0);
+	(void)snprintf(text, sizeof(text), "%s %s", health_condition_name(found.pools[0]),
+		       found.ranks[rank]);
+	return text;
+}
+
+static size_t
+count_causes(void)
+{
+	size_t n = 0;
+
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		n += p->cause == HEALTH_NO_PROBLEM;
+	return n;
+}
+
+static void
+a_pool_is_held_also_if_it_would_tolerate_the_loss(void **state)
+{
+	for (unsigned host = 5; host <= 6; host++) { /* with and without a service rank */
+		(void)setup(state);
+		reserve(host, host == 5 ? "10-11" : "12-13");
+		assert_string_equal(conditions_of(2 * host), "Ready maintenance");
+		stop_host(host);
+		s.pool.policy_overridden = true;
+		for (int answers = 1; answers >= 0; answers--) { /* a new client locks the pool */
+			s.pool.status = answers ? &s.status : NULL;
+			assert_string_equal(
+			    problems(),
+			    "HOST_MAINTENANCE SERVER_UNREACHABLE RANK_NOT_JOINED POOL_HELD");
+			assert_int_equal(count_causes(), 1);
+			assert_string_equal(conditions_of(2 * host), "Held maintenance");
+		}
+	}
+	s.pool.policy_overridden = false; /* nothing says that it has the ranks */
+	assert_string_equal(conditions_of(12), "Unchecked maintenance");
+}
+
+static void
+a_hold_hides_no_failure(void **state)
+{
+	reserve(6, "12-13");
+	stop_host(6);
+	stop_host(7);
+	assert_string_equal(conditions_of(14), "Unavailable stopped");
+	assert_null(strstr(problems(), "POOL_HELD"));
+	s.status.rd_fac = 2;
+	assert_non_null(strstr(problems(), "POOL_HELD POOL_DEGRADED"));
+	assert_string_equal(conditions_of(14), "Held stopped");
+
+	add_host(6);
+	s.ranks[12].state   = TEXT("errored");
+	s.engines[12].state = HEALTH__ENGINE__STATE__FAILED;
+	assert_string_equal(conditions_of(12), "Held errored");
+}
+
+static void
+conditions_follow_a_dead_host(void **state)
+{
+	assert_string_equal(conditions_of(14), "Ready joined");
+	kill_host(7);
+	s.hosts[7].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+	s.status.n_tiers   = 0;
+	assert_string_equal(conditions_of(14), "Unchecked unresponsive");
+	s.status.dead_ranks = TEXT("14-15");
+	assert_string_equal(conditions_of(14), "Degraded unresponsive");
+	exclude_last_host();
+	s.ranks[14].state = s.ranks[15].state = TEXT("excluded");
+	assert_string_equal(conditions_of(14), "TargetsExcluded excluded");
+	stop_host(6);
+	assert_string_equal(conditions_of(12), "Degraded stopped");
+	s.pool.state = TEXT("Destroying");
+	assert_string_equal(conditions_of(0), "Destroying joined");
+}
+
+static void
+the_rebuild_of_a_drain_is_a_result_of_the_maintenance(void **state)
+{
+	Admin__Reservation *r = reserve(7, "14-15");
+
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_int_equal(count_causes(), 2);
+	r->phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	r->state = ADMIN__RESERVATION__STATE__DRAINING_POOLS;
+	assert_string_equal(problems(), "HOST_MAINTENANCE POOL_REBUILDING");
+	assert_int_equal(count_causes(), 1);
+	s.status.rebuild_error = -1;
+	assert_int_equal(count_causes(), 2);
+}
+
+#define POOLS 3
+
+static Health__Pool       pools[POOLS], *pool_list[POOLS];
+static Health__PoolStatus statuses[POOLS];
+
+/* Each has excluded ranks 14 and 15, which run. */
+static void
+return_host_to_three_pools(void)
+{
+	static const char *const labels[POOLS] = {"a", "b", "c"};
+
+	exclude_last_host();
+	for (size_t i = 0; i < POOLS; i++) {
+		pools[i]        = s.pool;
+		statuses[i]     = s.status;
+		pools[i].status = &statuses[i];
+		pools[i].label = pools[i].uuid = TEXT(labels[i]);
+		pool_list[i]                   = &pools[i];
+	}
+	s.facts.pools   = pool_list;
+	s.facts.n_pools = POOLS;
+}
+
+static void
+a_returned_host_gets_one_command(void **state)
+{
+	return_host_to_three_pools();
+	assert_true(advises("in each pool that lacks the ranks, check each container"));
+	assert_true(advises("Otherwise: dmg system reintegrate --ranks 14-15"));
+	assert_false(advises("pool reintegrate"));
+
+	statuses[0].disabled_ranks = TEXT("[14]");
+	(void)problems();
+	assert_string_equal(report.problems.v[0].fix, report.problems.v[2].fix);
+
+	statuses[1].disabled_ranks = TEXT("[12-15]"); /* another host is still away */
+	statuses[1].enabled_ranks  = TEXT("[6-11]");
+	statuses[0].enabled_ranks = statuses[2].enabled_ranks = TEXT("[6-11]");
+	stop_host(6);
+	assert_true(advises("dmg system reintegrate --ranks 14-15"));
+	assert_true(advises("once the ranks are joined: dmg pool reintegrate b --ranks 12-13"));
+
+	for (size_t i = 0; i < POOLS; i++)
+		statuses[i].single_copy = true;
+	assert_true(advises("have excluded them: dmg system reintegrate --ranks 14-15"));
+}
+
+static void
+assert_single_commands(void)
+{
+	assert_false(advises("system reintegrate"));
+	assert_true(advises("dmg pool reintegrate a --ranks 14-15"));
+	return_host_to_three_pools();
+	assert_true(advises("system reintegrate"));
+}
+
+static void
+one_command_is_not_advised_if_any_pool_must_do_without_the_ranks(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure failure = HEALTH__POOL_FAILURE__INIT;
+
+	return_host_to_three_pools();
+	pools[2].status = NULL;
+	assert_single_commands();
+
+	history.drained_ranks = TEXT("15");
+	pools[2].history      = &history;
+	assert_single_commands();
+
+	history.drained_ranks = TEXT("");
+	history.exceeded      = &failure; /* they have its last copies */
+	failure.ranks         = TEXT("14-15");
+	pools[2].history      = &history;
+	assert_single_commands();
+
+	statuses[2].has_leader = true; /* the engine is uncorrected */
+	statuses[2].leader     = 14;
+	assert_single_commands();
+}
+
+static void
+one_command_is_not_advised_for_a_muted_pool(void **state)
+{
+	Health__Mute mute = HEALTH__MUTE__INIT, *list = &mute;
+
+	return_host_to_three_pools();
+	assert_true(advises("system reintegrate"));
+	mute.check      = TEXT("POOL_DEGRADED");
+	mute.ranks      = TEXT("14-15");
+	mute.pool_id    = TEXT("c");
+	mute.variant    = report.items.v[2].variant;
+	mute.until_ms   = s.facts.time_ms + 1;
+	s.facts.mutes   = &list;
+	s.facts.n_mutes = 1;
+	assert_false(advises("system reintegrate"));
+}
+
+static void
+one_command_and_the_conditions_survive_a_lack_of_memory(void **state)
+{
+	long n = 0;
+
+	if (!alloc_fault_works())
+		skip();
+	return_host_to_three_pools();
+	do {
+		struct health_conditions found = {0};
+		int                      r;
+
+		alloc_fault_begin(++n);
+		r = health_evaluate(&s.facts, &report)
+			?: health_find_conditions(&s.facts, &report, &found);
+		assert_true(r == -ENOMEM || (r == 0 && strstr(report.problems.v[0].fix,
+							      "system reintegrate") != NULL));
+		health_conditions_fini(&found);
+		health_report_fini(&report);
+		assert_int_equal(alloc_fault_end(), 0);
+	} while (alloc_fault_happened());
+}
+
 int
 main(void)
 {
@@ -2261,6 +2486,14 @@ main(void)
 	    CASE(a_label_is_one_operand_of_its_commands),
 	    CASE(only_excluded_ranks_are_to_be_reintegrated),
 	    CASE(excluded_ranks_that_run_need_no_start),
+	    CASE(a_pool_is_held_also_if_it_would_tolerate_the_loss),
+	    CASE(a_hold_hides_no_failure),
+	    CASE(conditions_follow_a_dead_host),
+	    CASE(the_rebuild_of_a_drain_is_a_result_of_the_maintenance),
+	    CASE(a_returned_host_gets_one_command),
+	    CASE(one_command_is_not_advised_if_any_pool_must_do_without_the_ranks),
+	    CASE(one_command_is_not_advised_for_a_muted_pool),
+	    CASE(one_command_and_the_conditions_survive_a_lack_of_memory),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
