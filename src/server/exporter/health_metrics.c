@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "health/conditions.h"
 #include "health/pool_space.h"
 
 static void
@@ -272,6 +273,40 @@ static const struct pool_family {
      print_used, true},
 };
 
+/* ---- conditions ---- */
+
+static int
+compare_words(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Without memory both families are left out. */
+static void
+print_conditions(const Health__SystemFacts *facts, const struct health_report *report,
+		 struct tm_page *p)
+{
+	_cleanup_(health_conditions_fini) struct health_conditions found = {0};
+
+	if (health_find_conditions(facts, report, &found) < 0)
+		return;
+	tm_page_family(p, "daos_pool_condition", "gauge",
+		       "1 for the pool's condition, as the status and the pool list name it.");
+	for (size_t i = 0; i < facts->n_pools; i++)
+		tm_page_sample(p,
+			       TM_LABELS(POOL_LABELS(facts->pools[i]), "condition",
+					 health_condition_name(found.pools[i])),
+			       1);
+	qsort((void *)found.ranks, facts->n_ranks, sizeof(const char *), compare_words);
+	tm_page_family(p, "daos_system_rank_conditions", "gauge",
+		       "Ranks by their condition, as the status names it.");
+	for (size_t i = 0, end = 0; i < facts->n_ranks; i = end) {
+		while (end < facts->n_ranks && str_eq(found.ranks[i], found.ranks[end]))
+			end++;
+		tm_page_sample(p, TM_LABELS("condition", found.ranks[i]), (double)(end - i));
+	}
+}
+
 void
 srv_health_metrics_print(const Health__SystemFacts *facts, const struct health_report *report,
 			 void *arg)
@@ -282,6 +317,7 @@ srv_health_metrics_print(const Health__SystemFacts *facts, const struct health_r
 	print_subjects(report, p);
 	print_maintenance(report, p);
 	print_muted(report, p);
+	print_conditions(facts, report, p);
 	for (size_t f = 0; f < ARRAY_SIZE(pool_families); f++) {
 		const struct pool_family *family = &pool_families[f];
 
