@@ -307,10 +307,15 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 	(void)loop_run_once(c->loop, false); /* updates the loop's clock */
 	s.start_ms = s.widened_ms = now_ms(x);
 	s.req.refresh_all         = x->refresh;
+	s.req.hosts_only          = x->hosts_only;
 	x->end_ms = s.start_ms + (c->timeout_ms != 0 ? MIN(c->timeout_ms, limit_ms) : limit_ms);
 	if (ctl_survey_new(c->client, &opts, &s.survey) < 0)
 		return -ENOMEM;
 	search_facts(&s);
+	if (s.facts == NULL && s.unsupported != NULL && x->brief) {
+		ctl_survey_free(s.survey);
+		return -ENOTSUP;
+	}
 	if (s.facts == NULL && s.unsupported != NULL) {
 		const char        *source = ctl_arena_text(x->memory, s.unsupported->host);
 		size_t             n      = s.unsupported->n_replicas;
@@ -320,7 +325,7 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 		return ctl_collect_without_service(x, source, voters, voters != NULL ? n : 0, ret);
 	}
 	ctl_survey_free(s.survey);
-	if (s.facts == NULL || ctl_collect_unknown_hosts(x, s.facts) < 0)
+	if (s.facts == NULL || (!x->brief && ctl_collect_unknown_hosts(x, s.facts) < 0))
 		return -ENOMEM;
 	record_host_names(s.facts);
 	*ret = s.facts;

@@ -9,7 +9,9 @@ struct ctl_collection {
 	struct ctl_arena *memory;  /* holds the facts */
 	bool              refresh; /* see SystemFactsReq */
 	bool              patient; /* a slow server gets as much time as for a refresh */
-	uint64_t          end_ms;  /* on the loop's clock */
+	bool              brief;   /* only what one server sends; -ENOTSUP if it has no FactsSvc */
+	bool              hosts_only; /* see SystemFactsReq */
+	uint64_t          end_ms;     /* on the loop's clock */
 };
 
 /*
@@ -33,13 +35,15 @@ int ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *ho
 /* ---- health_report.c ---- */
 
 struct daosctl_health_report;
+struct health_conditions;
 struct health_report;
 /* The public form of a report, without the ids in `ignore` (commas; may be NULL). -ENOMEM. */
 int ctl_export_report(const struct health_report *report, const char *ignore,
 		      struct daosctl_health_report *ret);
-/* The report of daosctl_system_health() for these facts. */
+/* The report of daosctl_system_health() for these facts. ret_conditions may be NULL. */
 int ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char *ignore,
-		    struct daosctl_health_report *ret, struct daosctl_error *e);
+		    struct daosctl_health_report *ret, struct health_conditions *ret_conditions,
+		    struct daosctl_error *e);
 
 /* ---- health_hostlist.c ---- */
 

@@ -6,6 +6,7 @@
 
 #include "config/config.h"
 #include "control/health_collect.h"
+#include "health/conditions.h"
 #include "health/health.h"
 #include "security/expiry.h"
 
@@ -243,11 +244,14 @@ evaluate_with_own_certificates(struct daosctl *c, Health__SystemFacts facts,
 
 int
 ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char *ignore,
-		struct daosctl_health_report *ret, struct daosctl_error *e)
+		struct daosctl_health_report *ret, struct health_conditions *ret_conditions,
+		struct daosctl_error *e)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	int r = evaluate_with_own_certificates(c, *facts, &report);
 
+	if (r == 0 && ret_conditions != NULL)
+		r = health_find_conditions(facts, &report, ret_conditions);
 	if (r == 0)
 		r = ctl_export_report(&report, ignore, ret);
 	return r < 0 ? evaluation_error(e, r) : 0;
@@ -271,7 +275,7 @@ daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 	x.memory = memory;
 	if (r == 0)
 		r = ctl_collect_facts(&x, &facts);
-	return r != 0 ? evaluation_error(e, r) : ctl_judge_facts(c, facts, ignore, ret, e);
+	return r != 0 ? evaluation_error(e, r) : ctl_judge_facts(c, facts, ignore, ret, NULL, e);
 }
 
 /* ---- ok-to-stop ---- */

@@ -51,7 +51,7 @@ await withBrowser(origin, async (context) => {
 
   await step('after a reload, markup in any text of any section stays text', async () => {
     // Servers refuse markup in labels, so it is added to dmg's answers.
-    const keep = ['state', 'status', 'severity', 'dev_state', 'derived_state', 'time', 'last_update'];
+    const keep = ['state', 'condition', 'status', 'severity', 'dev_state', 'derived_state', 'time', 'last_update'];
     const taint = (name, value) => (typeof value === 'string' && !keep.includes(name) ? `${value}${MARKUP}\u202e` : value);
     const problem = { id: '', severity: 'WARN', summary: '', hosts: '', ranks: '', pool: '', fix: '' };
     await page.route(/api\/(health|ranks|pools|devices|events)/, async (route) => {
@@ -71,14 +71,14 @@ await withBrowser(origin, async (context) => {
   });
 
   await step('a pool with excluded targets says so once', async () => {
-    const changed = { state: 'TargetsExcluded', disabled_targets: 1 };
+    const changed = { state: 'TargetsExcluded', condition: 'TargetsExcluded', disabled_targets: 1 };
     await page.route(/api\/pools/, async (route) => {
       const data = await (await route.fetch()).json();
       await route.fulfill({ body: JSON.stringify(data, (name, value) => (value?.label ? { ...value, ...changed } : value)) });
     });
     await page.reload();
-    await see(page, '.pools li', 'Targets disabled');
-    assert.doesNotMatch(await page.locator('.pools').textContent(), /TargetsExcluded/);
+    await see(page, '.pools li', 'TargetsExcluded');
+    assert.deepEqual(await page.locator('.pools li').first().locator('.badge').allInnerTexts(), ['TargetsExcluded']);
     await page.unrouteAll({ behavior: 'wait' });
     await page.reload();
   });

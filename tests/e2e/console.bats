@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # dmg console. Each case prepares a system and runs one scenario of tests/console against it.
 load lib
+load views
 
 setup() {
 	H=
@@ -45,6 +46,46 @@ add_device() {
 	await_ranks 3
 	wait_until 20 replicas_added 2
 	SERVER_PIDS=${HOSTS[*]} scenario three-hosts
+}
+
+@test "all views agree in a hold, with a dead host and after its return" {
+	local i rank
+	need_chromium
+	TELEMETRY_PORT=$(free_port)
+	new_hosts 3
+	for i in 1 2 3; do
+		on "$i" config_line "telemetry_port: $TELEMETRY_PORT"
+	done
+	each_host start_server
+	each_host wait_until 20 await_format
+	dmg storage format
+	await_ranks 3
+	wait_until 20 replicas_added 2
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	dmg pool create --scm-size 32M -P svc_rf:1 vat
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr | startswith(\"$NET.3:\")).rank")
+	IS_IDLE=1 views_show ready Ready joined=3
+
+	dmg system maintenance enter "$NET.3" --allow-unavailable
+	on 3 stop_server
+	views_show held Held 'joined=2 maintenance=1'
+	[ "$(status_line Health)" = 'WARN, 1 problem' ]
+	[ "$(pool_checks)" = POOL_HELD ]
+	[[ $(dmg pool list --no-query 2>&1) == *'warning: '*'tank (Held)'*'tank Ready'* ]]
+	on 3 start_server
+	dmg system maintenance exit "$NET.3"
+
+	dmg system set-prop self_heal:none # the dead rank stays joined
+	on 3 stop_server KILL
+	views_show dead Degraded 'joined=2 unresponsive=1'
+
+	dmg pool exclude tank --ranks "$rank"
+	dmg pool exclude vat --ranks "$rank"
+	on 3 start_server
+	wait_until 60 advises_only "dmg system reintegrate --ranks $rank"
+	wait_until 60 commands_show TargetsExcluded joined=3
+	dmg system reintegrate --ranks "$rank"
+	wait_until 60 commands_show Ready joined=3
 }
 
 @test "2,048 simulated ranks in Chromium" {

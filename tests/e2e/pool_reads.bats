@@ -31,7 +31,7 @@ map_queries_reach() { [ "$(map_queries)" -ge "$1" ]; }
 	create "$U1" tank
 	run -1 dmg pool list
 	[[ $output == *'the space is not known while rank 1 is down'* ]]
-	[[ $output =~ tank\ +-\ +Ready\ +-\ +-\ +0/4 ]]
+	[[ $output =~ tank\ +-\ +Degraded\ +-\ +-\ +0/4 ]]
 	run -1 dmg pool list --verbose
 	[[ $output =~ (-\ +){6}0/4 ]]
 	dmg_json pool list | jq -e '.response.pools[0] | .tier_stats == null and .usage == null and .dead_ranks == [1]'

@@ -26,16 +26,20 @@ shows() {
 	wait_until 20 replicas_added 2
 	dmg pool create --scm-size 32M -P svc_rf:1 tank
 	wait_until 30 shows '^System: +daos_server$' '^Version: +[0-9].* for DAOS 2.8.0$' '^Health: +OK$' \
-		'^Replicas: +3 of 3 up, leader ' '^Ranks: +3 joined$' '^Pools: +1$' '^Capacity: +SCM .*% \(tank\)$'
+		'^Replicas: +3 of 3 up, leader ' '^Ranks: +3 joined$' '^Pools: +1 Ready$' \
+		'^Capacity: +SCM .* used \([0-9]+%\); fullest target [0-9]+% \(tank\)$'
 	daos_server cert issue "$H/certs" --role viewer --name eve --key ec:P-256
 	sed 's/admin\./eve./' "$H/conf/control.yml" >"$H/conf/eve.yml"
 	"$DMG" -o "$H/conf/eve.yml" -j system status | jq -e '.response | .ranks.states == {joined: 3} and .pools.total == 1
 		and (.replicas | length) == 3 and .versions[0].hosts == 3 and .rebuilds == []'
 
 	dmg system maintenance enter "$NET.3" --allow-unavailable
-	wait_until 30 shows HOST_MAINTENANCE '^Ranks: .*1 stopped' '^Maintenance: .* reserved; ranks [0-2]$' 'run dmg system health$'
+	wait_until 30 shows '^Health: +WARN, 1 problem$' HOST_MAINTENANCE '^Ranks: .*1 maintenance' '^Pools: +1 Held' \
+		'^Maintenance: .* reserved; ranks [0-2]$' 'run dmg system health$'
 	kill -STOP "${HOSTS[1]}" "${HOSTS[2]}"
-	wait_until 30 shows MS_NO_QUORUM '1 of 3 up, no leader' '^Ranks: .*2 joined' '2 of the joined on hosts that do not answer'
+	wait_until 30 shows MS_NO_QUORUM '1 of 3 up, no leader' '^Ranks: .*2 unresponsive'
+	[[ $(dmg system status | tr -s '\n ' ' ') == *"$(dmg_json system health | jq -r '.response.problems[0].summary')"* ]]
+	dmg_json system status | jq -e '.response.ranks | .states == {joined: 2, stopped: 1} and .joined_unreachable == 2'
 	kill -STOP "${HOSTS[3]}"
 	run -1 dmg system status
 	[[ $output == *SYSTEM_UNREACHABLE* ]]

@@ -17,12 +17,14 @@
 #include "common/hostlist.h"
 #include "common/pasted.h"
 #include "common/timestamp.h"
+#include "common/unknown_space.h"
 #include "control/server_release.h"
 #include "event_text.h"
 #include "health.h"
 #include "health_fixes.h"
 #include "members.h"
 #include "pool.h"
+#include "status.h"
 
 #define TIMEOUT_MS         5000
 #define DEVICES_TIMEOUT_MS 30000
@@ -123,26 +125,91 @@ write_fixes(struct cli_json *j, const struct daosctl_health_report *report)
 }
 
 static void
-write_health(struct cli_json *j, const struct daosctl_health_report *report)
+write_text(struct cli_json *j, struct strbuf *text)
 {
+	j->out->error = j->out->error ?: text->error;
+	cli_json_string(j, strbuf_str(text));
+	strbuf_fini(text);
+}
+
+static void
+write_marked_ranks(struct cli_json *j, const struct ctl_overview *o)
+{
+	cli_json_key(j, "ranks");
+	cli_json_array(j);
+	vec_foreach (&o->marked_ranks, marked) {
+		cli_json_object(j);
+		cli_json_set_u64(j, "rank", marked->rank);
+		cli_json_set_string(j, "condition", marked->condition);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_key(j, "hosts_in_maintenance");
+	cli_json_array(j);
+	vec_foreach (&o->maintenance, m)
+		if (!str_empty(m->host))
+			cli_json_string(j, m->host);
+	cli_json_array_end(j);
+}
+
+static void
+write_pool_summaries(struct cli_json *j, const struct ctl_overview *o)
+{
+	cli_json_key(j, "pools");
+	cli_json_array(j);
+	vec_foreach (&o->pools, pool) {
+		cli_json_object(j);
+		cli_json_set_string(j, "uuid", pool->uuid);
+		cli_json_set_string(j, "impairment", pool->is_impaired ? pool->condition : NULL);
+		cli_json_key(j, "fullest_percent");
+		cli_json_array(j);
+		for (size_t i = 0; i < CTL_TIERS; i++)
+			cli_json_i64(j, pool->fullest_percent[i]);
+		cli_json_array_end(j);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_key(j, "capacity");
+	cli_json_array(j);
+	for (size_t i = 0; i < CTL_TIERS; i++) {
+		struct strbuf line = STRBUF_INIT;
+
+		if (o->tiers[i].fullest_pool == NULL)
+			continue;
+		dmg_add_capacity(&line, o, i);
+		write_text(j, &line);
+	}
+	cli_json_array_end(j);
+}
+
+/* With the words and figures of dmg system status, which other sections show. */
+static void
+write_health(struct cli_json *j, const struct ctl_overview *o)
+{
+	struct strbuf count = STRBUF_INIT;
+
 	cli_json_object(j);
-	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
-	dmg_json_problems(j, "problems", report);
+	cli_json_set_string(j, "status", daosctl_health_status_name(o->health.status));
+	dmg_add_problem_count(&count, &o->health);
+	cli_json_key(j, "count");
+	write_text(j, &count);
+	dmg_json_problems(j, "problems", &o->health);
 	cli_json_key(j, "fixes");
-	write_fixes(j, report);
+	write_fixes(j, &o->health);
+	write_marked_ranks(j, o);
+	write_pool_summaries(j, o);
 	cli_json_object_end(j);
 }
 
 static int
 read_health(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
 {
-	struct daosctl_health_report report;
-	int                          r = daosctl_system_health(reader->control, NULL, &report, e);
+	_cleanup_(ctl_overview_fini) struct ctl_overview overview = {0};
+	int r = ctl_overview_read(reader->control, &overview, e);
 
 	if (r != 0)
 		return r;
-	write_health(&read->json, &report);
-	daosctl_health_report_fini(&report);
+	write_health(&read->json, &overview);
 	read->interval_ms = HEALTH_MS + HEALTH_RANK_MS * reader->all->n_ranks;
 	return 0;
 }
@@ -174,11 +241,23 @@ common_error(const struct daosctl_pool_list *list)
 	for (size_t i = 0; i < list->n; i++) {
 		if (list->v[i].error == NULL || list->v[i].query_mask != 0)
 			continue;
+		if (strstr(list->v[i].error, UNKNOWN_SPACE_TEXT) != NULL)
+			continue; /* that is an answer, and must not turn the section grey */
 		if (n++ > 0 && !str_eq(error, list->v[i].error))
 			return NULL;
 		error = list->v[i].error;
 	}
 	return n > 1 ? error : NULL;
+}
+
+static void
+write_used_percent(struct cli_json *j, const struct daosctl_pool *pool)
+{
+	cli_json_key(j, "used_percent");
+	cli_json_array(j);
+	for (size_t i = 0; i < pool->n_tiers; i++)
+		cli_json_u64(j, ctl_used_percent(pool->tiers[i].total, pool->tiers[i].free));
+	cli_json_array_end(j);
 }
 
 static int
@@ -202,7 +281,8 @@ read_pools(struct dmg_console_reader *reader, struct console_read *read, struct 
 
 		cli_json_object(j);
 		cli_json_key(j, "pool");
-		dmg_json_pool(j, &list.v[i]);
+		dmg_json_pool(j, &list.v[i], ctl_answered_condition(&list.v[i]));
+		write_used_percent(j, &list.v[i]);
 		if (error != NULL && common != NULL && str_eq(error, common))
 			error = "See the notice above.";
 		cli_json_set_string(j, "error", error);

@@ -47,6 +47,26 @@ dmg_add_subject(struct strbuf *out, const char *id, const char *pool, const char
 	strbuf_add(out, any ? ")" : "");
 }
 
+void
+dmg_add_problem_count(struct strbuf *out, const struct daosctl_health_report *report)
+{
+	size_t n = 0, n_muted = 0;
+
+	for (size_t i = 0; i < report->n_problems; i++) {
+		if (daosctl_health_cause(report, i) != DAOSCTL_HEALTH_NONE ||
+		    daosctl_health_similar_to(report, i) != DAOSCTL_HEALTH_NONE)
+			continue;
+		if (daosctl_health_muted_until(report, i) != 0)
+			n_muted++;
+		else
+			n++;
+	}
+	if (n > 0)
+		strbuf_addf(out, "%zu problem%s", n, n == 1 ? "" : "s");
+	if (n_muted > 0)
+		strbuf_addf(out, "%s%zu muted", n > 0 ? ", " : "", n_muted);
+}
+
 bool
 dmg_is_ramdisk_warning(const struct daosctl_health_problem *p)
 {

@@ -99,8 +99,8 @@ int dmg_pool_ranks_error(struct cli_error *e, const struct daosctl_pool_results 
 
 /* `SCM`: the storage of a tier in capitals, cut to the buffer. */
 void dmg_tier_name(const struct daosctl_pool_tier *t, char buf[16]);
-/* A pool as JSON, the value of a key or an element. */
-void dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p);
+/* A pool as JSON, the value of a key or an element. A condition of NULL is left out. */
+void dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p, const char *condition);
 
 /* ---- commands ---- */
 

@@ -1,12 +1,12 @@
 /*
  * dmg pool list, dmg system list-pools.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cli/table.h"
 #include "common/vec.h"
+#include "control/overview.h"
 #include "pool.h"
 #include "pool_values.h"
 
@@ -17,7 +17,21 @@
 struct shown {
 	VEC(const struct daosctl_pool *) list;
 	bool any; /* the system has pools, shown or not */
+	/* NULL: the pools were not queried, or health knows nothing about them. */
+	const struct ctl_overview *overview;
 };
+
+static const char *
+impairment(const struct shown *s, const struct daosctl_pool *p)
+{
+	return s->overview != NULL ? ctl_overview_impairment(s->overview, p->uuid) : NULL;
+}
+
+static const char *
+condition(const struct shown *s, const struct daosctl_pool *p)
+{
+	return impairment(s, p) ?: ctl_answered_condition(p);
+}
 
 static void
 write_list(struct cli_json *j, const void *data)
@@ -28,7 +42,8 @@ write_list(struct cli_json *j, const void *data)
 	cli_json_set_i64(j, "status", 0);
 	dmg_json_list(j, "pools", s->any);
 	for (size_t i = 0; i < s->list.n; i++)
-		dmg_json_pool(j, s->list.v[i]);
+		dmg_json_pool(j, s->list.v[i],
+			      s->overview != NULL ? condition(s, s->list.v[i]) : NULL);
 	dmg_json_list_end(j, s->any);
 	cli_json_object_end(j);
 }
@@ -63,10 +78,21 @@ needs_upgrade(const struct daosctl_pool *p)
 static void
 put_upgrade(struct cli_table *t, size_t column, const struct daosctl_pool *p)
 {
-	if (needs_upgrade(p))
+	if (p->error != NULL && p->query_mask == 0)
+		cli_table_cell(t, column, UNKNOWN);
+	else if (needs_upgrade(p))
 		cli_table_cell(t, column, "%u->%u", p->layout, p->newest_layout);
 	else
 		cli_table_cell(t, column, "None");
+}
+
+static void
+put_disabled(struct cli_table *t, size_t column, const struct daosctl_pool *p)
+{
+	if (p->error != NULL && p->query_mask == 0)
+		cli_table_cell(t, column, UNKNOWN);
+	else
+		cli_table_cell(t, column, "%u/%u", p->disabled_targets, p->total_targets);
 }
 
 /* ---- the short table ---- */
@@ -76,9 +102,8 @@ static void
 put_space(struct cli_table *t, const struct daosctl_pool *p)
 {
 	const struct daosctl_pool_tier none = {0}, *tier = &none;
-	double                         used = 0;
 
-	cli_table_cell(t, 5, "%u/%u", p->disabled_targets, p->total_targets);
+	put_disabled(t, 5, p);
 	if (p->error != NULL) {
 		cli_table_cell(t, 1, UNKNOWN);
 		cli_table_cell(t, 3, UNKNOWN);
@@ -88,10 +113,8 @@ put_space(struct cli_table *t, const struct daosctl_pool *p)
 	for (size_t i = 0; i < p->n_tiers; i++)
 		if (p->tiers[i].total > 0)
 			tier = &p->tiers[i];
-	if (tier->total > 0)
-		used = 100 * ((double)(tier->total - tier->free) / (double)tier->total);
 	cli_table_cell(t, 1, "%s", dmg_size(tier->total));
-	cli_table_cell(t, 3, "%" PRId64 "%%", (int64_t)used);
+	cli_table_cell(t, 3, "%u%%", ctl_used_percent(tier->total, tier->free));
 	cli_table_cell(t, 4, "%u%%", tier->imbalance);
 }
 
@@ -116,7 +139,7 @@ print_short(struct cli_call *call, const struct shown *s, struct cli_error *e)
 			cli_table_cell(t, 0, "%.8s", p->uuid);
 		else
 			cli_table_cell(t, 0, "%s", p->label);
-		cli_table_cell(t, space ? 2 : 1, "%s", p->state);
+		cli_table_cell(t, space ? 2 : 1, "%s", condition(s, p));
 		if (space)
 			put_space(t, p);
 		if (n > last)
@@ -183,7 +206,8 @@ choose_columns(struct columns *c, const struct shown *s)
 }
 
 static void
-add_long_row(struct cli_table *t, const struct columns *c, const struct daosctl_pool *p)
+add_long_row(struct cli_table *t, const struct columns *c, const struct daosctl_pool *p,
+	     const char *state)
 {
 	_cleanup_(freep) char *ranks = dmg_ranks_text(p->svc_ranks, p->n_svc_ranks);
 	size_t                 at    = 4;
@@ -191,7 +215,7 @@ add_long_row(struct cli_table *t, const struct columns *c, const struct daosctl_
 	cli_table_row(t);
 	cli_table_cell(t, 0, "%s", str_empty(p->label) ? "-" : p->label);
 	cli_table_cell(t, 1, "%s", p->uuid);
-	cli_table_cell(t, 2, "%s", p->state);
+	cli_table_cell(t, 2, "%s", state);
 	cli_table_cell(t, 3, "%s", str_empty(ranks) ? "N/A" : ranks);
 	for (size_t i = 0; i < c->n_tiers; i++, at += 3) {
 		const struct daosctl_pool_tier *tier = &p->tiers[i];
@@ -205,7 +229,7 @@ add_long_row(struct cli_table *t, const struct columns *c, const struct daosctl_
 		cli_table_cell(t, at + 2, "%u%%", tier->imbalance);
 	}
 	if (c->space) {
-		cli_table_cell(t, at++, "%u/%u", p->disabled_targets, p->total_targets);
+		put_disabled(t, at++, p);
 		put_upgrade(t, at++, p);
 	}
 	if (c->rebuild)
@@ -221,7 +245,7 @@ print_long(struct cli_call *call, const struct shown *s, struct cli_error *e)
 	choose_columns(&c, s);
 	t = cli_table_new(c.titles, c.n);
 	for (size_t i = 0; t != NULL && i < s->list.n; i++)
-		add_long_row(t, &c, s->list.v[i]);
+		add_long_row(t, &c, s->list.v[i], condition(s, s->list.v[i]));
 	return dmg_print_table(call, t, "\n", e);
 }
 
@@ -299,14 +323,43 @@ print_list(struct cli_call *call, const struct daosctl_pool_list *list, const st
 	return r ?: failed;
 }
 
-/* With -r, pools whose rebuild does something or has done it; in text, pools that answered. */
+/*
+ * With --no-query the table has the states of the records. Scripts enumerate pools by them, and must
+ * not miss one in a hold.
+ */
+static void
+warn_of_impairments(const struct ctl_overview *o, const struct daosctl_pool_list *list)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	size_t                               n    = 0;
+
+	strbuf_add(&text, "warning: new clients may have to wait for ");
+	for (size_t i = 0; i < list->n; i++) {
+		const struct daosctl_pool *p    = &list->v[i];
+		const char                *word = ctl_overview_impairment(o, p->uuid);
+
+		if (word != NULL && n++ < NAMES_SHOWN)
+			strbuf_addf(&text, "%s%s (%s)", n > 1 ? ", " : "",
+				    str_empty(p->label) ? p->uuid : p->label, word);
+	}
+	if (n > NAMES_SHOWN)
+		strbuf_addf(&text, " and %zu more", n - NAMES_SHOWN);
+	strbuf_add(&text, "; see " CMD_NAME("dmg system health"));
+	if (n > 0)
+		cli_print_notice(strbuf_str(&text));
+}
+
+/*
+ * With -r, pools whose rebuild does something or has done it; in text, pools that answered, or of
+ * which health knows why they did not.
+ */
 static bool
-is_shown(const struct cli_call *call, const struct dmg_pool_list_args *a,
+is_shown(const struct cli_call *call, const struct dmg_pool_list_args *a, const struct shown *s,
 	 const struct daosctl_pool *p)
 {
 	if (a->rebuild_only && (p->rebuild == NULL || str_eq(p->rebuild->state, "idle")))
 		return false;
-	return call->json || p->error == NULL || p->query_mask != 0;
+	return call->json || p->error == NULL || p->query_mask != 0 || impairment(s, p) != NULL;
 }
 
 int
@@ -321,13 +374,21 @@ dmg_pool_list(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0) {
 		(void)dmg_error(e, r, &error);
 	} else {
+		_cleanup_(ctl_overview_fini) struct ctl_overview overview = {0};
+		bool is_judged = list.n > 0 && !(a->no_query && call->json) &&
+				 ctl_overview_read_brief(dmg_control(call), !a->no_query, &overview);
+
+		if (is_judged && a->no_query)
+			warn_of_impairments(&overview, &list);
+		else if (is_judged)
+			shown.overview = &overview;
 		if (a->no_query && a->rebuild_only)
 			cli_print_notice("--rebuild-only matches no pool with --no-query, because "
 					 "only a query returns the rebuild state; " MARK_FIX
 					 "omit --no-query");
 		shown.any = list.n > 0;
 		for (size_t i = 0; r == 0 && i < list.n; i++)
-			if (is_shown(call, a, &list.v[i]))
+			if (is_shown(call, a, &shown, &list.v[i]))
 				r = vec_push(&shown.list, &list.v[i]);
 		if (r != 0)
 			(void)cli_error_set(e, r, "out of memory");

@@ -112,7 +112,7 @@ write_usage(struct cli_json *j, const struct daosctl_pool *p)
 }
 
 void
-dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p)
+dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p, const char *condition)
 {
 	cli_json_object(j);
 	write_mask(j, p->query_mask);
@@ -140,13 +140,15 @@ dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p)
 	cli_json_set_string(j, "self_heal_policy", p->self_heal);
 	write_usage(j, p);
 	dmg_json_pool_values(j, p);
+	if (condition != NULL)
+		cli_json_set_string(j, "condition", condition);
 	cli_json_object_end(j);
 }
 
 static void
 write_query(struct cli_json *j, const void *data)
 {
-	dmg_json_pool(j, data);
+	dmg_json_pool(j, data, NULL);
 }
 
 /* ---- text ---- */

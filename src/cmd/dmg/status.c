@@ -6,28 +6,39 @@
 #define MIN_WIDTH 80U
 
 static void
-write_servers(struct cli_json *j, const struct ctl_overview *o)
+write_versions(struct cli_json *j, const char *key, const struct ctl_versions *versions,
+	       bool of_engines)
 {
-	cli_json_key(j, "versions");
+	cli_json_key(j, key);
 	cli_json_array(j);
-	vec_foreach (&o->versions, v) {
+	vec_foreach (&versions->list, v) {
 		cli_json_object(j);
 		cli_json_set_string(j, "version", v->daos);
-		cli_json_set_string(j, "project_version", v->release);
-		cli_json_set_u64(j, "hosts", v->hosts);
+		if (of_engines)
+			cli_json_set_bool(j, "unqualified", v->is_unqualified);
+		else
+			cli_json_set_string(j, "project_version", v->release);
+		cli_json_set_u64(j, of_engines ? "ranks" : "hosts", v->count);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
-	cli_json_key(j, "engine_versions");
-	cli_json_array(j);
-	vec_foreach (&o->engines, e) {
-		cli_json_object(j);
-		cli_json_set_string(j, "version", e->version);
-		cli_json_set_bool(j, "unqualified", e->is_unqualified);
-		cli_json_set_u64(j, "ranks", e->ranks);
-		cli_json_object_end(j);
-	}
-	cli_json_array_end(j);
+}
+
+static void
+write_groups(struct cli_json *j, const char *key, const struct ctl_word_counts *groups)
+{
+	cli_json_key(j, key);
+	cli_json_object(j);
+	vec_foreach (&groups->list, group)
+		cli_json_set_u64(j, group->word, group->count);
+	cli_json_object_end(j);
+}
+
+static void
+write_servers(struct cli_json *j, const struct ctl_overview *o)
+{
+	write_versions(j, "versions", &o->servers, false);
+	write_versions(j, "engine_versions", &o->engines, true);
 	cli_json_set_string(j, "leader", o->leader);
 	cli_json_key(j, "replicas");
 	cli_json_array(j);
@@ -46,11 +57,8 @@ write_ranks(struct cli_json *j, const struct ctl_overview *o)
 	cli_json_object(j);
 	cli_json_set_u64(j, "total", o->n_ranks);
 	cli_json_set_u64(j, "joined_unreachable", o->n_unreachable);
-	cli_json_key(j, "states");
-	cli_json_object(j);
-	vec_foreach (&o->rank_groups, group)
-		cli_json_set_u64(j, group->state, group->count);
-	cli_json_object_end(j);
+	write_groups(j, "states", &o->rank_states);
+	write_groups(j, "conditions", &o->rank_conditions);
 	cli_json_object_end(j);
 }
 
@@ -61,6 +69,7 @@ write_pools(struct cli_json *j, const struct ctl_overview *o)
 	cli_json_set_u64(j, "total", o->n_pools);
 	cli_json_set_u64(j, "degraded", o->n_degraded);
 	cli_json_set_u64(j, "unanswered", o->n_unanswered);
+	write_groups(j, "conditions", &o->pool_conditions);
 	cli_json_object_end(j);
 }
 

@@ -5,5 +5,10 @@
 #include "dmg.h"
 
 int dmg_system_status(struct cli_call *call, void *args, struct cli_error *e);
-/* At most 24 lines, whatever the size of the system. Only a command can be wider than `width`. */
+/*
+ * At most 24 lines, whatever the size of the system, unless the gravest problem alone needs more room.
+ * Only a command, or a word of that problem, can be wider than `width`.
+ */
 void dmg_add_status(struct strbuf *out, const struct ctl_overview *o, unsigned width);
+/* The line about the pools' space in a tier that some pool has. It does not escape. */
+void dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t tier);

@@ -1,4 +1,7 @@
-/* The status on one screen. Each section has a limit of lines, and long lines are cut. */
+/*
+ * The status on one screen. Each section has a limit of lines, and long lines are cut. Only the
+ * gravest problem is always shown in full.
+ */
 #include <inttypes.h>
 #include <string.h>
 
@@ -8,7 +11,9 @@
 #include "status.h"
 
 #define LABEL_WIDTH       13
-#define FINDINGS          3 /* of two lines each */
+#define SCREEN_LINES      24
+#define FINDINGS          3
+#define FINDING_LINES     2 /* of each but the gravest */
 #define STATES_PER_LINE   4
 #define STATE_LINES       3
 #define REBUILD_LINES     2
@@ -57,15 +62,19 @@ has_room(struct screen *s, size_t i, size_t n, size_t lines)
 	return false;
 }
 
+/* `first` precedes the list, and `unit` follows the counts. */
 static void
-add_engines(struct screen *s, const struct ctl_overview *o)
+add_versions(struct screen *s, const struct ctl_versions *versions, const char *first,
+	     const char *product, const char *unit)
 {
-	vec_foreach (&o->engines, e) {
-		strbuf_addf(&s->line, "%s%s%s", e == o->engines.v ? "; engine " : ", ",
-			    str_empty(e->version) ? "unknown" : e->version,
-			    e->is_unqualified ? " uncorrected" : "");
-		if (o->engines.n > 1)
-			strbuf_addf(&s->line, " (%zu)", e->ranks);
+	vec_foreach (&versions->list, v) {
+		strbuf_addf(&s->line, "%s%s%s%s%s%s", v == versions->list.v ? first : ", ",
+			    v->release, str_empty(v->release) ? "" : " for ", product,
+			    str_empty(v->daos) ? "unknown" : v->daos,
+			    v->is_unqualified ? " uncorrected" : "");
+		if (versions->list.n > 1)
+			strbuf_addf(&s->line, " (%zu %s%s)", v->count, unit,
+				    v->count == 1 ? "" : "s");
 	}
 }
 
@@ -76,54 +85,84 @@ add_system(struct screen *s, const struct ctl_overview *o)
 	strbuf_add(&s->line, o->name);
 	end_line(s);
 	s->label = "Version:";
-	vec_foreach (&o->versions, v) {
-		strbuf_addf(&s->line, "%s%s%sDAOS %s", s->line.len > 0 ? ", " : "", v->release,
-			    str_empty(v->release) ? "" : " for ", v->daos);
-		if (o->versions.n > 1)
-			strbuf_addf(&s->line, " (%zu host%s)", v->hosts, v->hosts == 1 ? "" : "s");
-	}
-	strbuf_add(&s->line, o->versions.n == 0 ? "unknown" : "");
-	add_engines(s, o);
+	add_versions(s, &o->servers, "", "DAOS ", "host");
+	strbuf_add(&s->line, o->servers.list.n == 0 ? "unknown" : "");
+	add_versions(s, &o->engines, "; engine ", "", "rank");
 	end_line(s);
+}
+
+static size_t
+count_lines(const struct strbuf *text)
+{
+	size_t n = 0;
+
+	for (const char *at = strbuf_str(text); *at != '\0'; at++)
+		n += *at == '\n';
+	return n;
+}
+
+static void
+add_heading(struct screen *s, const struct daosctl_health_problem *p)
+{
+	strbuf_addf(&s->line, "[%s] ", daosctl_health_status_name(p->severity));
+	dmg_add_subject(&s->line, p->id, p->pool, p->ranks, p->hosts);
 }
 
 static void
 add_finding(struct screen *s, const struct daosctl_health_problem *p)
 {
-	strbuf_addf(&s->line, "[%s] ", daosctl_health_status_name(p->severity));
-	dmg_add_subject(&s->line, p->id, p->pool, p->ranks, p->hosts);
+	add_heading(s, p);
 	end_line(s);
 	strbuf_add(&s->line, "  ");
 	diag_add_plain(&s->line, p->summary);
 	end_line(s);
 }
 
-/* Problems are sorted by severity. Each check is shown once, and no warning that has a cause. */
+/* Wrapped between words, with any command in one piece. */
 static void
-add_health(struct screen *s, const struct daosctl_health_report *report)
+add_whole_finding(struct screen *s, const struct daosctl_health_problem *p)
 {
-	const struct daosctl_health_problem *worst[FINDINGS];
-	size_t                               n = 0, n_muted = 0;
+	_cleanup_(strbuf_fini) struct strbuf named  = STRBUF_INIT;
+	struct diag_layout                   layout = {
+			      .out = s->out, .width = LABEL_WIDTH + (unsigned)s->width, .indent = LABEL_WIDTH};
 
-	for (size_t i = 0; i < report->n_problems; i++) {
+	add_heading(s, p);
+	host_names_add_text(&named, strbuf_str(&s->line));
+	diag_paragraph(&layout, strbuf_str(&named));
+	diag_reason(&layout, p->summary);
+	s->out->error = s->out->error ?: s->line.error ?: named.error;
+	strbuf_reset(&s->line);
+}
+
+/*
+ * Problems are sorted by severity. Each check is shown once, and no warning that has a cause. Those
+ * after the first are shown only while the text has at most `max_lines`.
+ */
+static void
+add_health(struct screen *s, const struct daosctl_health_report *report, size_t max_lines)
+{
+	const char *last = NULL;
+	size_t      n    = 0;
+
+	s->label = "Health:";
+	strbuf_add(&s->line, daosctl_health_status_name(report->status));
+	strbuf_add(&s->line, report->n_problems > 0 ? ", " : "");
+	dmg_add_problem_count(&s->line, report);
+	end_line(s);
+	for (size_t i = 0; i < report->n_problems && n < FINDINGS; i++) {
 		const struct daosctl_health_problem *p = &report->problems[i];
 		bool is_result                         = p->severity == DAOSCTL_HEALTH_WARN &&
 				 daosctl_health_cause(report, i) != DAOSCTL_HEALTH_NONE;
 
-		if (daosctl_health_muted_until(report, i) != 0)
-			n_muted++;
-		else if (!is_result && n < FINDINGS && (n == 0 || !str_eq(worst[n - 1]->id, p->id)))
-			worst[n++] = p;
+		if (is_result || daosctl_health_muted_until(report, i) != 0 ||
+		    (last != NULL && str_eq(last, p->id)))
+			continue;
+		if (n++ == 0)
+			add_whole_finding(s, p);
+		else if (count_lines(s->out) + FINDING_LINES <= max_lines)
+			add_finding(s, p);
+		last = p->id;
 	}
-	s->label = "Health:";
-	strbuf_add(&s->line, daosctl_health_status_name(report->status));
-	if (report->n_problems - n_muted > n)
-		strbuf_addf(&s->line, ", %zu problems", report->n_problems - n_muted);
-	if (n_muted > 0)
-		strbuf_addf(&s->line, ", %zu muted", n_muted);
-	end_line(s);
-	for (size_t i = 0; i < n; i++)
-		add_finding(s, worst[i]);
 }
 
 static void
@@ -147,23 +186,18 @@ add_replicas(struct screen *s, const struct ctl_overview *o)
 static void
 add_ranks(struct screen *s, const struct ctl_overview *o)
 {
-	size_t n = MIN(o->rank_groups.n, (size_t)STATES_PER_LINE * STATE_LINES);
+	size_t n = MIN(o->rank_conditions.list.n, (size_t)STATES_PER_LINE * STATE_LINES);
 
 	s->label = "Ranks:";
 	for (size_t i = 0; i < n; i++) {
 		if (i > 0 && i % STATES_PER_LINE == 0)
 			end_line(s);
 		strbuf_addf(&s->line, "%s%zu %s", s->line.len > 0 ? ", " : "",
-			    o->rank_groups.v[i].count, o->rank_groups.v[i].state);
+			    o->rank_conditions.list.v[i].count, o->rank_conditions.list.v[i].word);
 	}
 	if (n == 0)
 		strbuf_add(&s->line, o->has_database ? "none" : "unknown");
 	end_line(s);
-	if (o->n_unreachable > 0) {
-		strbuf_addf(&s->line, "%zu of the joined on hosts that do not answer",
-			    o->n_unreachable);
-		end_line(s);
-	}
 }
 
 static void
@@ -172,29 +206,33 @@ add_pools(struct screen *s, const struct ctl_overview *o)
 	s->label = "Pools:";
 	if (o->n_pools == 0)
 		strbuf_add(&s->line, o->has_database ? "none" : "unknown");
-	else
-		strbuf_addf(&s->line, "%zu", o->n_pools);
-	if (o->n_degraded > 0)
-		strbuf_addf(&s->line, ", %zu degraded", o->n_degraded);
-	if (o->n_unanswered > 0)
-		strbuf_addf(&s->line, ", %zu without an answer", o->n_unanswered);
+	vec_foreach (&o->pool_conditions.list, group)
+		strbuf_addf(&s->line, "%s%zu %s", group == o->pool_conditions.list.v ? "" : ", ",
+			    group->count, group->word);
 	if (o->n_with_space < o->n_pools)
 		strbuf_addf(&s->line, "; capacity unknown for %zu", o->n_pools - o->n_with_space);
 	end_line(s);
+}
+
+void
+dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t tier)
+{
+	const struct ctl_tier_space *t = &o->tiers[tier];
+
+	strbuf_addf(out, "%s %s of %s used (%u%%); fullest target %u%% (%s)",
+		    ctl_overview_tier_name(o, tier), dmg_size(t->total_bytes - t->free_bytes),
+		    dmg_size(t->total_bytes), ctl_used_percent(t->total_bytes, t->free_bytes),
+		    t->fullest_percent, t->fullest_pool);
 }
 
 static void
 add_capacity(struct screen *s, const struct ctl_overview *o)
 {
 	s->label = "Capacity:";
-	for (size_t i = 0; i < ARRAY_SIZE(o->tiers); i++) {
-		const struct ctl_tier_space *t = &o->tiers[i];
-
-		if (t->fullest_pool == NULL)
+	for (size_t i = 0; i < CTL_TIERS; i++) {
+		if (o->tiers[i].fullest_pool == NULL)
 			continue;
-		strbuf_addf(&s->line, "%s %s used of %s in pools; fullest %u%% (%s)",
-			    i == 0 ? "SCM" : "NVMe", dmg_size(t->total_bytes - t->free_bytes),
-			    dmg_size(t->total_bytes), t->fullest_percent, t->fullest_pool);
+		dmg_add_capacity(&s->line, o, i);
 		end_line(s);
 	}
 }
@@ -224,17 +262,21 @@ add_work(struct screen *s, const struct ctl_overview *o)
 void
 dmg_add_status(struct strbuf *out, const struct ctl_overview *o, unsigned width)
 {
-	struct screen s = {.out = out, .width = width - LABEL_WIDTH};
+	_cleanup_(strbuf_fini) struct strbuf rest = STRBUF_INIT;
+	struct screen                        s    = {.out = &rest, .width = width - LABEL_WIDTH};
 
-	add_system(&s, o);
-	add_health(&s, &o->health);
 	add_replicas(&s, o);
 	add_ranks(&s, o);
 	add_pools(&s, o);
 	add_capacity(&s, o);
 	add_work(&s, o);
-	strbuf_fini(&s.line);
 	if (o->health.status != DAOSCTL_HEALTH_OK)
-		diag_verdict(&(struct diag_layout){.out = out},
+		diag_verdict(&(struct diag_layout){.out = &rest},
 			     "For the fixes, run " CMD("dmg system health"));
+	s.out = out;
+	add_system(&s, o);
+	add_health(&s, &o->health, SCREEN_LINES - count_lines(&rest));
+	strbuf_add(out, strbuf_str(&rest));
+	out->error = out->error ?: rest.error;
+	strbuf_fini(&s.line);
 }

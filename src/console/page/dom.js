@@ -47,7 +47,7 @@ export function button(key, label, click) {
   return el('button', { type: 'button', 'data-key': key, click }, label);
 }
 
-/** A state in words, with the symbol and colour of its tone: ok, busy, warn, bad or none. */
+/** A state in words, with the symbol and colour of its tone: ok, busy, planned, warn, bad or none. */
 export const badge = (tone, text) => el(`span.badge.${tone}`, el('span.mark', { 'aria-hidden': true }), text);
 
 /** Named values; those without a value are left out. */

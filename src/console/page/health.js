@@ -73,15 +73,6 @@ function renderProblem(problem, isEffect) {
     fix && renderFix(fix, problem.index));
 }
 
-function summary(problems) {
-  const active = problems.filter((problem) => !problem.muted_until);
-  const errors = active.filter((problem) => problem.severity === 'ERROR').length;
-  const warnings = active.length - errors;
-  const muted = problems.length - active.length;
-  return [errors > 0 && count(errors, 'error'), warnings > 0 && count(warnings, 'warning'), muted > 0 && count(muted, 'muted problem')]
-    .filter(Boolean).join(', ') || 'No check found a problem';
-}
-
 export function createHealth(root) {
   const expanded = new Set(); // the causes whose warnings are shown
   let causes = [];
@@ -105,10 +96,10 @@ export function createHealth(root) {
   }
 
   const list = new List(root, { rows: 6, render: (shown) => el('ul.problems', shown.map(renderCause)) });
-  return ({ status, problems, fixes }) => {
+  return ({ status, count: counted, problems, fixes }) => {
     fill(root.querySelector('#verdict'), el(`div.verdict.${TONES[status] ?? 'bad'}`,
       el('span.emblem', el('span.mark')),
-      el('p', el('strong', status), ' ', el('span.muted', summary(problems)))));
+      el('p', el('strong', status), ' ', el('span.muted', counted || 'No check found a problem'))));
     causes = fold(problems, fixes);
     list.show(causes, '');
   };

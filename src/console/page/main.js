@@ -39,15 +39,17 @@ function request(section, text = '') {
 const deviceView = createDevices(byId('devices'), (text) => request('devices', text));
 const showHealth = createHealth(byId('health'));
 const poolView = createPools(byId('pools'));
+const rankView = createRanks(byId('ranks'), deviceView.showHost);
+const systemView = createOverview(byId('overview'));
 const health = new Section('health', (data) => {
   report = data;
   showHealth(report);
-  poolView.showProblems(report.problems);
+  for (const view of [poolView, rankView, systemView]) view.showHealth(report);
 });
-const ranks = new Section('ranks', createRanks(byId('ranks'), deviceView.showHost));
+const ranks = new Section('ranks', rankView.show);
 const pools = new Section('pools', poolView.show);
 const devices = new Section('devices', deviceView.show);
-const overview = new Section('overview', createOverview(byId('overview')));
+const overview = new Section('overview', systemView.show);
 const capacity = new Section('capacity', createCapacity(byId('capacity')));
 const sections = [overview, capacity, health, ranks, pools, devices, new Section('events', createEvents(byId('events')))];
 

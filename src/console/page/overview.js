@@ -1,21 +1,39 @@
-// The system at a glance: its name, version and replicas, and its capacity.
+// The system at a glance: its name, version and replicas, and the storage of its hosts.
 
 import { badge, el, facts, fill } from './dom.js';
 import { count, number, size } from './format.js';
 
-function renderReplica({ address, up }, leader) {
-  const state = !up ? badge('bad', 'Down') : address === leader && badge('ok', 'Leader');
-  return el('li', address, state);
+function renderReplica({ address, up }, leader, inMaintenance) {
+  const down = inMaintenance.includes(address) ? badge('planned', 'Maintenance') : badge('bad', 'Down');
+  return el('li', address, up ? address === leader && badge('ok', 'Leader') : down);
 }
 
 export function createOverview(root) {
-  return ({ name, version, release, leader, replicas }) => fill(root.querySelector('.content'), facts({
-    Name: name,
-    'DAOS version': version || 'Unknown',
-    'Control plane': release !== '' && release,
-    [leader ? 'Replicas' : 'Replicas, without a leader']:
-      el('ul.replicas', replicas.map((replica) => renderReplica(replica, leader))),
-  }));
+  let system = null;
+  let inMaintenance = [];
+
+  function draw() {
+    if (!system) return;
+    const { name, version, release, leader, replicas } = system;
+    fill(root.querySelector('.content'), facts({
+      Name: name,
+      'DAOS version': version || 'Unknown',
+      'Control plane': release !== '' && release,
+      [leader ? 'Replicas' : 'Replicas, without a leader']:
+        el('ul.replicas', replicas.map((replica) => renderReplica(replica, leader, inMaintenance))),
+    }));
+  }
+
+  return {
+    show(data) {
+      system = data;
+      draw();
+    },
+    showHealth(report) {
+      inMaintenance = report.hosts_in_maintenance;
+      draw();
+    },
+  };
 }
 
 export function createCapacity(root) {

@@ -12,6 +12,7 @@ const STATES = {
   starting: ['Starting', 'busy'],
   ready: ['Ready', 'busy'],
   checkerstarted: ['Started for the checker', 'busy'],
+  maintenance: ['Maintenance', 'planned'],
   stopping: ['Stopping', 'warn'],
   stopped: ['Stopped', 'warn'],
   adminexcluded: ['Excluded by an administrator', 'warn'],
@@ -21,7 +22,7 @@ const STATES = {
 };
 
 export function stateOf(member) {
-  const [name, tone] = STATES[member.state] ?? ['Unknown', 'bad'];
+  const [name, tone] = STATES[member.condition] ?? ['Unknown', 'bad'];
   return { name, tone };
 }
 
@@ -94,7 +95,7 @@ export class RankMap {
 
   #drawDomain(domain, labelled) {
     const members = domain.hosts.flatMap((host) => host.members);
-    const joined = members.filter((m) => m.state === 'joined').length;
+    const joined = members.filter((m) => m.condition === 'joined').length;
     const drawCell = (member, host) => {
       const { name, tone } = stateOf(member);
       const label = `Rank ${member.rank} on ${host.name}: ${name}`;
@@ -151,7 +152,7 @@ export class RankMap {
   #onKey(event) {
     const at = this.#cells.indexOf(this.#selected);
     const move = (target) => () => this.#select(this.#selected ? target() : this.#cells[0]);
-    const nextNotJoined = () => this.find((member) => member.state !== 'joined', { next: true });
+    const nextNotJoined = () => this.find((member) => member.condition !== 'joined', { next: true });
     const action = {
       ArrowLeft: move(() => this.#cells[at - 1]),
       ArrowRight: move(() => this.#cells[at + 1]),

@@ -8,12 +8,14 @@ import { groupBy, RankMap, stateOf } from './rank-map.js';
 function searchTest(query) {
   if (/^\s*\d+\s*$/.test(query)) return (member) => member.rank === Number(query);
   const matches = matcher(query);
-  return (member) => matches(`${member.addr} ${member.fault_domain} ${member.state} ${member.info}`);
+  return (member) => matches(`${member.addr} ${member.fault_domain} ${member.state} ${member.condition} ${member.info}`);
 }
 
 /** `showDevices(member)` is called when the user asks for the devices of a rank's host. */
 export function createRanks(root, showDevices) {
   const search = root.querySelector('input');
+  let recorded = [];
+  let marked = new Map(); // the conditions that are not the recorded states, by rank
   let members = [];
 
   const map = new RankMap(root.querySelector('#map'), (member) => {
@@ -25,6 +27,7 @@ export function createRanks(root, showDevices) {
       facts({
         Host: member.addr,
         'Fault domain': member.fault_domain,
+        'Recorded state': member.state !== member.condition && member.state,
         'Last change': time(member.last_update),
         Fabric: member.fabric_uri,
         UUID: member.uuid,
@@ -49,14 +52,27 @@ export function createRanks(root, showDevices) {
     if (event.key === 'Enter') map.find(searchTest(search.value), { next: true });
   });
 
-  return (data) => {
-    members = data.members ?? [];
-    const byState = [...groupBy(members, (member) => member.state).values()].sort((a, b) => b.length - a.length);
+  function draw() {
+    members = recorded.map((member) => ({ ...member, condition: marked.get(member.rank) ?? member.state }));
+    const byState = [...groupBy(members, (member) => member.condition).values()].sort((a, b) => b.length - a.length);
     fill(root.querySelector('#legend'), byState.map((group) => {
       const { name, tone } = stateOf(group[0]);
       return el('li', el(`span.swatch.${tone}`), el('strong', number(group.length)), ` ${name}`);
     }), members.length === 0 && el('li.empty', 'No rank has joined yet.'));
     map.show(members);
     highlight();
+  }
+
+  return {
+    show(data) {
+      recorded = data.members ?? [];
+      draw();
+    },
+    showHealth(report) {
+      const next = new Map(report.ranks.map(({ rank, condition }) => [rank, condition]));
+      const isSame = next.size === marked.size && [...next].every(([rank, condition]) => marked.get(rank) === condition);
+      marked = next;
+      if (!isSame) draw();
+    },
   };
 }

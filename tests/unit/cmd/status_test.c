@@ -9,17 +9,28 @@
 
 #define MANY 2048
 #define TEN  "éééééééééé"
+#define GRAVE                                                                                      \
+	"only 1 of 3 replicas of the management service runs, and a quorum needs 2; nothing can "  \
+	"be "                                                                                      \
+	"changed"
 #define LONG "line\nbreak " TEN TEN TEN TEN TEN TEN TEN TEN
 
 int      __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv);
 size_t   __wrap_daosctl_health_cause(const struct daosctl_health_report *report, size_t index);
+size_t   __wrap_daosctl_health_similar_to(const struct daosctl_health_report *report, size_t index);
 uint64_t __wrap_daosctl_health_muted_until(const struct daosctl_health_report *report,
 					   size_t                              index);
 
 size_t
 __wrap_daosctl_health_cause(const struct daosctl_health_report *report, size_t index)
 {
-	return DAOSCTL_HEALTH_NONE;
+	return str_eq(report->problems[index].id, "RESULT") ? 1 : DAOSCTL_HEALTH_NONE;
+}
+
+size_t
+__wrap_daosctl_health_similar_to(const struct daosctl_health_report *report, size_t index)
+{
+	return str_eq(report->problems[index].id, "SIMILAR") ? 1 : DAOSCTL_HEALTH_NONE;
 }
 
 uint64_t
@@ -31,8 +42,11 @@ __wrap_daosctl_health_muted_until(const struct daosctl_health_report *report, si
 static void
 add_one_of_each(struct ctl_overview *o)
 {
-	assert_int_equal(vec_push(&o->versions, ((struct ctl_version_count){"2.8.0", LONG, 1})), 0);
-	assert_int_equal(vec_push(&o->rank_groups, ((struct ctl_rank_group){LONG, 1})), 0);
+	assert_int_equal(vec_push(&o->servers.list, ((struct ctl_version_count){"2.8.0", LONG})),
+			 0);
+	assert_int_equal(vec_push(&o->rank_conditions.list, ((struct ctl_word_count){LONG, 1})), 0);
+	assert_int_equal(vec_push(&o->pool_conditions.list, ((struct ctl_word_count){"Held", 1})),
+			 0);
 	assert_int_equal(vec_push(&o->rebuilds, ((struct ctl_rebuild){LONG, "busy", 77})), 0);
 	assert_int_equal(vec_push(&o->maintenance, ((struct ctl_maintenance){
 						       "h", "removal", "draining", "1", LONG})),
@@ -44,12 +58,12 @@ everything_at_once_fits_24_lines_of_80_columns(void **state)
 {
 	static const struct daosctl_health_problem problems[] = {
 	    {.id = "MUTED", .summary = ""},
-	    {.id = "A", .summary = "run " CMD("dmg system start --ranks 1")},
-	    {.id = "B", .summary = LONG, .ranks = LONG},
+	    {.id = "A", .summary = GRAVE},
+	    {.id = "B", .summary = "run " CMD("dmg system start --ranks 1"), .ranks = LONG},
 	    {.id = "C", .summary = LONG},
 	    {.id = "D", .summary = LONG},
 	};
-	_cleanup_(ctl_overview_fini) struct ctl_overview o   = {.name = LONG, .n_unreachable = 1};
+	_cleanup_(ctl_overview_fini) struct ctl_overview o   = {.name = LONG};
 	_cleanup_(strbuf_fini) struct strbuf             out = STRBUF_INIT;
 	size_t                                           n   = 0;
 
@@ -70,11 +84,58 @@ everything_at_once_fits_24_lines_of_80_columns(void **state)
 	assert_null(strstr(strbuf_str(&out), "\xc3."));
 }
 
+static void
+show(struct strbuf *out, const struct daosctl_health_problem *problems, size_t n)
+{
+	struct ctl_overview o = {.name = "daos_server"};
+
+	o.health.status     = DAOSCTL_HEALTH_WARN;
+	o.health.problems   = problems;
+	o.health.n_problems = n;
+	dmg_add_status(out, &o, 80);
+}
+
+static void
+the_gravest_problem_is_shown_in_full(void **state)
+{
+	static const struct daosctl_health_problem problems[] = {
+	    {.id = "MUTED", .summary = ""},
+	    {.id      = "A",
+	     .summary = GRAVE "; run " CMD("dmg system start --ranks 1"),
+	     .pool    = TEN TEN TEN,
+	     .hosts   = "host[1-3]"},
+	};
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	show(&out, problems, ARRAY_SIZE(problems));
+	assert_null(strstr(strbuf_str(&out), "..."));
+	assert_non_null(strstr(strbuf_str(&out), "host[1-3])"));
+	assert_non_null(strstr(strbuf_str(&out), "nothing can be changed"));
+	assert_non_null(strstr(strbuf_str(&out), "dmg system start --ranks 1\n"));
+}
+
+static void
+results_and_repeats_are_not_counted(void **state)
+{
+	static const struct daosctl_health_problem problems[] = {
+	    {.id = "MUTED", .summary = ""},
+	    {.id = "A", .summary = ""},
+	    {.id = "RESULT", .summary = ""},
+	    {.id = "SIMILAR", .summary = ""},
+	};
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	show(&out, problems, ARRAY_SIZE(problems));
+	assert_non_null(strstr(strbuf_str(&out), "WARN, 1 problem, 1 muted\n"));
+}
+
 int
 __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 {
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(everything_at_once_fits_24_lines_of_80_columns),
+	    cmocka_unit_test(the_gravest_problem_is_shown_in_full),
+	    cmocka_unit_test(results_and_repeats_are_not_counted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
