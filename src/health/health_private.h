@@ -262,6 +262,12 @@ enum health_exclusion_cause {
 enum health_exclusion_cause health_exclusion_cause(struct health_run        *run,
 						   const Health__PoolStatus *status, uint32_t rank);
 
+/* ---- pool_rebuild.c ---- */
+
+/* The pool must have a status. */
+void health_check_rebuild(struct health_run *run, const Health__Pool *pool,
+			  const struct health_pool_loss *loss);
+
 /* ---- pool_silence.c ---- */
 
 void health_check_missing_answers(struct health_run *run, const Health__Pool *pool,

@@ -26,6 +26,7 @@ room_sources = files(
   'planned.c',
   'pool_history.c',
   'pool_probe.c',
+  'pool_rebuild.c',
   'pool_silence.c',
   'pool_space.c',
   'pool_storage.c',

@@ -1,0 +1,124 @@
+/* Reports a pool's rebuild that runs, is delayed or has failed. */
+#include "common/der.h"
+#include "health/health_private.h"
+
+#define KIND(name)         HEALTH_KIND_##name
+#define FIX_FOLLOW_REBUILD FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY)
+
+struct rebuild_check {
+	struct health_run             *run;
+	const Health__Pool            *pool;
+	const struct health_pool_loss *loss;
+};
+
+static void
+report(const struct rebuild_check *c, enum health_check check, enum health_kind kind,
+       const char *summary, const struct rank_set *ranks, struct health_fix fix)
+{
+	health_add(
+	    c->run, check,
+	    (struct health_finding){
+		.pool = c->pool, .summary = summary, .fix = fix, .ranks = ranks, .kind = kind});
+}
+
+static struct health_fix
+fix_for_failing_rebuild(int32_t error)
+{
+	if (error == -DER_NOSPACE)
+		return FIX(INSPECT, "the pool's ranks lack space. No remedy has been tested; try "
+				    "destroying a container that is not needed");
+	if (error == -DER_INVAL)
+		return FIX(
+		    INSPECT,
+		    "if the engines log \"Akey punch is not supported\", restart them with "
+		    "corrections, or destroy the pool's snapshots, as in \"Failing "
+		    "rebuilds\" in docs/engine-faults.md. For other causes no remedy is known");
+	if (error == -DER_SHUTDOWN)
+		return FIX(INSPECT,
+			   "if a returning rank logs \"failed to destroy\", stop and start "
+			   "that rank, and reintegrate it, as in \"Racing opens\" in "
+			   "docs/engine-faults.md. For other causes no remedy is known");
+	return FIX(INSPECT, "no remedy is known for this error; the engine logs name its cause");
+}
+
+static void
+report_failing_rebuild(const struct rebuild_check *c)
+{
+	int32_t error = c->pool->status->rebuild_error;
+	char    summary[HEALTH_TEXT_SIZE];
+
+	(void)marks_snprintf(summary, sizeof(summary), "the rebuild fails again and again with %s",
+			     der_name(error));
+	report(c, HEALTH_POOL_REBUILD_FAILED, KIND(ONLY), summary, NULL,
+	       fix_for_failing_rebuild(error));
+}
+
+/* With the ranks that a maintenance drains or reintegrates, which makes it a result of that. */
+static void
+report_running_rebuild(const struct rebuild_check *c, const char *summary)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, moving = RANK_SET_INIT;
+
+	if (!rank_set_empty(&c->run->moving_ranks) &&
+	    health_ranks_within(&c->loss->unrebuilt, &c->run->moving_ranks))
+		health_note_error(c->run,
+				  health_pool_ranks(c->pool->status, &all)
+				      ?: rank_set_intersect(&all, &c->run->moving_ranks, &moving));
+	report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RUNNING), summary, &moving,
+	       FIX_FOLLOW_REBUILD);
+}
+
+static void
+check_rebuild(const struct rebuild_check *c)
+{
+	Health__PoolStatus__Rebuild state = c->pool->status->rebuild;
+	int32_t                     error = c->pool->status->rebuild_error;
+	char                        summary[HEALTH_TEXT_SIZE];
+
+	if (c->pool->status->rebuild_keeps_failing) {
+		report_failing_rebuild(c);
+		return;
+	}
+	if (health_rebuild_is_delayed(c->run, c->pool))
+		return;
+	if (health_rebuild_awaits_command(c->pool)) {
+		report(
+		    c, HEALTH_POOL_REBUILDING, KIND(REBUILD_DELAYED),
+		    "the rebuild is delayed by the pool property self_heal, and does not start by "
+		    "itself",
+		    NULL,
+		    FIX(SET_SELF_HEAL, RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_REBUILD_START));
+		return;
+	}
+	(void)marks_snprintf(summary, sizeof(summary), "%s%s%s",
+			     state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
+			     : error != 0 ? "the engine retries a rebuild that failed"
+					  : "a rebuild is running",
+			     error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
+	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
+	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
+	    !rank_set_empty(&c->loss->unrebuilt) && !c->pool->policy_overridden)
+		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RUNNING), summary, NULL,
+		       FIXES(STEP(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY),
+			     STEP(START_REBUILD, "If it stays at 0 objects, it was delayed "
+						 "earlier: " RUN_POOL_REBUILD_START)));
+	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0)
+		report_running_rebuild(c, summary);
+	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
+		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RETRIED), summary, NULL,
+		       FIX_FOLLOW_REBUILD);
+	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
+		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_STOPPED), "the rebuild was stopped",
+		       NULL, FIX(START_REBUILD, RUN_POOL_REBUILD_START));
+	else if (state != HEALTH__POOL_STATUS__REBUILD__IDLE)
+		report(c, HEALTH_POOL_REBUILD_FAILED, KIND(ONLY), summary, NULL,
+		       FIX(START_REBUILD, "remove the cause that the engine logs name; "
+					  "then: " RUN_POOL_REBUILD_START));
+}
+
+void
+health_check_rebuild(struct health_run *run, const Health__Pool *pool,
+		     const struct health_pool_loss *loss)
+{
+	check_rebuild(&(struct rebuild_check){run, pool, loss});
+}
