@@ -272,6 +272,18 @@ cfg_fault_cb_run(const char *script, const char *required_dir, struct fault_doma
 	return cfg_fault_path_parse(text, ret, f);
 }
 
+/* If the configuration file is a link, the script may be beside the link or beside its target. */
+static char *
+config_beside(const char *script, const char *config)
+{
+	_cleanup_(freep) char *given = resolve_directory(config);
+	_cleanup_(freep) char *path  = resolve_directory(script);
+
+	if (given != NULL && path != NULL && is_under(path, dirname(given)))
+		return strdup(config);
+	return realpath(config, NULL) ?: strdup(config);
+}
+
 int
 cfg_server_fault_domain(const struct cfg_server *cfg, const char *hostname,
 			struct fault_domain **ret, struct fault *f)
@@ -284,7 +296,8 @@ cfg_server_fault_domain(const struct cfg_server *cfg, const char *hostname,
 	if (!str_empty(cfg->fault_path))
 		return cfg_fault_path_parse(cfg->fault_path, ret, f);
 	copy = str_empty(cfg->fault_cb) ? str_format("/%s", hostname)
-					: strdup(cfg->path != NULL ? cfg->path : CFG_CONF_DIR "/.");
+	       : cfg->path != NULL      ? config_beside(cfg->fault_cb, cfg->path)
+					: strdup(CFG_CONF_DIR "/.");
 	if (copy == NULL)
 		return -ENOMEM;
 	if (!str_empty(cfg->fault_cb))

@@ -10,6 +10,7 @@
 
 #include "common/fs.h"
 #include "common/names.h"
+#include "common/user_file.h"
 #include "common/version.h"
 #include "config/config_private.h"
 #include "config/fault_path.h"
@@ -40,6 +41,17 @@ cfg_find_in_config_dirs(const char *name, const char *option, char **ret_path, s
 			   strbuf_str(&tried), option);
 }
 
+/* Links stay, because their targets can be replaced. Only this process has its descriptors. */
+static char *
+lasting_path(const char *path)
+{
+	if (user_file_descriptor(path, STDIN_FILENO) >= 0)
+		return realpath(path, NULL);
+	while (str_starts(path, "./") && path[strlen("./")] != '/')
+		path += strlen("./");
+	return user_file_absolute(path);
+}
+
 int
 cfg_server_find(const char *option, char **ret_path, struct fault *f)
 {
@@ -49,10 +61,10 @@ cfg_server_find(const char *option, char **ret_path, struct fault *f)
 	if (str_eq(option, "-"))
 		option = "/dev/stdin";
 	if (option != NULL) {
-		/* An absolute path is named as it was given, links and all. */
+		/* The path is named as it was given, links and all. */
 		path = stat(option, &st) < 0 ? NULL
 		       : option[0] == '/'    ? strdup(option)
-					     : realpath(option, NULL);
+					     : lasting_path(option);
 		if (path == NULL)
 			return errno == ENOENT
 				   ? fault_plain(f, -ENOENT, "stat %s: no such file or directory",
@@ -290,7 +302,7 @@ decode_file(const char *path, struct cfg_server **ret, struct cfg_problems *prob
 	if (r == 0)
 		r = decode(path, text, len, ret, problems);
 	if (r == 0) {
-		(*ret)->path = realpath(path, NULL);
+		(*ret)->path = lasting_path(path);
 		if ((*ret)->path == NULL)
 			(*ret)->path = strdup(path);
 	}

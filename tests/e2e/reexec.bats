@@ -53,6 +53,24 @@ go_astray_and_back() {
 	reexec --timeout 10
 }
 
+@test "the server keeps the path of a linked configuration whose target is replaced" {
+	new_host
+	cd "$H/conf"
+	mkdir v1 v2
+	mv server.yml v1
+	ln -s v1/server.yml server.yml
+	start_server --auto-format -o ./server.yml
+	await_ranks 1
+	cp v1/server.yml v2
+	ln -sf v2/server.yml server.yml
+	rm -r v1
+	run -0 "$BIN/daos_server" reexec -o server.yml
+	[[ $output == *"with $H/conf/server.yml"* ]]
+	sed -i 's/targets: 1/targets: 2/' v2/server.yml
+	run -1 "$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	[[ $output == *"$H/conf/server.yml changes keys"* && $output != *v2/* ]]
+}
+
 @test "three hosts are upgraded in turn under load, and no request fails" {
 	AGENT_KEY=rsa:2048 new_hosts 3
 	use_installed_programs

@@ -174,12 +174,14 @@ set_up_logging(const struct cfg_server *cfg, const struct ds_globals *g, struct 
 static int
 set_up_helpers(const struct cfg_server *cfg, struct cli_error *e)
 {
+	/* The helper does not trust every link. */
+	_cleanup_(freep) char *config = cfg->path != NULL ? realpath(cfg->path, NULL) : NULL;
 	const struct {
 		const char *name;
 		const char *file;
 	} logs[] = {{"DAOS_HELPER_LOG_FILE", cfg->helper_log_file},
 		    {"DAOS_FIRMWARE_LOG_FILE", cfg->firmware_helper_log_file},
-		    {PBIN_CONFIG_ENV, cfg->path}};
+		    {PBIN_CONFIG_ENV, config ?: cfg->path}};
 
 	for (size_t i = 0; i < ARRAY_SIZE(logs); i++)
 		if (!str_empty(logs[i].file) && setenv(logs[i].name, logs[i].file, 1) != 0)

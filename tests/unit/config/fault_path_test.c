@@ -131,6 +131,32 @@ test_from_the_configuration(void **state)
 	d = fault_domain_free(d);
 }
 
+static void
+test_beside_a_linked_configuration(void **state)
+{
+	char                 link[96], sub[96], inner[112];
+	struct cfg_server    cfg = {.path = link, .fault_cb = script};
+	struct fault_domain *d   = NULL;
+
+	assert_int_equal(run("echo /from/script", NULL), 0);
+	(void)snprintf(link, sizeof(link), "%s/link.yml", dir);
+	(void)snprintf(sub, sizeof(sub), "%s/sub", dir);
+	(void)snprintf(inner, sizeof(inner), "%s/link.yml", sub);
+	assert_int_equal(mkdir(sub, 0700), 0);
+	assert_int_equal(symlink("sub", link), 0);
+	assert_int_equal(symlink(script, inner), 0);
+
+	assert_int_equal(cfg_server_fault_domain(&cfg, "x", &d, NULL), 0); /* beside the link */
+	d        = fault_domain_free(d);
+	cfg.path = inner;
+	assert_int_equal(cfg_server_fault_domain(&cfg, "x", &d, NULL), 0); /* beside its target */
+	d        = fault_domain_free(d);
+	assert_int_equal(unlink(inner), 0);
+	assert_true(cfg_server_fault_domain(&cfg, "x", &d, NULL) < 0); /* beside neither */
+	assert_int_equal(unlink(link), 0);
+	assert_int_equal(rmdir(sub), 0);
+}
+
 int
 main(void)
 {
@@ -138,6 +164,7 @@ main(void)
 	    cmocka_unit_test(test_what_a_script_may_do),
 	    cmocka_unit_test(test_where_a_script_may_lie),
 	    cmocka_unit_test(test_from_the_configuration),
+	    cmocka_unit_test(test_beside_a_linked_configuration),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, remove_dir);
