@@ -181,6 +181,7 @@ check_ready(struct restart *x)
 		x->w.chosen[x->w.facts->ranks[i]->host] |=
 		    rank_set_has(&x->w.ranks, x->w.facts->ranks[i]->rank);
 	hold.degrade = false;
+	hold.ranks   = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
 	r            = check_hosts(&x->w, &hold);
 	if (r == 0)
 		r = ctl_work_errno(

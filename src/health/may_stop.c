@@ -7,6 +7,7 @@
 
 #include "health/health_private.h"
 #include "health/planned.h"
+#include "health/verdict.h"
 
 /* ---- a step of a rolling restart ---- */
 
@@ -29,6 +30,37 @@ check_no_maintenance(struct health_run *run)
 			.summary = summary,
 			.fix     = FIX(INSPECT,
 				       "first end that maintenance; see " NAME_MAINTENANCE_LIST)});
+	}
+}
+
+/* Other purposes only get a note, because maintenance is the way to repair such storage. */
+static void
+check_can_start(struct health_run *run, const struct health_stop *stop)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__HostFacts *host = health_host_facts(run->facts->hosts[i]);
+
+		for (size_t k = 0; stop->hosts[i] && host != NULL && k < host->n_storage_errors;
+		     k++) {
+			const Health__EngineError *e = host->storage_errors[k];
+
+			(void)marks_snprintf(
+			    summary, sizeof(summary),
+			    "rank %u could not start again until %s is repaired: %s", e->rank,
+			    str_empty(e->path) ? "scm_mount" : e->path, e->cause);
+			health_add_reason(
+			    run, HEALTH_STOP_STORAGE,
+			    (struct health_finding){
+				.summary = summary,
+				.host    = run->facts->hosts[i],
+				.rank    = &e->rank,
+				.fix     = FIX(
+                                    INSPECT,
+                                    "leave the rank out with --ranks, or first "
+					"follow the fix of STORAGE_FAILED in: " RUN_HEALTH_VERBOSE)});
+		}
 	}
 }
 
@@ -121,6 +153,7 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 {
 	if (stop->purpose == HEALTH_FOR_RESTART) {
 		check_no_maintenance(run);
+		check_can_start(run, stop);
 		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
 		return;
 	}

@@ -18,11 +18,23 @@ health_purpose_of(const Admin__Reservation *r)
 	return reservation_takes_host(r) ? HEALTH_FOR_HOLD : HEALTH_FOR_RESTART;
 }
 
+/* The reason names one rank. Texts that cannot be read count as a yes. */
+static bool
+concerns_ranks(const Admin__Reservation *r, const struct health_problem *reason)
+{
+	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, named = RANK_SET_INIT;
+
+	return rank_set_parse(&own, r->ranks, NULL) < 0 ||
+	       rank_set_parse(&named, reason->ranks, NULL) < 0 || health_ranks_within(&named, &own);
+}
+
 bool
 health_reason_passes(const Admin__Reservation *r, const struct health_problem *reason)
 {
 	enum health_override override = health_reason_override(health_purpose_of(r), reason);
 
+	if (str_eq(reason->id, HEALTH_STOP_STORAGE) && !concerns_ranks(r, reason))
+		return true; /* the other engines of a host keep running */
 	if (override == HEALTH_OVERRIDE_NEVER)
 		return false;
 	if (r->force)
@@ -52,16 +64,18 @@ health_describe_reason(struct strbuf *why, const struct health_problem *p)
 		    p->summary);
 }
 
+/* `only` is the id of the reasons that count, or NULL for all. */
 static int
 check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, const bool *hosts,
-	      struct strbuf *why)
+	      const char *only, struct strbuf *why)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	const struct health_problem                       *found  = NULL;
 	int err = health_may_stop(facts, hosts, health_purpose_of(r), &report);
 
 	vec_foreach (&report.problems, p)
-		if (!health_reason_passes(r, p) && (found == NULL || str_eq(p->id, "STOP_UNKNOWN")))
+		if ((only == NULL || str_eq(p->id, only)) && !health_reason_passes(r, p) &&
+		    (found == NULL || str_eq(p->id, "STOP_UNKNOWN")))
 			found = p;
 	if (found == NULL)
 		return err < 0 ? err : HEALTH_REACHED;
@@ -100,6 +114,7 @@ judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 	   const struct rank_set *next, bool *hosts, struct strbuf *why)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	Admin__Reservation                       hold  = *plan;
 	int r = rank_set_parse(&ranks, plan->restarted, NULL) ?: rank_set_merge(&ranks, next);
 
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
@@ -115,7 +130,13 @@ judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 		strbuf_add(why, "; " MARK_FIX "see " NAME_HEALTH);
 	if (r == 0)
 		r = check_no_new_error(facts, plan, why);
-	return r != 0 || rank_set_empty(next) ? r : check_reasons(facts, plan, hosts, why);
+	if (r != 0 || rank_set_empty(next))
+		return r;
+	/* The rule for a degraded stop also serves maintenance, whose ranks need not start again. */
+	hold.degrade = false;
+	if (plan->degrade)
+		r = check_reasons(facts, &hold, hosts, HEALTH_STOP_STORAGE, why);
+	return r ?: check_reasons(facts, plan, hosts, NULL, why);
 }
 
 int
@@ -141,5 +162,5 @@ health_judge_stop(const Health__SystemFacts *facts, const char *name, const stru
 		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
 			   reservation_is_requested(other);
 	}
-	return check_reasons(facts, r, hosts, why);
+	return check_reasons(facts, r, hosts, NULL, why);
 }

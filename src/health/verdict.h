@@ -3,6 +3,9 @@
 
 #include "health/planned.h"
 
+/* The reason against the restart of a rank whose storage has failed. */
+#define HEALTH_STOP_STORAGE "STOP_STORAGE_FAILED"
+
 /* Why the hosts of a reservation stop. */
 enum health_purpose health_purpose_of(const Admin__Reservation *r);
 /* Whether the options that a reservation records pass a reason of health_may_stop(). */

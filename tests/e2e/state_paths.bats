@@ -136,6 +136,9 @@ conditions() { dmg_json system "$@" >"$H/answer" && jq -r '.response.conditions[
 	wait_until 20 reports STORAGE_FAILED "$rank" "control_metadata.path ($H/2/meta) has failed"
 	run -1 "$BIN/daos_server" config check --with-hardware -o "$H/2/conf/server.yml"
 	[[ $output == *"error: control_metadata.path: "*"cannot be written"* ]]
+	run -1 dmg system rolling-restart --force
+	[[ $output == *"STOP_STORAGE_FAILED: rank $rank could not start again until control_metadata.path"* ]]
+	dmg system rolling-restart --dry-run --ranks "$(rank_of 1)"
 	run -0 dmg system maintenance enter "$NET.2"
 	[[ $output == *"Rank $rank cannot start again until control_metadata.path"* ]]
 	wait_until 20 reports STORAGE_FAILED "$rank" "control_metadata.path"

@@ -392,6 +392,49 @@ a_step_waits_for_the_ranks_of_earlier_steps(void **state)
 }
 
 static void
+a_plan_does_not_stop_a_rank_that_could_not_start_again(void **state)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	Admin__Reservation                                *plan   = plan_restart();
+	Health__EngineError error = HEALTH__ENGINE_ERROR__INIT, *list = &error;
+	Admin__ReserveReq   req = ADMIN__RESERVE_REQ__INIT;
+	uint32_t            key;
+
+	error.rank                       = 5;
+	error.cause                      = TEXT("Read-only file system");
+	s.host_facts[5].storage_errors   = &list;
+	s.host_facts[5].n_storage_errors = 1;
+	s.status.excludes                = true;
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	key                  = health_problem_key(&report.problems.v[0]);
+	plan->known_errors   = &key;
+	plan->n_known_errors = 1;
+	for (unsigned options = 0; options < 4; options++) {
+		plan->degrade = (options & 1) != 0;
+		plan->force   = (options & 2) != 0;
+		assert_int_equal(judge(plan->name, "4"), HEALTH_REACHED);
+		assert_int_equal(judge(plan->name, "5"), HEALTH_BLOCKED);
+		assert_reason("STOP_STORAGE_FAILED: rank 5 could not start again");
+	}
+
+	/* Another engine of the host has failed, which the plan leaves out. */
+	plan->degrade = false;
+	plan->ranks   = TEXT("5");
+	error.rank    = 6;
+	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	key = health_problem_key(&report.problems.v[0]);
+	assert_int_equal(judge(plan->name, "5"), HEALTH_REACHED);
+
+	/* Maintenance is the way to the repair. */
+	error.rank             = 5;
+	s.facts.n_reservations = 0;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	req.degrade = true;
+	assert_int_equal(admit(req, 1U << 5), 0);
+}
+
+static void
 only_a_new_error_stops_a_plan(void **state)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
@@ -503,6 +546,7 @@ main(void)
 	    CASE(a_silent_pool_is_no_final_refusal),
 	    CASE(a_step_waits_for_the_ranks_of_earlier_steps),
 	    CASE(only_a_new_error_stops_a_plan),
+	    CASE(a_plan_does_not_stop_a_rank_that_could_not_start_again),
 	    CASE(a_late_host_beside_a_degraded_one_is_an_error),
 	    CASE(a_stalled_reintegration_is_reported),
 	};
