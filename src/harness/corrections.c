@@ -1,4 +1,6 @@
 /* Decides whether an engine starts with the library of src/corrections, and prepares its report. */
+#include "harness/corrections.h"
+
 #include <fcntl.h>
 #include <string.h>
 
@@ -37,13 +39,18 @@ har_corrections_report_path(const struct har_instance *i)
 	return dir != NULL ? str_format("%s/.daos_engine%u.corrections", dir, i->idx) : NULL;
 }
 
-/* Behind a script, only the library can tell which engine runs. */
+bool
+har_corrections_may_apply(const struct engine_program *program)
+{
+	return program->is_script || engine_release_find(program->version)->correctable != 0;
+}
+
 static bool
 may_be_correctable(const char *binary)
 {
 	struct engine_program program = engine_program_read(binary);
 
-	return program.is_script || engine_release_find(program.version)->correctable != 0;
+	return har_corrections_may_apply(&program);
 }
 
 void

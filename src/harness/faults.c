@@ -16,6 +16,7 @@
 #include "common/str.h"
 #include "config/config.h"
 #include "harness/commits.h"
+#include "harness/corrections.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
 

@@ -116,8 +116,6 @@ struct har_harness {
 };
 
 /* corrections.c */
-/* The library for this host's engines. -ENOENT or -EINVAL, with a fault. */
-int   har_corrections_find_library(char **ret, struct fault *f);
 char *har_corrections_report_path(const struct har_instance *i);
 /* Before the launch of i->binary. Leaves both results NULL if it is to run without the library. */
 void har_corrections_prepare(const struct har_instance *i, char **ret_library, char **ret_report);

@@ -48,6 +48,39 @@ refused() {
 	diff -r "$H/scm0" "$H/before"
 }
 
+@test "the preview says what will change for this configuration" {
+	previews() {
+		run check
+		echo "$output"
+		# shellcheck disable=SC2053 # a pattern
+		[[ $output == *"What will change:"*$1* ]]
+	}
+	run check
+	[[ $output != *"will change"* ]]
+	sample snapshot-and-tail
+	previews "gets no library"
+	[[ $output != *BATCHED* && $output != *Containers:* ]]
+
+	config_line "engine_path: $H/engine"
+	cp "$LIB/stand_in/engine_lazy" "$H/engine"
+	STATE_DIRECTORY='' previews "2.8.0) gets the library *daos_server_corrections.so*waits for dead hosts*1800 s"
+	[[ $output == *"/var/lib/daos_server/backups every 3600 s, and keeps 24"* ]]
+	[[ $output == *"Settings to add:"*"DAOS_DTX_BATCHED_ULT_MAX=0 in env_vars of engine 0"*ms_backup_dir*"Check the containers"* ]]
+	LC_ALL=C sed -i 's/2\.8\.0/2.8.9/g' "$H/engine"
+	previews "2.8.9) gets no corrections, because there are none"
+	printf '#!/bin/sh\n' >"$H/engine"
+	previews "If this script passes it on"
+
+	config_line 'disable_engine_corrections: true'
+	config_line 'power_on_wait: 60'
+	config_line 'ms_backup_dir: /dev/shm/backups'
+	config_line 'ms_backup_keep: 3'
+	previews "disable_engine_corrections is set*60 s*/dev/shm/backups every 3600 s, and keeps 3*ms_backup_dir on a disk"
+	config_line 'disable_ms_backup: true'
+	config_set 's|^  first_core.*|&\n  env_vars: [DAOS_DTX_BATCHED_ULT_MAX=0]|'
+	previews "saves none*Settings to add: none"
+}
+
 @test "a snapshot of 2.8 or 2.6 survives restore and export; the log alone gives the same state" {
 	sample many-members
 	cp -a "$DB" "$H/whole"

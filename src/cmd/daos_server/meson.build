@@ -24,6 +24,7 @@ program = executable('daos_server',
   'start.c',
   'storage.c',
   'support.c',
+  'takeover_changes.c',
   'version.c',
   kwargs: program_kwargs)
 install_data(meson.project_source_root() / 'packaging' / 'bash-completion' / 'daos_server',

@@ -11,6 +11,7 @@
 #include "storage/offline.h"
 #include "system/attr_message.h"
 #include "system/reservation.h"
+#include "takeover_changes.h"
 
 const struct cli_option ds_ms_export_options[] = {
     DS_OPTION_CONFIG,
@@ -187,6 +188,8 @@ ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
 	for (const char *c = peers; !str_empty(c); c++)
 		n_replicas += *c == ',';
 	r = mig_preview(dir, n_replicas, &text, &f);
+	if (r == 0 && mig_dir_kind(dir) == MIG_DIR_UPSTREAM)
+		ds_add_takeover_changes(cfg, &text);
 	escape_add_lines(&out, strbuf_str(&text));
 	(void)marks_fputs(strbuf_str(&out), stdout);
 	if (r == 0)

@@ -5,13 +5,13 @@
 #include "common/str.h"
 #include "common/sysprop.h"
 #include "config/config.h"
+#include "config/defaults.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
 #include "server/poolquery/poolquery.h"
 #include "system/attr_message.h"
 
-#define POWER_ON_WAIT_S 1800
-#define RETRY_MS        1000
+#define RETRY_MS 1000
 
 /* ---- the input ---- */
 
@@ -282,7 +282,7 @@ run_step(struct srv_availability *s, struct snapshot *x)
                 sysprop_policy_has(srv_self_heal_policy(s->deps.database), "pool_exclude"),
 		.times            = avail_times_of(s->deps.host->cfg),
 		.checker_enabled  = srv_checker_is_enabled(s->deps.database),
-		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : POWER_ON_WAIT_S) * 1000};
+		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : CFG_POWER_ON_WAIT_S) * 1000};
 	int r;
 
 	vec_foreach (&x->pools, p) {

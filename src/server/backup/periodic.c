@@ -10,18 +10,17 @@
 #include "common/io_queue.h"
 #include "common/log.h"
 #include "common/private_file.h"
+#include "config/defaults.h"
 #include "server/backup/backup_private.h"
 #include "server/eventlog/eventlog.h"
 #include "system/backup.h"
 
-#define DEFAULT_INTERVAL_S 3600
-#define DEFAULT_KEEP       24
-#define RETRY_MS           60000U /* also the delay of the first backup */
-#define LEADER_AGE_MAX_MS  5000
-#define LATE_MS            10000 /* beyond two intervals */
-#define POLL_MS            20
-#define START_WAIT_MS      200
-#define STOP_WAIT_MS       1000
+#define RETRY_MS          60000U /* also the delay of the first backup */
+#define LEADER_AGE_MAX_MS 5000
+#define LATE_MS           10000 /* beyond two intervals */
+#define POLL_MS           20
+#define START_WAIT_MS     200
+#define STOP_WAIT_MS      1000
 
 /*
  * One backup. The thread of its queue uses it until the queue is idle. A worker would not do, because
@@ -45,7 +44,7 @@ interval_ms(const struct srv_backup *s)
 {
 	int64_t seconds = s->host->cfg->ms_backup_interval;
 
-	return (uint64_t)(seconds > 0 ? seconds : DEFAULT_INTERVAL_S) * 1000;
+	return (uint64_t)(seconds > 0 ? seconds : CFG_BACKUP_INTERVAL_S) * 1000;
 }
 
 static void
@@ -123,7 +122,7 @@ start_job(struct srv_backup_job *j, struct srv_backup *s)
 	int                      r;
 
 	j->series.dir = memcpy(j->dir, s->dir, strlen(s->dir) + 1);
-	j->keep       = cfg->ms_backup_keep > 0 ? cfg->ms_backup_keep : DEFAULT_KEEP;
+	j->keep       = cfg->ms_backup_keep > 0 ? cfg->ms_backup_keep : CFG_BACKUP_KEEP;
 	(void)snprintf(j->series.prefix, sizeof(j->series.prefix), "%s-%s-%08" PRIx32 "-",
 		       cfg->name, s->host->hostname, (uint32_t)sys_db_generation(db)->system_id);
 	r = sys_backup_pack(db, cfg->name, &j->data, &j->len) ?: io_queue_new(&j->queue);

@@ -14,8 +14,6 @@
 
 #define STORAGE_SUFFIX ".revoked"
 #define FILE_MODE      0660
-/* STATE_DIRECTORY of the unit, for commands that run outside it. */
-#define SERVICE_STATE_DIR "/var/lib/daos_server"
 
 struct save {
 	struct srv_revocation *s;
