@@ -6,6 +6,7 @@
 
 #include "admin/address.pb-c.h"
 #include "control/control_private.h"
+#include "control/unsupported.h"
 
 struct steps {
 	struct daosctl_set_address_resp resp;
@@ -51,9 +52,9 @@ move_members(struct daosctl *c, const struct daosctl_set_address_req *req, struc
 
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support address changes: " MARK_FIX
-				  "upgrade all servers");
+		r = ctl_error_set(
+		    e, -EOPNOTSUPP,
+		    "the server does not support address changes: " CTL_FIX_UNSUPPORTED);
 	rpc_status_fini(&status);
 	return r;
 }
@@ -141,8 +142,7 @@ daosctl_system_set_uuid(struct daosctl *c, uint32_t rank, const char *uuid, stru
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support UUID changes: " MARK_FIX
-				  "upgrade all servers");
+				  "the server does not support UUID changes: " CTL_FIX_UNSUPPORTED);
 	rpc_status_fini(&status);
 	if (r != 0 || !start)
 		return r;

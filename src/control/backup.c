@@ -8,6 +8,7 @@
 #include "common/crc.h"
 #include "common/private_file.h"
 #include "control/control_private.h"
+#include "control/unsupported.h"
 
 #define BACKUP_MAX (256 * MIB)
 #define STARTS_MAX 10
@@ -62,9 +63,10 @@ read_chunk(struct daosctl *c, struct download *d, struct daosctl_error *e)
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support backups: " MARK_FIX
-				  "upgrade all servers, or stop a replica and copy its "
-				  "control_raft directory (docs/maintenance.md)");
+				  "the server does not support backups: " CTL_FIX_UNSUPPORTED
+				  ". " MARK_OR
+				  "Until then, stop a replica and copy its control_raft "
+				  "directory");
 	rpc_status_fini(&status);
 	return r;
 }

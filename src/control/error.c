@@ -8,6 +8,7 @@
 
 #include "common/foreign_phrases.h"
 #include "control/control_private.h"
+#include "control/unsupported.h"
 
 /* The released struct has no field for the advice, so it takes the end of the resolution's buffer. */
 #define ADVICE_OFFSET (sizeof((struct daosctl_error){0}.resolution) - FAULT_ADVICE_SIZE)
@@ -90,6 +91,10 @@ ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s)
 	(void)marks_snprintf(e->brief, sizeof(e->brief), "%s", e->text);
 	memcpy(e->resolution + ADVICE_OFFSET, s->fault.advice, FAULT_ADVICE_SIZE);
 	explain_wrong_role(e, s->message);
+	if (s->code == RPC_UNIMPLEMENTED && !s->local) {
+		(void)marks_snprintf(e->brief, sizeof(e->brief), "%s; " CTL_FIX_UNSUPPORTED, e->text);
+		(void)marks_snprintf(e->resolution, ADVICE_OFFSET, CTL_UNSUPPORTED_ADVICE);
+	}
 }
 
 int

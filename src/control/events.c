@@ -10,6 +10,7 @@
 #include "control/control_private.h"
 #include "control/event_filter.h"
 #include "control/unmatched.h"
+#include "control/unsupported.h"
 
 #define LEADER_MS  3000 /* longer than an ordinary election */
 #define REPLICA_MS 10000
@@ -206,8 +207,8 @@ read_page(struct reader *r, struct daosctl_error *e)
 	if (r->status.code == RPC_UNIMPLEMENTED)
 		return ctl_error_set(e, -EOPNOTSUPP,
 				     "the servers keep no event history: they run upstream's DAOS "
-				     "or an older release; " MARK_FIX
-				     "upgrade them, or read their system logs");
+				     "or an older release; " CTL_FIX_UNSUPPORTED ". " MARK_OR
+				     "Until then, read their system logs");
 	if (r->status.code == RPC_OK)
 		return 0;
 	ctl_error_from_ms(e, &r->status, &(struct ctl_sync_opts){0});

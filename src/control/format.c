@@ -124,6 +124,7 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 struct host_check {
 	struct daosctl       *c;
 	bool                  reformat, replace;
+	bool                  is_upstream; /* the only host of a forced format runs upstream's server */
 	const char           *replica; /* the first named host that serves a running system */
 	struct ctl_fold      *fold;
 	const char          **passed; /* NULL: the hosts were not checked one by one */
@@ -186,6 +187,11 @@ refuse_replica(const struct host_check *check)
 	if (daosctl_host_count(check->c) > 1) {
 		why = "is a running replica, which must be named alone. " MARK_FIX
 		      "To add hosts, name only the new ones";
+	} else if (check->is_upstream) {
+		step = ADVICE(INSPECT);
+		why  = "is a running replica, and upstream's server does not save the database "
+		       "first. " MARK_FIX "To wipe it alone, first move to this project's server "
+		       "(docs/migration.md)";
 	} else if (check->reformat) {
 		step = ADVICE(REEXEC_SERVER, .hosts = check->replica);
 		why  = "is a running replica, and has not confirmed that it saves the database "
@@ -226,6 +232,10 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 	return r != 0 ? r : check->r;
 }
 
+struct survival {
+	bool survives, is_upstream;
+};
+
 /* Servers up to release 0.4 do not save the database, so another replica must have it. */
 static void
 take_survival(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
@@ -233,21 +243,24 @@ take_survival(const char *host, const struct rpc_status *status, const ProtobufC
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
 
-	*(bool *)arg = status->code == RPC_OK && (m->has_no_followers || m->n_group > 1);
+	*(struct survival *)arg = (struct survival){
+	    .survives    = status->code == RPC_OK && (m->has_no_followers || m->n_group > 1),
+	    .is_upstream = status->code == RPC_UNIMPLEMENTED};
 }
 
 /* Whether the database survives a forced format of the only host of the context. */
 static bool
-database_survives(struct daosctl *c)
+database_survives(struct daosctl *c, struct host_check *check)
 {
 	Replicas__ReplicaStatusReq req      = REPLICAS__REPLICA_STATUS_REQ__INIT;
-	bool                       survives = false;
+	struct survival            survival = {0};
 
 	req.sys     = ctl_readonly(ctl_client_sys(c->client));
 	req.routine = true;
 	(void)ctl_hosts_sync(c, "ReplicaStatus", &replicas__replica_svc__descriptor, &req.base, NULL, 0,
-			     take_survival, &survives, NULL); /* the next check reports a failure */
-	return survives;
+			     take_survival, &survival, NULL); /* the next check reports a failure */
+	check->is_upstream = survival.is_upstream;
+	return survival.survives;
 }
 
 /*
@@ -275,7 +288,7 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	if (r != 0 || (!named && !probe.running))
 		return r;
 	if (check->reformat && daosctl_host_count(c) == 1 &&
-	    (c->discards_database || database_survives(c)))
+	    (c->discards_database || database_survives(c, check)))
 		return 0;
 	return check_named_hosts(c, check);
 }

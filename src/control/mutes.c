@@ -2,6 +2,7 @@
 #include <daos_control/mutes.h>
 
 #include "control/health_collect.h"
+#include "control/unsupported.h"
 #include "health/mutes.h"
 
 /* The facts, and the mutes that a filter selects. Everything lives in the arena. */
@@ -188,10 +189,10 @@ send_change(struct daosctl *c, struct choice *x, Health__ChangeMutesReq *req,
 
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(
-		    e, -EOPNOTSUPP,
-		    "the server does not support mutes: " MARK_FIX
-		    "upgrade all servers, or use " CMD_NAME("dmg system health --ignore"));
+		r = ctl_error_set(e, -EOPNOTSUPP,
+				  "the server does not support mutes: " CTL_FIX_UNSUPPORTED
+				  ". " MARK_OR
+				  "Until then, use " CMD_NAME("dmg system health --ignore"));
 	rpc_status_fini(&status);
 	for (size_t i = 0; !req->lift && i < x->mutes.n; i++) {
 		x->mutes.v[i]->until_ms = until_ms;

@@ -1,5 +1,6 @@
 /* Views of the system, requests to MaintenanceSvc, and waiting for pools. */
 #include "control/planned_work.h"
+#include "control/unsupported.h"
 
 #include <daos_control/health.h>
 #include <limits.h>
@@ -104,10 +105,10 @@ check_service(struct ctl_work *w)
 		    (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED ||
 		     (host->contact == HEALTH__HOST__CONTACT__ANSWERED && host->facts != NULL &&
 		      !host->facts->knows_reservations)))
-			return ctl_error_set(w->e, -EOPNOTSUPP,
-					     "replica %s does not support this command: " MARK_FIX
-					     "upgrade all replicas",
-					     host->address);
+			return ctl_error_set(
+			    w->e, -EOPNOTSUPP,
+			    "replica %s does not support this command: " CTL_FIX_UNSUPPORTED,
+			    host->address);
 	}
 	return 0;
 }
@@ -183,8 +184,7 @@ call(struct daosctl *c, const char *method, const ProtobufCMessage *req, ctl_tak
 
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support this command: " MARK_FIX
-				  "upgrade all replicas");
+				  "the server does not support this command: " CTL_FIX_UNSUPPORTED);
 	rpc_status_fini(&status);
 	return r;
 }

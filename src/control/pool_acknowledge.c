@@ -2,6 +2,7 @@
 #include <daos_control/system_health.h>
 
 #include "control/control_private.h"
+#include "control/unsupported.h"
 #include "health/facts.pb-c.h"
 
 static int
@@ -33,8 +34,7 @@ daosctl_pool_acknowledge(struct daosctl *c, const char *pool, bool *ret_any,
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server keeps no history of pools: " MARK_FIX
-				  "upgrade all servers");
+				  "the server keeps no history of pools: " CTL_FIX_UNSUPPORTED);
 	rpc_status_fini(&status);
 	if (r == 0 && ret_any != NULL)
 		*ret_any = any;

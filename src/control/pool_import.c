@@ -4,6 +4,7 @@
 
 #include "admin/pools.pb-c.h"
 #include "control/control_private.h"
+#include "control/unsupported.h"
 
 static int
 take_label(const ProtobufCMessage *message, void *arg)
@@ -36,8 +37,7 @@ daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char
 	r       = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the leader cannot import pools: " MARK_FIX
-				  "upgrade all servers");
+				  "the leader cannot import pools: " CTL_FIX_UNSUPPORTED);
 	rpc_status_fini(&status);
 	return r;
 }

@@ -5,6 +5,7 @@
 
 #include "admin/revocation.pb-c.h"
 #include "control/control_private.h"
+#include "control/unsupported.h"
 #include "security/trust.h"
 
 /* Without a quorum, waiting longer would only keep the administrator from a local revocation. */
@@ -43,8 +44,7 @@ call(struct daosctl *c, struct ctl_sync_opts opts, void **arena, struct daosctl_
 	r               = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support revocation: " MARK_FIX
-				  "upgrade all servers");
+				  "the server does not support revocation: " CTL_FIX_UNSUPPORTED);
 	else if (r != 0 && e != NULL && status.fault.code == FAULT_CLIENT_RPC_TIMEOUT &&
 		 opts.req->descriptor == &admin__revoke_req__descriptor)
 		explain_timeout((const Admin__RevokeReq *)opts.req, e);

@@ -10,10 +10,12 @@
 #include "common/user_file.h"
 #include "control/control_private.h"
 #include "control/hostlist_names.h"
+#include "control/unsupported.h"
 #include "mgmt/system.pb-c.h"
 #include "security/revocation.h"
 
 #define REPLICA_MS 5000
+#define TOO_OLD    "this release cannot report its certificates"
 #define HOST_MS    20000
 
 struct survey {
@@ -177,13 +179,14 @@ static void
 take_host(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
 	  void *arg)
 {
-	static const char          too_old[] = "this release cannot report its certificates";
-	const Admin__GetTrustResp *m         = (const Admin__GetTrustResp *)message;
-	struct survey             *s         = arg;
+	char                       brief[256];
+	const Admin__GetTrustResp *m = (const Admin__GetTrustResp *)message;
+	struct survey             *s = arg;
 
 	if (status->code == RPC_UNIMPLEMENTED ||
 	    (status->code == RPC_OK && m->certificate == NULL)) {
-		ctl_fold_error(s->fold, host, too_old, too_old);
+		(void)marks_snprintf(brief, sizeof(brief), TOO_OLD "; " CTL_FIX_UNSUPPORTED);
+		ctl_fold_error(s->fold, host, TOO_OLD, brief);
 	} else if (status->code != RPC_OK) {
 		ctl_fold_status(s->fold, host, status);
 	} else {
