@@ -121,7 +121,7 @@ add_hosts_and_ranks(struct fallback *f, const char *const *voters, size_t n_vote
 	Health__Host        *hosts  = ctl_arena_alloc(memory, n + n_voters + 1, sizeof(*hosts));
 	Health__Rank        *ranks  = ctl_arena_alloc(memory, n + 1, sizeof(*ranks));
 
-	facts->hosts = ctl_arena_alloc(memory, n + n_voters + 1, sizeof(Health__Host *));
+	facts->hosts = ctl_arena_alloc(memory, n + n_voters + 2, sizeof(Health__Host *));
 	facts->ranks = ctl_arena_alloc(memory, n + 1, sizeof(Health__Rank *));
 	if (hosts == NULL || ranks == NULL || facts->hosts == NULL || facts->ranks == NULL)
 		return -ENOMEM;
@@ -143,6 +143,7 @@ add_hosts_and_ranks(struct fallback *f, const char *const *voters, size_t n_vote
 		facts->ranks[facts->n_ranks++] = &ranks[i];
 		for (char *c = member->state; *c != '\0'; c++)
 			*c = (char)tolower((unsigned char)*c);
+		facts->checker_enabled |= str_eq(member->state, "checkerstarted");
 	}
 	return 0;
 }
@@ -297,6 +298,33 @@ probe_all(struct fallback *f)
 	return ctl_arena_error(f->x->memory);
 }
 
+/* If no replica has shown which server the system runs, the source does. facts->hosts has room. */
+static int
+add_source(struct fallback *f)
+{
+	Health__SystemFacts *facts = f->facts;
+	Health__Host        *host;
+
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		bool is_source = str_eq(facts->hosts[i]->address, facts->source);
+
+		host = facts->hosts[i];
+		if (is_source && host->contact == HEALTH__HOST__CONTACT__UNCHECKED)
+			host->contact = HEALTH__HOST__CONTACT__UNSUPPORTED;
+		if (is_source || (host->role != HEALTH__HOST__ROLE__MEMBER &&
+				  host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED))
+			return 0;
+	}
+	host = ctl_arena_alloc(f->x->memory, 1, sizeof(*host));
+	if (host == NULL)
+		return -ENOMEM;
+	health__host__init(host);
+	host->address                  = facts->source;
+	host->contact                  = HEALTH__HOST__CONTACT__UNSUPPORTED;
+	facts->hosts[facts->n_hosts++] = host;
+	return 0;
+}
+
 int
 ctl_collect_without_service(struct ctl_collection *x, const char *source, const char *const *voters,
 			    size_t n_voters, Health__SystemFacts **ret)
@@ -316,7 +344,7 @@ ctl_collect_without_service(struct ctl_collection *x, const char *source, const 
 	if (r == 0)
 		r = add_pools(&f);
 	if (r == 0)
-		r = probe_all(&f);
+		r = probe_all(&f) ?: add_source(&f);
 	if (r == 0)
 		*ret = f.facts;
 	return r;

@@ -8,9 +8,11 @@
 #include "control/health_collect.h"
 #include "health/conditions.h"
 #include "health/health.h"
+#include "health/upstream.h"
 #include "security/expiry.h"
 
 #define RESOLVE_MS 5000
+#define CONDITIONS HEALTH_STOP_CONTAINERS "," HEALTH_STOP_UNCHECKED
 
 const char *
 daosctl_health_status_name(enum daosctl_health_status status)
@@ -472,8 +474,8 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 		return r;
 	r = health_ok_to_stop(facts, stop, &report);
 	if (r == 0)
-		r = ctl_export_report(
-		    &report, report.status == HEALTH_ERROR ? HEALTH_STOP_CONTAINERS : NULL, ret);
+		r = ctl_export_report(&report, report.status == HEALTH_ERROR ? CONDITIONS : NULL,
+				      ret);
 	if (r == 0 && ret->status == DAOSCTL_HEALTH_WARN)
 		ret->status = DAOSCTL_HEALTH_OK; /* callers know only these two answers */
 	return r < 0 ? evaluation_error(e, r) : 0;

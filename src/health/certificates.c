@@ -112,7 +112,9 @@ health_tls_fix(const struct health_run *run, const Health__Host *host, struct he
 				    "install its new admin.bundle here (docs/certificates.md)");
 	else
 		*ret = FIX(INSPECT, "on the servers: " RUN_CERT_SHOW
-				    "; compare their clocks and allow_insecure with this host's");
+				    "; compare their clocks and allow_insecure with this host's. "
+				    "Upstream's server lacks that command: check the files that "
+				    "transport_config names instead");
 	return true;
 }
 

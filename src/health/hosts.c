@@ -3,10 +3,12 @@
 
 #include "common/foreign_phrases.h"
 #include "health/health_private.h"
+#include "health/upstream.h"
 
 #define FIX_UPGRADE                                                                                \
 	FIX(REEXEC_SERVER, "install the same release on all hosts; then on each: " RUN_REEXEC      \
 			   ". If that is refused, " HEALTH_FIX_RESTART)
+#define FIX_MIGRATE      FIX(INSPECT, "to run this release on all hosts, " HEALTH_FOLLOW_MIGRATION)
 #define CRASHES_REPORTED 3
 #define BUILD_LEN        12
 
@@ -252,9 +254,15 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED) {
-		finding.summary = "the server is upstream's or an older release; its certificates, "
-				  "clock and devices were not checked";
-		finding.fix     = FIX_UPGRADE;
+		finding.summary =
+		    "upstream's server (or release 0.1.0) runs here. Not checked: drives, file "
+		    "systems, storage in memory, certificates, clocks, whether engines hang or "
+		    "crash, "
+		    "their versions and settings, the replicas' copies, backups, and past failures "
+		    "of pools";
+		finding.fix =
+		    FIX(INSPECT, "that is expected in a trial (docs/trial.md). To get these "
+				 "checks, " HEALTH_FOLLOW_MIGRATION);
 		health_add(run, HEALTH_SERVER_UNSUPPORTED, finding);
 	} else {
 		finding.summary = "there are no recent facts about these hosts";
@@ -409,6 +417,7 @@ check_versions(struct health_run *run)
 	char                       first[HEALTH_TEXT_SIZE] = "", text[HEALTH_TEXT_SIZE];
 	char                       build[BUILD_LEN + 1];
 	bool                       mixed = false;
+	struct health_fix          fix = health_has_upstream_host(run) ? FIX_MIGRATE : FIX_UPGRADE;
 
 	for (size_t i = 0; i < facts->n_hosts && !mixed; i++) {
 		if (!describe_version(facts->hosts[i], text))
@@ -424,7 +433,7 @@ check_versions(struct health_run *run)
 			    (struct health_finding){.summary = text,
 						    .host    = facts->hosts[i],
 						    .object  = build_of(facts->hosts[i], build),
-						    .fix     = FIX_UPGRADE});
+						    .fix     = fix});
 }
 
 void

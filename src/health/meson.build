@@ -41,6 +41,7 @@ room_sources = files(
   'reservations.c',
   'survey_cache.c',
   'target_survey.c',
+  'upstream.c',
   'verdict.c',
   'view.c',
   'volatile.c',

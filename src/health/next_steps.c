@@ -4,6 +4,7 @@
  * states, the refusals of the commands name these steps.
  */
 #include "health/health_private.h"
+#include "health/upstream.h"
 
 /* A conflict comes first, since it also prevents an election. */
 static const enum health_check outages[] = {
@@ -69,6 +70,8 @@ advise_running(const struct health_report *report, const struct health_problem *
 static bool
 is_listed_as_replica(const struct health_run *run, const Health__Host *host)
 {
+	if (health_service_is_upstream(run))
+		return true; /* it has no other replicas than the configured ones */
 	vec_foreach (&run->replicas, replica)
 		if (health_host_facts(*replica) != NULL &&
 		    health_host_lists((*replica)->facts, host->address))

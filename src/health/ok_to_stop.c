@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "health/health_private.h"
+#include "health/upstream.h"
 
 void
 health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
@@ -462,7 +463,10 @@ health_check_stop(struct health_run *run, const struct health_stop *stop)
 	return known;
 }
 
-/* The pools name no condition for ranks that count as down already, but a reboot may erase them. */
+/*
+ * The pools name no condition for ranks that count as down already, but a reboot may erase them. A
+ * host that did not answer may have a ramdisk.
+ */
 static bool
 needs_reboot_check(const struct health_run *run, const struct health_stop *stop)
 {
@@ -475,6 +479,9 @@ needs_reboot_check(const struct health_run *run, const struct health_stop *stop)
 			return true;
 		if (is_plain_yes && rank_set_has(&stop->volatile_ranks, rank->rank) &&
 		    !health_rank_is_up(run, rank))
+			return true;
+		if (is_plain_yes && stop->hosts[rank->host] &&
+		    health_host_facts(health_rank_host(run, rank)) == NULL)
 			return true;
 	}
 	return false;
@@ -493,6 +500,7 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct he
 	stop.is_question = true;
 	health_assume_reserved_down(&run);
 	(void)health_check_stop(&run, &stop);
+	health_warn_of_unreported(&run, &stop);
 	if (needs_reboot_check(&run, &stop))
 		health_check_reboot(&run, &stop);
 	health_warn_of_memory(&run, &stop);

@@ -249,31 +249,40 @@ dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
-#define NO_VOLATILE_REBOOT "no host is rebooted whose pools are only on a ramdisk"
-
 static void
 add_answer(struct strbuf *out, const struct daosctl_health_report *report, const char *hosts)
 {
-	bool containers = false, ramdisk = false;
+	enum { CONTAINERS, RAMDISK, UNCHECKED, N_KINDS };
+	static const char *const texts[N_KINDS] = {
+	    [CONTAINERS] = "the containers have enough redundancy, which was NOT checked",
+	    [RAMDISK]    = "no host is rebooted whose pools are only on a ramdisk",
+	    [UNCHECKED]  = "you have checked what upstream's server does not report"};
+	bool        has[N_KINDS] = {false};
+	const char *before       = "Yes, but only if ";
 
-	for (size_t i = 0; i < report->n_problems; i++)
-		if (dmg_is_ramdisk_warning(&report->problems[i]))
-			ramdisk = true;
-		else
-			containers = true;
-	if (report->status != DAOSCTL_HEALTH_OK)
+	if (report->status != DAOSCTL_HEALTH_OK) {
 		strbuf_add(out, "No\n");
-	else if (containers)
-		strbuf_addf(out,
-			    "Yes, but only if the containers have enough redundancy, which was NOT "
-			    "checked%s\n",
-			    ramdisk ? ", and " NO_VOLATILE_REBOOT : "");
-	else if (ramdisk)
-		strbuf_add(out, "Yes, but only if " NO_VOLATILE_REBOOT "\n");
-	else
+		return;
+	}
+	if (report->n_problems == 0) {
 		escape_addf(out,
 			    "Yes: the management service and all pools survive the stop of %s\n",
 			    hosts);
+		return;
+	}
+	for (size_t i = 0; i < report->n_problems; i++)
+		if (str_eq(report->problems[i].id, "STOP_UNCHECKED"))
+			has[UNCHECKED] = true;
+		else
+			has[dmg_is_ramdisk_warning(&report->problems[i]) ? RAMDISK : CONTAINERS] =
+			    true;
+	for (size_t i = 0; i < N_KINDS; i++) {
+		if (!has[i])
+			continue;
+		strbuf_addf(out, "%s%s", before, texts[i]);
+		before = ", and ";
+	}
+	strbuf_add_char(out, '\n');
 }
 
 int

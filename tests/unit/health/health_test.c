@@ -1197,7 +1197,8 @@ what_is_already_down_counts(void **state)
 {
 	kill_host(3);
 	assert_string_equal(reasons(HOST(4)), "STOP_POOL_SERVICE STOP_POOL_REDUNDANCY");
-	assert_string_equal(reasons(HOST(3)), "");
+	assert_string_equal(reasons(HOST(3)), HEALTH_STOP_CONTAINERS); /* it may have a ramdisk */
+	assert_int_equal(report.status, HEALTH_WARN);
 	assert_string_equal(reasons(HOST(20)), "");
 	s.status.rd_fac = 2;
 	assert_string_equal(reasons(HOST(4)), "STOP_POOL_SERVICE");

@@ -1,0 +1,25 @@
+/*
+ * Systems that run upstream's server. It reports no facts about its host, and lacks the commands
+ * that this project has added. Release 0.1.0 reports none either, and is treated the same.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+struct health_run;
+struct health_stop;
+
+/* The condition of a yes that rests on facts which such a server does not report. */
+#define HEALTH_STOP_UNCHECKED "STOP_UNCHECKED"
+
+#define HEALTH_FOLLOW_MIGRATION                                                                    \
+	"follow docs/migration.md, or for release 0.1.0 docs/upgrade-notes.md"
+
+/* Whether the management service runs such a server, as far as any server has answered. */
+bool health_service_is_upstream(const struct health_run *run);
+/* Whether any host does. */
+bool health_has_upstream_host(const struct health_run *run);
+/* Leaves only steps that work with the system's servers. Call it after the last change of a step. */
+void health_adapt_advice(struct health_run *run);
+/* Adds a condition for each thing that the stop depends on, and that the servers do not report. */
+void health_warn_of_unreported(struct health_run *run, const struct health_stop *stop);
