@@ -31,8 +31,9 @@ fix_for_failing_rebuild(int32_t error)
 		return FIX(
 		    INSPECT,
 		    "if the engines log \"Akey punch is not supported\", restart them with "
-		    "corrections, or destroy the pool's snapshots, as in \"Failing "
-		    "rebuilds\" in docs/engine-faults.md. For other causes no remedy is known");
+		    "corrections. Destroying the pool's snapshots also ends the failures, but has "
+		    "a risk; see \"Failing rebuilds\" in docs/engine-faults.md. For other causes "
+		    "no remedy is known");
 	if (error == -DER_SHUTDOWN)
 		return FIX(INSPECT,
 			   "if a returning rank logs \"failed to destroy\", stop and start "

@@ -36,6 +36,19 @@ new_pool() {
 	is_intact tank box
 }
 
+@test "a drain of the system and an exclusion return when their data has moved" {
+	new_pool 0-2
+	store tank copies --file-oclass RP_2G1 --dir-oclass RP_2G1 --properties rd_fac:1
+	dmg system drain --ranks 2 --wait
+	has_moved 2 down_out
+	is_intact tank box
+	dmg pool reintegrate tank --ranks 2 --wait
+	has_moved 2 up_in
+	dmg pool exclude tank --ranks 1 --wait
+	has_moved 1 down_out
+	is_intact tank copies
+}
+
 @test "a stop ends the wait for its own rebuild, and not that for the next one" {
 	new_pool 0-2
 	dmg pool drain tank --ranks 2 --wait >"$H/out" 2>&1 3>&- &
