@@ -182,7 +182,7 @@ return_during_aggregation() {
 	"$BATS_TEST_DIRNAME/dfs_write.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank box file scatter 90
 	lose_rank 2
 	both box 'truncate -s 0 file; truncate -s $((90 * 32))k file'
-	await_pass vos "$(epoch)"
+	await_pass ec "$(epoch)"
 	moves 0 dmg pool reintegrate tank --ranks 2
 	lose_rank 1
 }
