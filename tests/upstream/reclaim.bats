@@ -4,11 +4,11 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
 
-used_mib() { dmg_json pool query "$1" | jq '.response.tier_stats[1] | (.total - .free) / 1048576 | floor'; }
+used_mib() { dmg_json pool query "$1" | jq '.response.tier_stats[0] | (.total - .free) / 1048576 | floor'; }
 
-# mounted_pool LABEL CLASS: 3.3 GiB, with a container on $H/LABEL.
+# mounted_pool LABEL CLASS SIZE: with that size on each rank, and a container on $H/LABEL.
 mounted_pool() {
-	META_SIZE=128M DATA_SIZE=1100MiB create_pool -P rd_fac:1,reclaim:time "$1"
+	META_SIZE=$3 create_pool -P rd_fac:1,reclaim:time "$1"
 	daos container create --type POSIX --file-oclass "$2" --dir-oclass RP_2G1 "$1" "$1"
 	POOL=$1 mount_box "$1"
 }
@@ -16,9 +16,9 @@ mounted_pool() {
 # Two ranks cannot hold what it writes to three.
 crowd() {
 	local n=0
-	mounted_pool "$1" RP_2G1
-	while [ "$(used_mib "$1")" -lt 2300 ]; do
-		dd if="$H/data" of="$H/$1/$((++n))" bs=1M status=none
+	mounted_pool "$1" RP_2G1 128MiB
+	while dd if="$H/data" of="$H/$1/$((++n))" bs=1M status=none; do
+		[ $n -lt 200 ]
 	done
 	umount "$H/$1"
 }
@@ -40,25 +40,28 @@ peak_use() {
 
 @test "a healthy pool reclaims space while the rebuilds of two others fail" {
 	local pool corrected
-	TARGETS=1 modelled_site 3
+	# Pools on drives are so large that the retries of their rebuilds would take all of a small machine.
+	LAYOUT=ramdisk CRT_TIMEOUT_S=60 modelled_site 3
 	dmg pool destroy tank
-	head -c 16M /dev/urandom >"$H/data"
+	head -c 2M /dev/urandom >"$H/data"
 	crowd first
 	crowd second
-	mounted_pool corrected EC_2P1GX
+	mounted_pool corrected EC_2P1GX 1100MiB
 	dmg pool exclude first --ranks 2
-	keeps_failing first
+	wait_until 600 says 'POOL_REBUILD.*first.*DER_NOSPACE' health --verbose # so that their retries alternate
 	dmg pool exclude second --ranks 2
+	keeps_failing first
 	keeps_failing second
 	peak_use corrected
 	corrected=$peak
 	umount "$H/corrected"
+	dmg pool destroy --force --recursive corrected
 
 	dmg system stop
 	each_host stop_server
 	each_host config_line 'disable_engine_corrections: true'
 	start_site ours
-	mounted_pool uncorrected EC_2P1GX
+	mounted_pool uncorrected EC_2P1GX 1100MiB
 	keeps_failing first
 	keeps_failing second
 	peak_use uncorrected

@@ -36,7 +36,7 @@ opens_overlap(void)
 	return overlaps > 1;
 }
 
-enum { HANDLE = 6, DESTROYED_AT = 35, PARITY_COMPLETE = 42, CONTAINER_WORDS };
+enum { HANDLE = 6, DESTROYED_AT = 35, PARITY_COMPLETE = 42, CONTAINER_WORDS = 43 };
 
 static uint64_t
 epoch_at(uint64_t minute)
