@@ -25,8 +25,8 @@ static struct health_fix
 fix_for_failing_rebuild(int32_t error)
 {
 	if (error == -DER_NOSPACE)
-		return FIX(INSPECT, "the pool's ranks lack space. No remedy has been tested; try "
-				    "destroying a container that is not needed");
+		return FIX(INSPECT, "free space on the pool's ranks, for example by destroying a "
+				    "container that is not needed; the next retry then uses it");
 	if (error == -DER_INVAL)
 		return FIX(
 		    INSPECT,
