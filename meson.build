@@ -59,7 +59,7 @@ rooms = [
   ['corrections', ['common'], []],
   ['loop', ['common'], ['uv', 'threads']],
   ['hw', ['common', 'loop'], ['jansson']],
-  ['config', ['common', 'hw'], ['yaml', 'jansson']],
+  ['config', ['common', 'hw'], ['crypto', 'yaml', 'jansson']],
   ['security', ['common', 'config'], ['ssl']],
   ['rpc', ['proto', 'common', 'loop', 'security'], ['jansson', 'nghttp2', 'ssl', 'threads', 'uv', 'zlib']],
   ['drpc', ['proto', 'common', 'loop'], []],

@@ -22,12 +22,6 @@ engine_release_find(const char *version)
 	return release;
 }
 
-bool
-engine_release_is_unqualified(const struct engine_release *release)
-{
-	return release->faults != 0 && release->correctable == 0;
-}
-
 const char *
 engine_fault_name(enum engine_fault fault)
 {

@@ -36,7 +36,5 @@ struct engine_release {
 
 /* Never NULL: an unknown version has all faults, and no corrections. */
 const struct engine_release *engine_release_find(const char *version);
-/* Whether it has faults, and none of them is known to be correctable. */
-bool engine_release_is_unqualified(const struct engine_release *release);
 /* The name in the manual, such as "wrong parity". */
 const char *engine_fault_name(enum engine_fault fault);

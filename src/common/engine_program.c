@@ -80,6 +80,7 @@ identify(const struct image *image, struct engine_program *p)
 		version = ENGINE_VERSION_EMBEDDED;
 	} else if (contains(image, START_LINE)) {
 		version           = find_version(image);
+		p->is_upstream    = true;
 		p->has_old_events = version == NULL && contains(image, EVENT_OF_ALL) &&
 				    !contains(image, EVENT_SINCE_2_8);
 	}

@@ -8,6 +8,7 @@
 struct engine_program {
 	char version[ENGINE_VERSION_SIZE]; /* for engine_release_find(); "" if it is unknown */
 	bool has_old_events;               /* its version is unknown, but older than 2.8 */
+	bool is_upstream;                  /* also if its version is unknown */
 	bool is_script;
 };
 

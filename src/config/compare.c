@@ -18,6 +18,7 @@ static const char *const live_keys[] = {
     "disable_engine_corrections",
     "disable_ms_backup",
     "engine_auto_restart_min_delay",
+    "engine_qualification",
     "engine_ready_timeout",
     "firmware_helper_log_file",
     "helper_log_file",

@@ -213,6 +213,7 @@ struct cfg_server {
 	bool    disable_engine_corrections;    /* our addition */
 	int64_t engine_auto_restart_min_delay; /* seconds; 0 stands for CFG_RESTART_DELAY_SEC */
 	char   *engine_path;                   /* our addition: for engines without their own */
+	char   *engine_qualification;          /* our addition: the result of daos_qualify */
 	int64_t
 	    engine_ready_timeout; /* our addition: seconds; 0 stands for the harness's own limit */
 

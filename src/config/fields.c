@@ -16,31 +16,30 @@
 
 /* One key: the member of the struct that holds it, its name, its type, then what else applies. */
 #define ROW(type_, member, key, kind, ...)                                                         \
-	{                                                                                          \
-		.name = key, .type = CFG_TYPE_##kind, .offset = offsetof(struct type_, member),    \
-		__VA_ARGS__                                                                        \
-	}
+	{.name   = key,                                                                            \
+	 .type   = CFG_TYPE_##kind,                                                                \
+	 .offset = offsetof(struct type_, member),                                                 \
+	 __VA_ARGS__}
 
 /* The certificates of a role; `role` is the file name stem. */
 #define TRANSPORT_ROWS(role, ...)                                                                  \
 	{                                                                                          \
-		ROW(cfg_transport, allow_insecure, "allow_insecure", BOOL, .def = "false",         \
-		    .flags = CFG_FIELD_ALWAYS,                                                     \
-		    .help  = "true: no TLS, no certificates; anyone on the network is trusted"),    \
-		    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, __VA_ARGS__,    \
-			.help = "servers only: directory of the certificates of known clients"),   \
-		    ROW(cfg_transport, ca_cert, "ca_cert", STRING, .def = CERTS "daosCA.crt",      \
-			.flags = CFG_FIELD_ALWAYS, .help = "certificate of the authority"),        \
-		    ROW(cfg_transport, cert, "cert", STRING, .def = CERTS role ".crt",             \
-			.flags = CFG_FIELD_ALWAYS, .help = "certificate of this program"),         \
-		    ROW(cfg_transport, key, "key", STRING, .def = CERTS role ".key",               \
-			.flags = CFG_FIELD_ALWAYS, .help = "private key of that certificate"),     \
-		    ROW(cfg_transport, disable_static_rsa, "disable_static_rsa", BOOL,             \
-			.flags = CFG_FIELD_OURS,                                                   \
-			.help  = "true: require forward secrecy; locks out upstream's programs"),  \
-		    ROW(cfg_transport, disable_session_resumption, "disable_session_resumption",   \
-			BOOL, .flags = CFG_FIELD_OURS,                                             \
-			.help = "true: never resume or store TLS sessions"),                       \
+	    ROW(cfg_transport, allow_insecure, "allow_insecure", BOOL, .def = "false",             \
+		.flags = CFG_FIELD_ALWAYS,                                                         \
+		.help  = "true: no TLS, no certificates; anyone on the network is trusted"),        \
+	    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, __VA_ARGS__,            \
+		.help = "servers only: directory of the certificates of known clients"),           \
+	    ROW(cfg_transport, ca_cert, "ca_cert", STRING, .def = CERTS "daosCA.crt",              \
+		.flags = CFG_FIELD_ALWAYS, .help = "certificate of the authority"),                \
+	    ROW(cfg_transport, cert, "cert", STRING, .def = CERTS role ".crt",                     \
+		.flags = CFG_FIELD_ALWAYS, .help = "certificate of this program"),                 \
+	    ROW(cfg_transport, key, "key", STRING, .def = CERTS role ".key",                       \
+		.flags = CFG_FIELD_ALWAYS, .help = "private key of that certificate"),             \
+	    ROW(cfg_transport, disable_static_rsa, "disable_static_rsa", BOOL,                     \
+		.flags = CFG_FIELD_OURS,                                                           \
+		.help  = "true: require forward secrecy; locks out upstream's programs"),           \
+	    ROW(cfg_transport, disable_session_resumption, "disable_session_resumption", BOOL,     \
+		.flags = CFG_FIELD_OURS, .help = "true: never resume or store TLS sessions"),      \
 	}
 
 static const struct cfg_field server_transport_fields[] =
@@ -62,7 +61,7 @@ static const struct cfg_schema admin_transport_schema = {
 		.help = "network interface; each engine needs its own key or the top level's"),    \
 	    ROW(t, fabric.fabric_iface_port, "fabric_iface_port", INT, .range = "1 or more",       \
 		.unset = "none",                                                                   \
-		.help = "first fabric port; each engine needs its own key or the top level's"),    \
+		.help  = "first fabric port; each engine needs its own key or the top level's"),    \
 	    ROW(t, fabric.bypass_health_chk, "bypass_health_chk", OPT_BOOL,                        \
 		.help = "true: the engine never reads the drives' health logs, so the alerts "     \
 			"DaosDriveFailing, DaosDriveWorn and DaosDriveHot cannot fire"),           \
@@ -70,7 +69,7 @@ static const struct cfg_schema admin_transport_schema = {
 		.help = "seconds until an RPC between engines times out; 0: engine default"),      \
 	    ROW(t, fabric.secondary_provider_endpoints, "secondary_provider_endpoints", INT_LIST,  \
 		.range = "1 or more",                                                              \
-		.help = "unused: endpoints of secondary providers, which are not supported"),      \
+		.help  = "unused: endpoints of secondary providers, which are not supported"),      \
 	    ROW(t, fabric.disable_srx, "disable_srx", BOOL,                                        \
 		.help = "true: no shared receive contexts"),                                       \
 	    ROW(t, fabric.fabric_auth_key, "fabric_auth_key", STRING,                              \
@@ -78,25 +77,24 @@ static const struct cfg_schema admin_transport_schema = {
 
 static const struct cfg_field tier_fields[] = {
     ROW(cfg_tier, class, "class", CLASS, .flags = CFG_FIELD_ALWAYS,
-	.range = "dcpm, ram, dir, nvme, file or kdev",
-	.unset = "required", .help = "kind of storage; dcpm, ram and dir are SCM and come first"),
+	.range = "dcpm, ram, dir, nvme, file or kdev", .unset = "required",
+	.help = "kind of storage; dcpm, ram and dir are SCM and come first"),
     ROW(cfg_tier, scm_mount, "scm_mount", STRING,
 	.help = "classes dcpm, ram and dir: where the SCM is mounted; required for them"),
     ROW(cfg_tier, scm_size, "scm_size", U64, .range = "4 or more",
 	.unset = "as large as memory allows", .help = "class ram: size in GiB"),
-    ROW(cfg_tier, scm_hugepages_disabled, "scm_hugepages_disabled", OPT_BOOL,
-	.implied = "true",
+    ROW(cfg_tier, scm_hugepages_disabled, "scm_hugepages_disabled", OPT_BOOL, .implied = "true",
 	.help = "class ram: false mounts the ramdisk with transparent hugepages"),
     ROW(cfg_tier, scm_list, "scm_list", LIST, .help = "class dcpm: the one PMem device"),
     ROW(cfg_tier, bdev_list, "bdev_list", BDEV_LIST,
 	.help = "class nvme: PCI addresses; file and kdev: paths"),
     ROW(cfg_tier, bdev_number, "bdev_number", INT, .help = "accepted and not used"),
-    ROW(cfg_tier, bdev_size, "bdev_size", INT, .range = "1 or more",
-	.unset = "none", .help = "class file: size of each file in GiB; required for it"),
+    ROW(cfg_tier, bdev_size, "bdev_size", INT, .range = "1 or more", .unset = "none",
+	.help = "class file: size of each file in GiB; required for it"),
     ROW(cfg_tier, bdev_busid_range, "bdev_busid_range", BUS_RANGE,
 	.range = "LOW-HIGH, 0 to 255 each",
 	.unset = "those of the engine's NUMA node; all with VMD",
-	.help = "class nvme: PCI buses whose hotplug events count"),
+	.help  = "class nvme: PCI buses whose hotplug events count"),
     ROW(cfg_tier, bdev_roles, "bdev_roles", ROLES, .range = "data, meta, wal",
 	.help = "what this tier holds with MD-on-SSD; needs control_metadata.path"),
 };
@@ -104,8 +102,8 @@ const struct cfg_schema cfg_tier_schema = {"a storage tier", sizeof(struct cfg_t
 					   ARRAY_SIZE(tier_fields)};
 
 static const struct cfg_field acceleration_fields[] = {
-    ROW(cfg_acceleration, engine, "engine", STRING, .range = "none, spdk or dml",
-	.implied = "none", .help = "accelerator for checksums and data movement"),
+    ROW(cfg_acceleration, engine, "engine", STRING, .range = "none, spdk or dml", .implied = "none",
+	.help = "accelerator for checksums and data movement"),
     ROW(cfg_acceleration, options, "options", ACCEL_OPTIONS, .range = "move, crc",
 	.unset = "both, if there is an accelerator", .help = "what is accelerated"),
 };
@@ -143,23 +141,21 @@ static const struct cfg_schema iobuf_schema       = {"spdk_iobuf", 0, iobuf_fiel
 
 /* A map whose rows carry offsets of the struct around it. */
 #define GROUP(key, schema_, ...)                                                                   \
-	{                                                                                          \
-		.name = key, .type = CFG_TYPE_MAP, .offset = 0, .schema = &schema_, __VA_ARGS__    \
-	}
+	{.name = key, .type = CFG_TYPE_MAP, .offset = 0, .schema = &schema_, __VA_ARGS__}
 
 static const struct cfg_field engine_fields[] = {
     ROW(cfg_engine, modules, "modules", STRING,
-	.help = "no effect; use the option --modules of daos_server start",
+	.help  = "no effect; use the option --modules of daos_server start",
 	.unset = "the engine's default"),
-    ROW(cfg_engine, targets, "targets", INT, .range = "1 or more",
-	.unset = "required", .help = "targets of the engine; one core each"),
+    ROW(cfg_engine, targets, "targets", INT, .range = "1 or more", .unset = "required",
+	.help = "targets of the engine; one core each"),
     ROW(cfg_engine, nr_xs_helpers, "nr_xs_helpers", INT, .def = "0", .range = "0 or more",
 	.flags = CFG_FIELD_ALWAYS, .help = "helper threads of the engine"),
     ROW(cfg_engine, first_core, "first_core", OPT_INT, .range = "0 or more", .min = INT64_MIN,
 	.unset = "none", .help = "first core of the engine; not together with pinned_numa_node"),
     ROW(cfg_engine, log_mask, "log_mask", STRING,
 	.unset = "D_LOG_MASK of env_vars, else the engine's default",
-	.help = "engine log mask, e.g. ERR,mgmt=DEBUG"),
+	.help  = "engine log mask, e.g. ERR,mgmt=DEBUG"),
     ROW(cfg_engine, log_file, "log_file", STRING, .help = "engine log file"),
     ROW(cfg_engine, storage, "storage", TIERS, .schema = &cfg_tier_schema,
 	.flags = CFG_FIELD_ALWAYS, .unset = "required",
@@ -177,7 +173,7 @@ static const struct cfg_field engine_fields[] = {
 	.help = "names of variables that the engine takes over from daos_server"),
     ROW(cfg_engine, pinned_numa_node, "pinned_numa_node", OPT_INT, .range = "0 or more",
 	.unset = "from fabric_iface, unless first_core is set",
-	.help = "NUMA node whose cores the engine uses"),
+	.help  = "NUMA node whose cores the engine uses"),
     ROW(cfg_engine, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
 	.unset = "the top level's", .help = "daos_engine program of this engine"),
 };
@@ -279,10 +275,13 @@ static const struct cfg_field server_fields[] = {
 		"begins no delay; 0: the default"),
     ROW(cfg_server, disable_engine_corrections, "disable_engine_corrections", BOOL,
 	.flags = CFG_FIELD_OURS,
-	.help = "true: start upstream's engine without the library that corrects its faults"),
+	.help  = "true: start upstream's engine without the library that corrects its faults"),
     ROW(cfg_server, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
 	.unset = "the first on PATH, else the one beside daos_server",
 	.help  = "daos_engine program of all engines"),
+    ROW(cfg_server, engine_qualification, "engine_qualification", STRING, .flags = CFG_FIELD_OURS,
+	.range = "an absolute path", .unset = "only a known engine version gets corrections",
+	.help = "result file of daos_qualify; read at each start of an engine"),
     ROW(cfg_server, engine_ready_timeout, "engine_ready_timeout", INT, .flags = CFG_FIELD_OURS,
 	.range = "0 or more", .implied = "300",
 	.help = "seconds an engine may take to become ready before it is stopped; 0: the default"),
@@ -339,43 +338,36 @@ static const struct cfg_schema agent_transport_schema =
     SCHEMA("transport_config", cfg_transport, agent_transport_fields);
 
 static const struct cfg_field mapped_user_fields[] = {
-    ROW(cfg_mapped_user, user, "user", STRING,
-	.unset = "required",
+    ROW(cfg_mapped_user, user, "user", STRING, .unset = "required",
 	.help = "user name in the credential"),
-    ROW(cfg_mapped_user, group, "group", STRING,
-	.unset = "required",
+    ROW(cfg_mapped_user, group, "group", STRING, .unset = "required",
 	.help = "primary group in the credential"),
-    ROW(cfg_mapped_user, groups, "groups", LIST,
-	.help = "further groups in the credential"),
+    ROW(cfg_mapped_user, groups, "groups", LIST, .help = "further groups in the credential"),
 };
 static const struct cfg_schema mapped_user_schema =
     SCHEMA("an entry of client_user_map", cfg_mapped_user, mapped_user_fields);
 
 static const struct cfg_field credential_fields[] = {
     ROW(cfg_credentials, cache_expiration, "cache_expiration", STRING,
-	.range = "a duration such as 30s or 1h30m",
-	.unset = "no cache",
+	.range = "a duration such as 30s or 1h30m", .unset = "no cache",
 	.help = "how long a user's credential is reused without a lookup"),
     ROW(cfg_credentials, client_user_map, "client_user_map", KEYED_RECORDS,
 	.schema = &mapped_user_schema,
-	.help = "identities for uids without a name; each key is a uid or the word default"),
+	.help   = "identities for uids without a name; each key is a uid or the word default"),
 };
 static const struct cfg_schema credential_schema =
     SCHEMA("credential_config", cfg_credentials, credential_fields);
 
 static const struct cfg_field fabric_device_fields[] = {
-    ROW(cfg_fabric_device, iface, "iface", STRING,
-	.unset = "required",
+    ROW(cfg_fabric_device, iface, "iface", STRING, .unset = "required",
 	.help = "network interface, e.g. ib0"),
-    ROW(cfg_fabric_device, domain, "domain", STRING,
-	.help = "its fabric domain, e.g. mlx5_0"),
+    ROW(cfg_fabric_device, domain, "domain", STRING, .help = "its fabric domain, e.g. mlx5_0"),
 };
 static const struct cfg_schema fabric_device_schema =
     SCHEMA("an entry of devices", cfg_fabric_device, fabric_device_fields);
 
 static const struct cfg_field numa_fabric_fields[] = {
-    ROW(cfg_numa_fabric, numa_node, "numa_node", INT,
-	.range = "0 to 1023",
+    ROW(cfg_numa_fabric, numa_node, "numa_node", INT, .range = "0 to 1023",
 	.help = "NUMA node of the clients"),
     ROW(cfg_numa_fabric, devices, "devices", RECORDS, .schema = &fabric_device_schema,
 	.help = "interfaces that those clients get in turn"),
@@ -384,14 +376,11 @@ static const struct cfg_schema numa_fabric_schema =
     SCHEMA("an entry of fabric_ifaces", cfg_numa_fabric, numa_fabric_fields);
 
 static const struct cfg_field agent_fields[] = {
-    AGENT_ROW(name, STRING, .def = DAOS_DEFAULT_SYSTEM,
-	      .range = "1 to 15 bytes",
+    AGENT_ROW(name, STRING, .def = DAOS_DEFAULT_SYSTEM, .range = "1 to 15 bytes",
 	      .help = "name of the DAOS system"),
-    AGENT_ROW(access_points, LIST,
-	      .unset = "localhost:" PORT_TEXT,
+    AGENT_ROW(access_points, LIST, .unset = "localhost:" PORT_TEXT,
 	      .help = "hosts of the servers' mgmt_svc_replicas; ranges are allowed"),
-    AGENT_ROW(port, INT, .def = PORT_TEXT,
-	      .range = "1 to 65535",
+    AGENT_ROW(port, INT, .def = PORT_TEXT, .range = "1 to 65535",
 	      .help = "port for hosts without one"),
     AGENT_ROW(runtime_dir, STRING, .def = "/var/run/daos_agent",
 	      .help = "directory of the socket for clients; it must exist"),
@@ -399,11 +388,10 @@ static const struct cfg_field agent_fields[] = {
 	      .help = "log file of daos_agent, besides standard output and error"),
     AGENT_ROW(control_log_mask, LOG_LEVEL, .def = "INFO",
 	      .range = "DISABLED, ERROR, NOTICE, INFO, DEBUG or TRACE",
-	      .help = "how much daos_agent logs; DISABLED counts as INFO"),
+	      .help  = "how much daos_agent logs; DISABLED counts as INFO"),
     AGENT_ROW(credential_config, MAP, .schema = &credential_schema,
 	      .help = "credentials of clients"),
-    AGENT_ROW(transport_config, MAP, .schema = &agent_transport_schema,
-	      .help = "certificates"),
+    AGENT_ROW(transport_config, MAP, .schema = &agent_transport_schema, .help = "certificates"),
     AGENT_ROW(disable_caching, BOOL,
 	      .help = "true: fetch attach information and scan the fabric for every client"),
     AGENT_ROW(cache_expiration, U32,
@@ -414,29 +402,22 @@ static const struct cfg_field agent_fields[] = {
 	      .help = "true: evict all pool handles of this host before serving clients"),
     AGENT_ROW(exclude_fabric_ifaces, LIST,
 	      .help = "scanned interfaces to avoid; not together with include_fabric_ifaces"),
-    AGENT_ROW(include_fabric_ifaces, LIST,
-	      .unset = "all",
+    AGENT_ROW(include_fabric_ifaces, LIST, .unset = "all",
 	      .help = "the only scanned interfaces to use"),
-    AGENT_ROW(fabric_ifaces, RECORDS, .schema = &numa_fabric_schema,
-	      .unset = "found by a scan",
+    AGENT_ROW(fabric_ifaces, RECORDS, .schema = &numa_fabric_schema, .unset = "found by a scan",
 	      .help = "the interfaces of each NUMA node"),
     AGENT_ROW(provideridx, U32,
-	      .help = "which of the servers' providers clients use; 2.8 has only 0, the primary one"),
-    AGENT_ROW(telemetry_port, INT,
-	      .range = "0 to 65535",
+	      .help =
+		  "which of the servers' providers clients use; 2.8 has only 0, the primary one"),
+    AGENT_ROW(telemetry_port, INT, .range = "0 to 65535",
 	      .help = "port that serves client metrics on all IPv4 addresses; 0: none"),
     AGENT_ROW(telemetry_enabled, BOOL,
 	      .help = "true: clients collect and register metrics; needs telemetry_port"),
-    AGENT_ROW(telemetry_retain, STRING,
-	      .range = "a duration such as 30s or 1h30m",
-	      .implied = "1m",
+    AGENT_ROW(telemetry_retain, STRING, .range = "a duration such as 30s or 1h30m", .implied = "1m",
 	      .help = "how long the metrics of an exited client stay; needs telemetry_enabled"),
-    AGENT_ROW(telemetry_enabled_procs, STRING,
-	      .range = "a regular expression",
-	      .unset = "all",
+    AGENT_ROW(telemetry_enabled_procs, STRING, .range = "a regular expression", .unset = "all",
 	      .help = "names of the only programs that register metrics"),
-    AGENT_ROW(telemetry_disabled_procs, STRING,
-	      .range = "a regular expression",
+    AGENT_ROW(telemetry_disabled_procs, STRING, .range = "a regular expression",
 	      .help = "names of programs that register none; not with telemetry_enabled_procs"),
 };
 const struct cfg_schema cfg_agent_schema = SCHEMA("daos_agent.yml", cfg_agent, agent_fields);

@@ -21,6 +21,7 @@ room_sources = files(
   'list.c',
   'print.c',
   'problem.c',
+  'qualification.c',
   'sample.c',
   'scalar.c',
   'server.c',

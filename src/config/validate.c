@@ -198,7 +198,8 @@ check_backup_number(struct cfg_check *c, const char *key, int64_t value)
 
 	if (value >= 0 && value <= INT32_MAX)
 		return;
-	(void)fault_plain(&f, -EINVAL, "%s must be 0 to %d (got %" PRId64 ")", key, INT32_MAX, value);
+	(void)fault_plain(&f, -EINVAL, "%s must be 0 to %d (got %" PRId64 ")", key, INT32_MAX,
+			  value);
 	cfg_check_report(c, key, NULL, &f);
 }
 
@@ -213,6 +214,17 @@ rule_backups(struct cfg_check *c)
 		return;
 	(void)fault_plain(&f, -EINVAL, "ms_backup_dir must be an absolute path");
 	cfg_check_report(c, "ms_backup_dir", NULL, &f);
+}
+
+static void
+rule_qualification(struct cfg_check *c)
+{
+	struct fault f = FAULT_INIT;
+
+	if (str_empty(c->cfg->engine_qualification) || c->cfg->engine_qualification[0] == '/')
+		return;
+	(void)fault_plain(&f, -EINVAL, "engine_qualification must be an absolute path");
+	cfg_check_report(c, "engine_qualification", NULL, &f);
 }
 
 static void
@@ -388,6 +400,7 @@ static const struct {
     {"ready timeout", RULE_ALWAYS, rule_ready_timeout},
     {"wait after a power-on", RULE_ALWAYS, rule_power_on_wait},
     {"periodic backups", RULE_ALWAYS, rule_backups},
+    {"engine qualification", RULE_ALWAYS, rule_qualification},
     {"control address", RULE_ALWAYS, rule_control_addr},
     {"odd number of replicas", RULE_WITH_ENGINES, rule_replica_count},
     {"provider is set", RULE_WITH_ENGINES, rule_provider},

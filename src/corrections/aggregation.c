@@ -9,10 +9,10 @@
 #include "common/util.h"
 #include "corrections/aggregation_private.h"
 
-#define UUID_SIZE  16
 #define STATE_SIZE 1024 /* more than the engine's state of a pass, which contains the stripe */
 
-typedef int pass_fn(void *container, void *epochs, uint32_t flags, struct parameters *parameters);
+typedef int pass_fn(void *container, void *epochs, word flags, struct parameters *parameters,
+		    word r5, word r6);
 
 /* One for each container of the target, on the stack of the thread that aggregates it. */
 struct aggregator {
@@ -33,37 +33,40 @@ static PER_TARGET uint64_t           rebuild_epoch; /* of any pool */
 
 /* After a short rebuild, a pass could end before the safe epoch and report the parity as complete. */
 static int
-run_pass(void *container, void *epochs, uint32_t flags, struct parameters *parameters)
+run_pass(void *container, void *epochs, word flags, struct parameters *parameters, word r5, word r6)
 {
 	struct aggregator *a = aggregators;
 
 	while (a->parameters != parameters)
 		a = a->next;
-	if (now() < a->safe_epoch + from_ns(lag_s() * UINT64_C(1000000000)))
+	if (corrects(DEFECT_EARLY_AGGREGATION) &&
+	    now() < a->safe_epoch + from_ns(lag_s() * UINT64_C(1000000000)))
 		return IN_PROGRESS;
 	if (a->must_scan)
 		record_write(container);
 	a->must_scan = false;
-	return a->pass(container, epochs, flags, parameters);
+	return a->pass(container, epochs, flags, parameters, r5, r6);
 }
 
 /* Runs until the container stops on this target. A rebuild may have ended just before its start. */
-static void
-aggregate(void *container, pass_fn *pass, struct parameters *parameters)
+static word
+aggregate(void *container, pass_fn *pass, struct parameters *p, word r4, word r5, word r6)
 {
-	struct aggregator   self = {aggregators, parameters, pass, now(), true};
+	struct aggregator   self = {aggregators, p, pass, now(),
+				    corrects(DEFECT_PARITY_AFTER_RESTART)};
 	struct aggregator **link = &aggregators;
+	word                rc;
 
-	if (parameters->container != container) {
-		correction_revoke(ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS);
-		ORIGINAL(aggregation_import, aggregate)(container, pass, parameters);
-		return;
+	if (p->container != container) {
+		correction_revoke(&aggregation_import);
+		return ORIGINAL(aggregation_import, aggregate)(container, pass, p, r4, r5, r6);
 	}
 	aggregators = &self;
-	ORIGINAL(aggregation_import, aggregate)(container, run_pass, parameters);
+	rc          = ORIGINAL(aggregation_import, aggregate)(container, run_pass, p, r4, r5, r6);
 	while (*link != &self)
 		link = &(*link)->next;
 	*link = self.next;
+	return rc;
 }
 
 static bool
@@ -77,24 +80,27 @@ may_be_in_pool(const struct aggregator *a, const unsigned char *pool)
 
 /* A rebuild of any kind looks its pool up on each target, when it begins and when it has ended. */
 static void *
-look_up_for_rebuild(const unsigned char *pool)
+look_up_for_rebuild(const unsigned char *pool, word r2, word r3, word r4, word r5, word r6)
 {
 	rebuild_epoch = now();
 	for (struct aggregator *a = aggregators; a != NULL; a = a->next) {
 		if (may_be_in_pool(a, pool)) {
 			a->safe_epoch = rebuild_epoch;
-			a->must_scan  = true;
+			a->must_scan |= corrects(DEFECT_OVERLOOKED_WRITES);
 		}
 	}
-	return ORIGINAL(rebuild_import, look_up_for_rebuild)(pool);
+	return ORIGINAL(rebuild_import, look_up_for_rebuild)(pool, r2, r3, r4, r5, r6);
 }
 
 /* A pass also skips each key without a recent write. */
-static void
-last_write_to_key(void *key, uint32_t type, uint64_t *ret, bool standalone)
+static word
+last_write_to_key(void *key, word type, uint64_t *ret, word standalone, word r5, word r6)
 {
-	ORIGINAL(last_write_import, last_write_to_key)(key, type, ret, standalone);
+	word rc =
+	    ORIGINAL(last_write_import, last_write_to_key)(key, type, ret, standalone, r5, r6);
+
 	*ret = MAX(*ret, rebuild_epoch);
+	return rc;
 }
 
 uint64_t
@@ -106,6 +112,12 @@ earliest_safe_epoch(const void *stripe)
 	return 0;
 }
 
+static bool
+probe(void)
+{
+	return is_error(IN_PROGRESS, "DER_INPROGRESS");
+}
+
 static const struct dependency dependencies[] = {
     {"ds_cont_ec_timestamp_update", (void *)&record_write},
     {"d_hlc_get", (void *)&now},
@@ -115,11 +127,6 @@ static const struct dependency dependencies[] = {
 };
 
 struct import aggregation_import = {OBJECT_MODULE, "cont_aggregate_interval", aggregate,
-				    dependencies};
+				    dependencies, probe};
 struct import rebuild_import     = {"librebuild.so", "ds_pool_child_lookup", look_up_for_rebuild};
 struct import last_write_import  = {"libvos_srv.so", "vos_ilog_last_update", last_write_to_key};
-
-const struct correction correction_wrong_parity = {
-    .fault   = ENGINE_FAULT_WRONG_PARITY,
-    .imports = (struct import *const[]){&aggregation_import, NULL},
-};

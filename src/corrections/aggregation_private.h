@@ -11,8 +11,5 @@ struct parameters {
 	void                *container;
 };
 
-/* The other two need the first. */
-extern struct import aggregation_import, rebuild_import, last_write_import;
-
 /* The epoch from which all shards are right, for the stripe of a pass; 0 for other addresses. */
 uint64_t earliest_safe_epoch(const void *stripe);

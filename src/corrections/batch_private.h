@@ -18,13 +18,19 @@ struct batch {
 	uint32_t version, type;
 };
 
+typedef int take_fn(struct batch *batch, void *arg, word r3, word r4, word r5, word r6);
+
 struct receiver {
-	int (*take)(struct batch *batch, void *arg);
-	void *arg;
+	take_fn *take;
+	void    *arg;
+	word     r3, r4, r5, r6;
 };
 
-/* punches.c */
-extern struct import unpack_import;
+static inline int
+deliver(const struct receiver *r, struct batch *b)
+{
+	return r->take(b, r->arg, r->r3, r->r4, r->r5, r->r6);
+}
 
 /* hole_epochs.c. The batch is erasure-coded, and has no punch. */
 int pass_with_single_holes(const struct receiver *r, struct batch *b);

@@ -1,10 +1,14 @@
-/* The wrappers that together correct one fault. All of them are installed, or none. */
+/*
+ * What the wrappers share. Each takes and passes on the six argument registers of x86-64, of which
+ * the engine does not use those named rN, and returns the result register also for a void function.
+ */
 #pragma once
 
-#include "common/engine_faults.h"
+#include "common/engine_defects.h"
 #include "corrections/import_private.h"
 
 #define OBJECT_MODULE "libobj.so"
+#define UUID_SIZE     16
 
 /* Each target of the engine has a thread of its own. */
 #define PER_TARGET _Thread_local __attribute__((tls_model("initial-exec")))
@@ -12,27 +16,16 @@
 /* The function that a wrapper stands in for. */
 #define ORIGINAL(import, wrapper) ((__typeof__(&(wrapper)))(import).original)
 
-struct correction {
-	enum engine_fault     fault;
-	struct import *const *imports; /* ends with NULL */
-	/*
-	 * Optional. Runs with the wrappers installed, before the engine has pools and so calls them.
-	 * Returns NULL, or what is not as the wrappers expect.
-	 */
-	const char *(*check)(void);
-};
+typedef uintptr_t word; /* a whole register */
 
-/*
- * For a wrapper that changes nothing because a structure is not as expected. The server then assumes
- * that the engine has these faults.
- */
-void correction_revoke(uint32_t faults);
+/* A wrapper that several defects share asks before it applies the change of one. */
+bool corrects(enum engine_defect defect);
+/* For a wrapper that changes nothing because a structure is not as expected. Revokes all its users. */
+void correction_revoke(const struct import *import);
+/* For probes: whether the engine has this name for the error number. */
+bool is_error(int number, const char *name);
 
-extern const struct correction correction_failing_rebuilds;
-extern const struct correction correction_racing_opens;
-extern const struct correction correction_skipped_objects;
-extern const struct correction correction_stale_shards;
-extern const struct correction correction_undone_truncations;
-extern const struct correction correction_wrong_blocks;
-extern const struct correction correction_wrong_parity;
-extern const struct correction correction_zeroed_bytes;
+extern struct import aggregation_import, boundary_import, compare_import, fetch_import,
+    iterate_import, last_write_import, layout_import, list_import, merge_import,
+    merge_versions_import, moved_import, open_import, rebuild_import, remove_import,
+    returning_import, size_import, unpack_import;

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 #include "common/util.h"
-#include "corrections/wrong_blocks_private.h"
+#include "corrections/correction_private.h"
 
-/* The engine's circular list of extents. merge_check() confirms the layout. */
+/* The engine's circular list of extents. probe() confirms the layout. */
 struct link {
 	struct link *next, *prev;
 };
@@ -17,13 +17,6 @@ struct extent {
 	uint64_t    start, length, epoch;
 	struct link link;
 };
-
-typedef int merge_fn(struct link *list, uint64_t start, uint64_t length, uint64_t epoch,
-		     uint64_t stripe);
-
-static merge_fn merge_extent;
-
-struct import merge_import = {OBJECT_MODULE, "merge_recx", merge_extent};
 
 static struct extent *
 extent_of(struct link *link)
@@ -39,7 +32,8 @@ join(struct link *first, struct link *second)
 }
 
 static int
-merge_extent(struct link *list, uint64_t start, uint64_t length, uint64_t epoch, uint64_t stripe)
+merge_extent(struct link *list, uint64_t start, uint64_t length, uint64_t epoch, uint64_t stripe,
+	     word r6)
 {
 	struct link *first = list->next;
 	struct link *rest  = first;
@@ -51,10 +45,10 @@ merge_extent(struct link *list, uint64_t start, uint64_t length, uint64_t epoch,
 		rest = rest->next;
 	before = rest->prev;
 	if (stripe == 0 || before == list || extent_of(before)->epoch <= epoch)
-		return ORIGINAL(merge_import, merge_extent)(list, start, length, epoch, stripe);
+		return ORIGINAL(merge_import, merge_extent)(list, start, length, epoch, stripe, r6);
 
 	join(list, rest);
-	rc = ORIGINAL(merge_import, merge_extent)(list, start, length, epoch, stripe);
+	rc = ORIGINAL(merge_import, merge_extent)(list, start, length, epoch, stripe, r6);
 	join(before, list->next);
 	join(list, first);
 	return rc;
@@ -70,30 +64,27 @@ is_extent(struct link *link, uint64_t start, uint64_t length, uint64_t epoch)
 
 enum { STRIPE = 100, EARLY = 1001, LATE = 1002 };
 
-/* Whether an EARLY extent gets the expected epoch behind a LATE one of another stripe. */
+/* Whether an EARLY extent behind a LATE one of another stripe keeps its epoch, or gets `other`. */
 static bool
-merges_to(merge_fn *function, uint64_t expected)
+merges_to(__typeof__(merge_extent) *function, uint64_t other)
 {
 	struct link list = {&list, &list};
 
 	/* A list of an unknown layout cannot be freed. */
-	if (function(&list, 10, 20, LATE, STRIPE) != 0 ||
-	    function(&list, 230, 40, EARLY, STRIPE) != 0 || list.next == &list ||
+	if (function(&list, 10, 20, LATE, STRIPE, 0) != 0 ||
+	    function(&list, 230, 40, EARLY, STRIPE, 0) != 0 || list.next == &list ||
 	    list.next->next != list.prev || !is_extent(list.next, 10, 20, LATE) ||
-	    !is_extent(list.prev, 230, 40, expected))
+	    (!is_extent(list.prev, 230, 40, EARLY) && !is_extent(list.prev, 230, 40, other)))
 		return false;
 	free(extent_of(list.next));
 	free(extent_of(list.prev));
 	return true;
 }
 
-const char *
-merge_check(void)
+static bool
+probe(void)
 {
-	if (!merges_to(merge_import.original, LATE))
-		return "merge_recx() does not behave as in the known release";
-	/* This call takes the same way as the engine's. */
-	if (!merges_to(*merge_import.slots[0].address, EARLY))
-		return "the wrapper of merge_recx() has failed its test";
-	return NULL;
+	return merges_to(merge_import.original, LATE) && merges_to(merge_extent, EARLY);
 }
+
+struct import merge_import = {OBJECT_MODULE, "merge_recx", merge_extent, NULL, probe};

@@ -6,16 +6,15 @@
 #include <stdlib.h>
 
 #include "corrections/batch_private.h"
-#include "corrections/wrong_blocks_private.h"
 
 #define NO_MEMORY (-1009) /* DER_NOMEM */
 
 static PER_TARGET const struct name *unmergeable;
 
-static bool
-are_equal(const struct name *a, const struct name *b)
+static word
+are_equal(const struct name *a, const struct name *b, word r3, word r4, word r5, word r6)
 {
-	return b != unmergeable && ORIGINAL(compare_import, are_equal)(a, b);
+	return b != unmergeable ? ORIGINAL(compare_import, are_equal)(a, b, r3, r4, r5, r6) : 0;
 }
 
 static bool
@@ -50,7 +49,7 @@ pass_hole(const struct receiver *r, struct batch part, uint32_t index)
 		part.values       = &hole;
 		part.epochs       = &epochs;
 		unmergeable       = &part.dkey; /* the receiver compares it before it can yield */
-		rc                = r->take(&part, r->arg);
+		rc                = deliver(r, &part);
 		unmergeable       = NULL;
 	}
 	free(hole.ranges);
@@ -63,8 +62,8 @@ pass_with_single_holes(const struct receiver *r, struct batch *b)
 {
 	int rc = 0;
 
-	if (!compare_import.is_installed || !has_holes(b))
-		return r->take(b, r->arg);
+	if (!corrects(DEFECT_HOLE_EPOCHS) || !has_holes(b))
+		return deliver(r, b);
 	for (int i = 0; rc == 0 && i <= b->last; i++) {
 		struct batch part = *b;
 
@@ -74,7 +73,7 @@ pass_with_single_holes(const struct receiver *r, struct batch *b)
 		part.epochs += i;
 		part.buffers += i;
 		if (!is_holes(part.values))
-			rc = r->take(&part, r->arg);
+			rc = deliver(r, &part);
 		else
 			for (uint32_t k = 0; rc == 0 && k < part.values->count; k++)
 				rc = pass_hole(r, part, k);
@@ -82,4 +81,13 @@ pass_with_single_holes(const struct receiver *r, struct batch *b)
 	return rc;
 }
 
-struct import compare_import = {OBJECT_MODULE, "daos_iov_cmp", are_equal};
+static bool
+probe(void)
+{
+	const struct name a = {{(word) "a", 1, 1}}, b = {{(word) "b", 1, 1}};
+
+	return (uint8_t)are_equal(&a, &a, 0, 0, 0, 0) == 1 &&
+	       (uint8_t)are_equal(&a, &b, 0, 0, 0, 0) == 0 && is_error(NO_MEMORY, "DER_NOMEM");
+}
+
+struct import compare_import = {OBJECT_MODULE, "daos_iov_cmp", are_equal, NULL, probe};

@@ -26,6 +26,7 @@ struct import {
 	const char *function;
 	void       *wrapper;
 	const struct dependency *dependencies; /* optional; ends with zeroes */
+	bool (*probe)(void); /* optional: whether the wrapper fits; the engine has no pool yet */
 
 	/* Set by import_find(). */
 	void              *original;

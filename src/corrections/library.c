@@ -5,151 +5,178 @@
  */
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <stdatomic.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/uio.h>
-#include <unistd.h>
 
+#include "common/corrections_report.h"
 #include "common/engine_program.h"
 #include "common/util.h"
 #include "corrections/correction_private.h"
-#include "common/corrections_report.h"
 
-#define REASON_SIZE 256
-
-static const struct correction *const corrections[] = {
-    &correction_wrong_parity, &correction_wrong_blocks,     &correction_skipped_objects,
-    &correction_zeroed_bytes, &correction_failing_rebuilds, &correction_undone_truncations,
-    &correction_racing_opens, &correction_stale_shards,
+static const struct correction {
+	enum engine_defect defect;
+	struct import     *imports[4]; /* ends with NULL; all of them are installed, or none */
+	enum engine_defect needs;      /* of an earlier row, whose imports this row has too */
+} corrections[] = {
+    {DEFECT_SKIPPED_OBJECTS, {&boundary_import}},
+    {DEFECT_PARITY_AFTER_RESTART, {&aggregation_import}},
+    {DEFECT_PARITY_AFTER_SNAPSHOT, {&aggregation_import, &iterate_import}},
+    {DEFECT_GARBAGE_AFTER_SNAPSHOT,
+     {&aggregation_import, &iterate_import},
+     DEFECT_PARITY_AFTER_SNAPSHOT},
+    {DEFECT_ZEROED_BYTE, {&fetch_import}},
+    {DEFECT_FAILING_REBUILD, {&unpack_import}},
+    {DEFECT_DROPPED_BATCH, {&unpack_import}},
+    {DEFECT_OVERWRITTEN_SNAPSHOT, {&list_import}},
+    {DEFECT_DESTROYED_SNAPSHOT, {&merge_versions_import}},
+    {DEFECT_REMOVED_PARITY, {&aggregation_import, &iterate_import, &remove_import}},
+    {DEFECT_FAILED_DISCARD, {&returning_import}},
+    {DEFECT_WRITES_DURING_MOVE, {&moved_import, &layout_import}},
+    {DEFECT_RACING_OPENS, {&open_import}},
+    {DEFECT_INHERITED_EPOCH, {&merge_import}},
+    {DEFECT_SMALL_EXTENTS, {&size_import}},
+    {DEFECT_HOLE_EPOCHS, {&unpack_import, &compare_import}},
+    {DEFECT_OVERLOOKED_WRITES,
+     {&aggregation_import, &rebuild_import, &last_write_import},
+     DEFECT_PARITY_AFTER_RESTART},
+    {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
 };
 
-static int report = -1;
+static struct corrections_writer report;
+static uint32_t                  installed; /* defects; constant once the engine has pools */
+static char                      reason[256];
+static struct import             listen_import;
 
-static void *install_and_listen(char *path, void *handler);
-
-static struct import listen_import = {"", "drpc_listen", install_and_listen};
-
-static const char *
-about(const struct import *import, const char *why, char text[REASON_SIZE])
+bool
+corrects(enum engine_defect defect)
 {
-	if (why == NULL)
-		return NULL;
-	(void)snprintf(text, REASON_SIZE, "%s() in %s: %s", import->function, import->caller, why);
-	return text;
+	return (installed & defect) != 0;
 }
 
-static const char *
-resolve(const struct dependency *dependencies, char text[REASON_SIZE])
+bool
+is_error(int number, const char *name)
 {
-	for (const struct dependency *d = dependencies; d != NULL && d->function != NULL; d++) {
+	const char *(*name_of)(int) = dlsym(RTLD_DEFAULT, "d_errstr");
+
+	return name_of != NULL && strcmp(name_of(number), name) == 0;
+}
+
+/* Returns NULL, or why the wrapper is not to be used. */
+static const char *
+wrap(struct import *import)
+{
+	const char *why;
+
+	for (const struct dependency *d = import->dependencies; d != NULL && d->function; d++) {
 		void *address = dlsym(RTLD_DEFAULT, d->function);
 
 		if (address == NULL) {
-			(void)snprintf(text, REASON_SIZE, "the engine lacks %s()", d->function);
-			return text;
+			(void)snprintf(reason, sizeof(reason), "the engine lacks %s()",
+				       d->function);
+			return reason;
 		}
 		memcpy(d->pointer, (const void *)&address, sizeof(address));
 	}
-	return NULL;
+	why = import_find(import);
+	if (why == NULL && import->probe != NULL && !import->probe())
+		why = "it does not behave as in the known release";
+	why = why ?: import_redirect(import, import->wrapper);
+	if (why == NULL)
+		return NULL;
+	(void)snprintf(reason, sizeof(reason), "%s() in %s: %s", import->function, import->caller,
+		       why);
+	return reason;
 }
 
 /* Returns NULL, or why the engine runs without this correction. */
 static const char *
-install(const struct correction *c, char text[REASON_SIZE])
+install(const struct correction *c)
 {
 	const char *why = NULL;
 
+	if (c->needs != 0 && !corrects(c->needs)) {
+		(void)snprintf(reason, sizeof(reason), "it needs the correction of %s",
+			       engine_defects[__builtin_ctz(c->needs)].id);
+		return reason;
+	}
 	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
-		if (!(*i)->is_installed)
-			why = resolve((*i)->dependencies, text) ?: about(*i, import_find(*i), text);
-	if (why != NULL)
-		return why;
-	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
-		why = about(*i, import_redirect(*i, (*i)->wrapper), text);
-	if (why == NULL && c->check != NULL)
-		why = c->check();
+		why = (*i)->is_installed ? NULL : wrap(*i);
 	for (struct import *const *i = c->imports; *i != NULL; i++) {
 		(*i)->is_installed |= why == NULL;
 		if (!(*i)->is_installed) /* fails where the first change did */
 			(void)import_redirect(*i, (*i)->original);
 	}
+	installed |= why == NULL ? c->defect : 0;
 	return why;
 }
 
-/* The file stays open, for its lock. */
-static int
-open_report(void)
+/* A request for this very engine replaces the verdicts. The file stays open, for its lock. */
+static bool
+open_report(struct engine_verdicts *verdicts)
 {
-	const char  *path = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
-	struct flock lock = {.l_type = F_WRLCK};
-	int          fd   = path != NULL ? open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
+	static char                      text[CORRECTIONS_REPORT_MAX];
+	static struct corrections_report request;
+	static struct engine_identity    loaded;
+	const char                      *path = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
 
-	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0 && ftruncate(fd, 0) == 0)
-		return fd;
-	perror(CORRECTIONS_LIBRARY " is off: it cannot write to $" CORRECTIONS_REPORT_VARIABLE);
-	closep(&fd);
-	return -1;
+	report.fd = path != NULL ? open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;
+	if (report.fd < 0 || fcntl(report.fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 ||
+	    read(report.fd, text, sizeof(text) - 1) < 0)
+		return false;
+	corrections_report_parse(text, &request);
+	engine_identity_add_loaded(&loaded);
+	if (!request.has_verdicts || !engine_identity_equal(&request.identity, &loaded))
+		return corrections_report_begin(&report, NULL, &loaded) == 0;
+	*verdicts = request.verdicts;
+	return corrections_report_begin(&report, verdicts, &loaded) == 0;
 }
 
 static void
-install_all(void)
+install_all(const char *version)
 {
-	struct engine_program program = engine_program_read("/proc/self/exe");
-	uint32_t              due     = engine_release_find(program.version)->correctable;
+	struct engine_verdicts verdicts = engine_verdicts_built_in(version);
 
-	if (due != 0)
-		report = open_report();
-	for (size_t i = 0; report >= 0 && i < ARRAY_SIZE(corrections); i++) {
-		char        text[REASON_SIZE];
-		const char *why;
-
-		if ((corrections[i]->fault & due) == 0)
-			continue;
-		why = install(corrections[i], text);
-		/* Without its line, the server assumes that the engine has the fault. */
-		(void)dprintf(report, "%s: %s\n", engine_fault_name(corrections[i]->fault),
-			      why != NULL ? why : CORRECTIONS_ACTIVE);
+	if (!open_report(&verdicts)) {
+		perror(CORRECTIONS_LIBRARY
+		       " is off: it cannot write to $" CORRECTIONS_REPORT_VARIABLE);
+		closep(&report.fd);
+		return;
 	}
-}
-
-/* Without stdio, whose buffers can exceed the stack of a user-level thread. */
-static void
-revoke_one(enum engine_fault fault)
-{
-	const char  *parts[] = {CORRECTIONS_CHANGED, engine_fault_name(fault),
-				": a structure has an unknown layout\n"};
-	struct iovec line[ARRAY_SIZE(parts)];
-
-	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-		line[i] = (struct iovec){TEXT(parts[i]), strlen(parts[i])};
-	(void)!writev(report, line + 1, ARRAY_SIZE(line) - 1); /* nobody could be told */
-	(void)!writev(STDERR_FILENO, line, ARRAY_SIZE(line));
+	for (const struct correction *c = corrections; c < corrections + ARRAY_SIZE(corrections);
+	     c++)
+		if ((verdicts.install & c->defect) != 0)
+			corrections_report_add(&report, c->defect, install(c));
+	corrections_report_summarize(&report, engine_verdicts_left(&verdicts, installed));
 }
 
 void
-correction_revoke(uint32_t faults)
+correction_revoke(const struct import *import)
 {
 	static atomic_uint revoked;
 
-	faults &= ~atomic_fetch_or(&revoked, faults);
-	for (uint32_t fault = 1; fault <= faults; fault <<= 1)
-		if ((faults & fault) != 0)
-			revoke_one(fault);
+	for (const struct correction *c = corrections; c < corrections + ARRAY_SIZE(corrections);
+	     c++)
+		for (struct import *const *i = c->imports; corrects(c->defect) && *i != NULL; i++)
+			if (*i == import && (atomic_fetch_or(&revoked, c->defect) & c->defect) == 0)
+				corrections_report_revoke(&report, c->defect,
+							  "a structure has an unknown layout");
 }
 
 static void *
-install_and_listen(char *path, void *handler)
+install_and_listen(char *path, void *handler, word r3, word r4, word r5, word r6)
 {
+	struct engine_program program = engine_program_read("/proc/self/exe");
+
 	(void)import_redirect(&listen_import, listen_import.original); /* it worked before */
-	install_all();
-	return ORIGINAL(listen_import, install_and_listen)(path, handler);
+	if (program.is_upstream)
+		install_all(program.version);
+	return ORIGINAL(listen_import, install_and_listen)(path, handler, r3, r4, r5, r6);
 }
 
 __attribute__((constructor)) static void
 on_load(void)
 {
+	listen_import = (struct import){"", "drpc_listen", install_and_listen};
 	if (import_find(&listen_import) == NULL)
 		(void)import_redirect(&listen_import, listen_import.wrapper); /* or no report */
 }

@@ -11,12 +11,12 @@ room_sources = files(
   'snapshots.c',
   'stale_shards.c',
   'stripes.c',
-  'wrong_blocks.c',
   'zeroed_bytes.c',
 )
 # It runs inside other programs, so it exports nothing and needs only libc, also in a build with sanitizers.
 corrections_dir = get_option('prefix') / get_option('libdir') / meson.project_name()
-corrections_library = shared_module('daos_server_corrections', room_sources, '../common/engine_faults.c',
+corrections_library = shared_module('daos_server_corrections', room_sources, '../common/build_id.c',
+  '../common/corrections_report.c', '../common/engine_defects.c', '../common/engine_faults.c', '../common/engine_identity.c',
   '../common/engine_program.c', name_prefix: '', dependencies: headers, implicit_include_directories: false,
-  link_args: '-Wl,--exclude-libs,libgcov.a',
+  link_args: ['-Wl,--exclude-libs,libgcov.a', '-Wl,--build-id=sha1'],
   gnu_symbol_visibility: 'hidden', override_options: ['b_sanitize=none'], install: true, install_dir: corrections_dir)

@@ -7,11 +7,9 @@
 
 #define BATCH_CAPACITY    16
 #define FIRST_CODED_CLASS 32
-#define USERS_OF_BATCHES                                                                           \
-	(ENGINE_FAULT_WRONG_BLOCKS | ENGINE_FAULT_FAILING_REBUILDS |                               \
-	 ENGINE_FAULT_UNDONE_TRUNCATIONS)
 
 enum { CODED, REPLICATED };
+enum { DKEY = 2, AKEY, DKEY_PUNCH = 6, AKEY_PUNCH, OBJECT_PUNCH }; /* entries of a listing */
 
 /* The beginning of the argument of the rebuild's receiver. */
 struct rebuild {
@@ -85,7 +83,7 @@ pass_punches(const struct receiver *r, const struct batch *b)
 	punches.version      = 0; /* so that no later batch is merged into it */
 
 	rebuild->redundancy = REPLICATED;
-	rc                  = r->take(&punches, rebuild);
+	rc                  = deliver(r, &punches);
 	rebuild->redundancy = CODED;
 	return rc;
 }
@@ -106,26 +104,30 @@ pass_coded(const struct receiver *r, const struct batch *b)
 }
 
 static int
-take_batch(struct batch *b, void *arg)
+take_batch(struct batch *b, void *arg, word r3, word r4, word r5, word r6)
 {
 	struct listing        *l = arg;
 	const struct receiver *r = &l->receiver;
-	bool                   has_akey_punch;
+	bool                   is_punched;
 
+	l->receiver = (struct receiver){r->take, r->arg, r3, r4, r5, r6};
 	if (!is_known_layout(l, b)) {
-		correction_revoke(USERS_OF_BATCHES);
-		return r->take(b, r->arg);
+		correction_revoke(&unpack_import);
+		return deliver(r, b);
 	}
-	carry_punch(l, b);
-	has_akey_punch = drop_implied_punches(b);
-	if (!l->is_coded || has_akey_punch)
-		return r->take(b, r->arg);
-	return pass_coded(r, b);
+	if (corrects(l->is_coded ? DEFECT_DROPPED_BATCH : DEFECT_FAILING_REBUILD)) {
+		carry_punch(l, b);
+		is_punched = drop_implied_punches(b);
+	} else { /* without a punch of the dkey, nothing is dropped */
+		is_punched =
+		    b->object_punched != 0 || b->dkey_punched != 0 || drop_implied_punches(b);
+	}
+	return l->is_coded && !is_punched ? pass_coded(r, b) : deliver(r, b);
 }
 
 static int
-unpack(struct name object, void *keys, int n_keys, void *data, void *checksums,
-       int (*take)(struct batch *, void *), void *arg)
+unpack(struct name object, void *keys, word n_keys, void *data, void *checksums, take_fn *take,
+       void *arg)
 {
 	struct listing l = {.receiver = {take, arg},
 			    .is_coded = (uint8_t)(object.words[1] >> 48) >= FIRST_CODED_CLASS};
@@ -134,9 +136,27 @@ unpack(struct name object, void *keys, int n_keys, void *data, void *checksums,
 					       &l);
 }
 
-struct import unpack_import = {OBJECT_MODULE, "dc_obj_enum_unpack", unpack};
+static int
+check_batch(struct batch *b, void *ret, word r3, word r4, word r5, word r6)
+{
+	*(bool *)ret = b->capacity == BATCH_CAPACITY && b->object_punched == 11 &&
+		       b->dkey_punched == 13 && b->akey_punched[0] == 15;
+	return 0;
+}
 
-const struct correction correction_failing_rebuilds = {
-    .fault   = ENGINE_FAULT_FAILING_REBUILDS,
-    .imports = (struct import *const[]){&unpack_import, NULL},
-};
+/* Unpacks a listing with a punch at each level. */
+static bool
+probe(void)
+{
+	uint64_t keys[][2] = {
+	    {8, OBJECT_PUNCH}, {8, DKEY}, {8, DKEY_PUNCH}, {8, AKEY}, {8, AKEY_PUNCH}};
+	uint64_t data[]   = {11, 12, 13, 14, 15};
+	word     buffer[] = {(word)data, sizeof(data), sizeof(data)}, buffers[] = {1, (word)buffer};
+	bool     fits = false;
+
+	return ORIGINAL(unpack_import, unpack)((struct name){0}, keys, 5, buffers, NULL,
+					       check_batch, &fits) == 0 &&
+	       fits;
+}
+
+struct import unpack_import = {OBJECT_MODULE, "dc_obj_enum_unpack", unpack, NULL, probe};

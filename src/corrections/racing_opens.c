@@ -7,22 +7,13 @@
 
 #include "corrections/correction_private.h"
 
-#define UUID_SIZE 16
-
 /* On the stack of its user-level thread. All opens run on the engine's first thread. */
 struct opening {
 	struct opening      *next;
 	const unsigned char *handle;
 };
 
-static int open_in_turn(void *pool, const unsigned char *handle, void *container, uint64_t flags,
-			uint64_t capabilities, uint32_t map_version);
-
 static int (*sleep_ms)(uint64_t ms);
-
-static struct import open_import = {
-    "libcont.so", "ds_cont_tgt_open", open_in_turn,
-    (const struct dependency[]){{"dss_sleep", (void *)&sleep_ms}, {0}}};
 
 static PER_TARGET struct opening *openings;
 
@@ -37,7 +28,7 @@ is_being_opened(const unsigned char *handle)
 
 static int
 open_in_turn(void *pool, const unsigned char *handle, void *container, uint64_t flags,
-	     uint64_t capabilities, uint32_t map_version)
+	     uint64_t capabilities, word map_version)
 {
 	struct opening   self = {.handle = handle};
 	struct opening **link = &openings;
@@ -55,7 +46,5 @@ open_in_turn(void *pool, const unsigned char *handle, void *container, uint64_t 
 	return rc;
 }
 
-const struct correction correction_racing_opens = {
-    .fault   = ENGINE_FAULT_RACING_OPENS,
-    .imports = (struct import *const[]){&open_import, NULL},
-};
+struct import open_import = {"libcont.so", "ds_cont_tgt_open", open_in_turn,
+			     (const struct dependency[]){{"dss_sleep", (void *)&sleep_ms}, {0}}};

@@ -4,36 +4,24 @@
  * destroyed container. A second request is answered from the cache. For a container that was
  * really destroyed nothing is cached, so it fails again.
  */
-#include <string.h>
-
 #include "corrections/correction_private.h"
 
 #define NO_SUCH_CONTAINER (-2050) /* DER_CONT_NONEXIST */
 
-static int fetch_boundary(void *cache, unsigned char *container);
-
-static const char *(*error_name)(int error);
-static struct import fetch = {OBJECT_MODULE, "ds_cont_fetch_ec_agg_boundary", fetch_boundary,
-			      (const struct dependency[]){{"d_errstr", (void *)&error_name}, {0}}};
-
 static int
-fetch_boundary(void *cache, unsigned char *container)
+fetch_boundary(void *cache, unsigned char *container, word r3, word r4, word r5, word r6)
 {
-	int rc = ORIGINAL(fetch, fetch_boundary)(cache, container);
+	__typeof__(fetch_boundary) *fetch = boundary_import.original;
+	int                         rc    = fetch(cache, container, r3, r4, r5, r6);
 
-	return rc == NO_SUCH_CONTAINER ? ORIGINAL(fetch, fetch_boundary)(cache, container) : rc;
+	return rc == NO_SUCH_CONTAINER ? fetch(cache, container, r3, r4, r5, r6) : rc;
 }
 
-static const char *
-check(void)
+static bool
+probe(void)
 {
-	if (strcmp(error_name(NO_SUCH_CONTAINER), "DER_CONT_NONEXIST") != 0)
-		return "the engine has other error numbers";
-	return NULL;
+	return is_error(NO_SUCH_CONTAINER, "DER_CONT_NONEXIST");
 }
 
-const struct correction correction_skipped_objects = {
-    .fault   = ENGINE_FAULT_SKIPPED_OBJECTS,
-    .imports = (struct import *const[]){&fetch, NULL},
-    .check   = check,
-};
+struct import boundary_import = {OBJECT_MODULE, "ds_cont_fetch_ec_agg_boundary", fetch_boundary,
+				 NULL, probe};

@@ -27,8 +27,6 @@ static const struct dependency dependencies[] = {
     {0},
 };
 
-static struct import list_import, merge_versions_import;
-
 /*
  * A rebuild lists the epochs up to each snapshot, beginning with that of the one before. An extent of
  * that very epoch is copied twice, the second time with newer bytes.
@@ -53,13 +51,13 @@ list_object(uint64_t object, struct epochs *epochs, void *a, void *b, void *c, v
  */
 static int
 merge_versions(uint64_t handle, struct epochs *epochs, void *yield, struct parameters *parameters,
-	       uint32_t flags)
+	       word flags, word r6)
 {
 	const struct container *c     = parameters->container;
 	uint64_t                first = 0; /* of the destructions that it waits for */
 
 	if (c->handle != handle || epochs->last > c->parity_complete) {
-		correction_revoke(ENGINE_FAULT_UNDONE_TRUNCATIONS);
+		correction_revoke(&merge_versions_import);
 	} else if ((flags & FULL_SCAN) != 0 && c->parity_complete <= c->snapshot_destroyed) {
 		(void)get_value(key, &first);
 		first = first ?: c->snapshot_destroyed;
@@ -70,20 +68,16 @@ merge_versions(uint64_t handle, struct epochs *epochs, void *yield, struct param
 		(void)set_value(key, 0);
 	}
 	return ORIGINAL(merge_versions_import, merge_versions)(handle, epochs, yield, parameters,
-							       flags);
+							       flags, r6);
 }
 
-static struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object, dependencies};
-static struct import merge_versions_import = {"libcont.so", "vos_aggregate", merge_versions};
-
-static const char *
+static bool
 prepare(void)
 {
-	return create_key(NULL, &key) == 0 ? NULL : "ABT_key_create() has failed";
+	return is_error(IN_PROGRESS, "DER_INPROGRESS") &&
+	       (key != NULL || create_key(NULL, &key) == 0);
 }
 
-const struct correction correction_undone_truncations = {
-    .fault   = ENGINE_FAULT_UNDONE_TRUNCATIONS,
-    .imports = (struct import *const[]){&unpack_import, &list_import, &merge_versions_import, NULL},
-    .check   = prepare,
-};
+struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object, dependencies, prepare};
+struct import merge_versions_import = {"libcont.so", "vos_aggregate", merge_versions, dependencies,
+				       prepare};

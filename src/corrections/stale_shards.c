@@ -9,19 +9,7 @@
 #define NO_SUCH_EXTENT (-2003) /* DER_ENOENT */
 #define ATTEMPTS       10000   /* it can lose the race once for each key */
 
-typedef int discard_fn(uint64_t container, void *object, struct epochs *epochs, void *yield,
-		       void *arg);
-
-static discard_fn discard_returning, discard_moved;
-static bool is_in_layout(void *map, void *layout, uint32_t rank, uint32_t target, uint32_t shard,
-			 bool after_failure);
-
 static uint64_t (*now)(void); /* as an epoch */
-
-static struct import returning_import = {"libpool.so", "vos_discard", discard_returning};
-static struct import layout_import    = {"librebuild.so", "pl_obj_layout_contains", is_in_layout};
-static struct import moved_import     = {"librebuild.so", "vos_discard", discard_moved,
-					 (const struct dependency[]){{"d_hlc_get", (void *)&now}, {0}}};
 
 static PER_TARGET bool has_moved; /* the discard follows the question without a yield */
 
@@ -30,24 +18,24 @@ static PER_TARGET bool has_moved; /* the discard follows the question without a 
  * rest of the target as it is, and reintegrates it all the same.
  */
 static int
-discard_returning(uint64_t container, void *object, struct epochs *epochs, void *yield, void *arg)
+discard_returning(word container, void *object, struct epochs *epochs, word yield, word arg,
+		  word r6)
 {
-	discard_fn *discard = returning_import.original;
-	int         rc      = NO_SUCH_EXTENT;
+	__typeof__(discard_returning) *discard = returning_import.original;
+	int                            rc      = NO_SUCH_EXTENT;
 
 	for (int i = 0; rc == NO_SUCH_EXTENT && i < ATTEMPTS; i++)
-		rc = discard(container, object, epochs, yield, arg);
+		rc = discard(container, object, epochs, yield, arg, r6);
 	return rc;
 }
 
-static bool
-is_in_layout(void *map, void *layout, uint32_t rank, uint32_t target, uint32_t shard,
-	     bool after_failure)
+static word
+is_in_layout(void *map, void *layout, word rank, word target, word shard, word after_failure)
 {
-	bool is_in =
+	word is_in =
 	    ORIGINAL(layout_import, is_in_layout)(map, layout, rank, target, shard, after_failure);
 
-	has_moved = !is_in && !after_failure;
+	has_moved = (uint8_t)is_in == 0 && (uint8_t)after_failure == 0; /* both are bool */
 	return is_in;
 }
 
@@ -57,15 +45,21 @@ is_in_layout(void *map, void *layout, uint32_t rank, uint32_t target, uint32_t s
  * The engine itself repeats this discard if it fails.
  */
 static int
-discard_moved(uint64_t container, void *object, struct epochs *epochs, void *yield, void *arg)
+discard_moved(word container, void *object, struct epochs *epochs, word yield, word arg, word r6)
 {
 	if (has_moved)
 		epochs->last = now(); /* also for the caller's next attempts */
 	has_moved = false;
-	return ORIGINAL(moved_import, discard_moved)(container, object, epochs, yield, arg);
+	return ORIGINAL(moved_import, discard_moved)(container, object, epochs, yield, arg, r6);
 }
 
-const struct correction correction_stale_shards = {
-    .fault   = ENGINE_FAULT_STALE_SHARDS,
-    .imports = (struct import *const[]){&returning_import, &moved_import, &layout_import, NULL},
-};
+static bool
+probe(void)
+{
+	return is_error(NO_SUCH_EXTENT, "DER_ENOENT");
+}
+
+struct import returning_import = {"libpool.so", "vos_discard", discard_returning, NULL, probe};
+struct import layout_import    = {"librebuild.so", "pl_obj_layout_contains", is_in_layout};
+struct import moved_import     = {"librebuild.so", "vos_discard", discard_moved,
+				  (const struct dependency[]){{"d_hlc_get", (void *)&now}, {0}}};

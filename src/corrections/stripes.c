@@ -6,7 +6,6 @@
 #include "common/util.h"
 #include "corrections/aggregation_private.h"
 #include "corrections/layouts_private.h"
-#include "corrections/wrong_blocks_private.h"
 
 #define EXTENTS      6   /* the type of an iteration */
 #define ANCHOR_WORDS 128 /* more than its anchors take */
@@ -42,10 +41,12 @@ struct stripe {
 	uint64_t    pass_first_epoch, pass_last_epoch; /* a pass does not cross a snapshot */
 };
 
-static int find_parity(struct query *q, int type, bool recursive, void *anchors, void *enter,
+static int find_parity(struct query *q, int type, word recursive, void *anchors, void *enter,
 		       void *leave, void *arg, void *dtx);
 
 struct import iterate_import = {OBJECT_MODULE, "vos_iterate", find_parity};
+
+static PER_TARGET bool has_unknown_layout;
 
 static bool
 is_known_layout(const struct query *q, const struct stripe *s)
@@ -93,7 +94,7 @@ forget_parity_of_holes(struct query *q, struct stripe *s)
 		return rc;
 	q->flags |= SKIP_HOLES;
 	rc = list_extents(q, count_extent, &with_data);
-	if (with_data < all)
+	if (with_data < all || !corrects(DEFECT_GARBAGE_AFTER_SNAPSHOT))
 		s->parity_epoch = NO_PARITY;
 	return rc;
 }
@@ -120,7 +121,7 @@ find_before_snapshot(struct query *q, void *record_parity, struct stripe *s)
 }
 
 static int
-find_parity(struct query *q, int type, bool recursive, void *anchors, void *enter, void *leave,
+find_parity(struct query *q, int type, word recursive, void *anchors, void *enter, void *leave,
 	    void *arg, void *dtx)
 {
 	struct stripe *s = arg;
@@ -130,13 +131,16 @@ find_parity(struct query *q, int type, bool recursive, void *anchors, void *ente
 	if (rc != 0 || type != EXTENTS || dtx != NULL)
 		return rc; /* the module's other iterations have other arguments */
 	if (!is_known_layout(q, s) || earliest_safe_epoch(s) == 0) {
-		correction_revoke(ENGINE_FAULT_WRONG_BLOCKS);
+		correction_revoke(&iterate_import);
+		has_unknown_layout = true;
 		return 0;
 	}
-	if (s->parity_epoch == NO_PARITY && s->pass_first_epoch != 0)
+	if (corrects(DEFECT_PARITY_AFTER_SNAPSHOT) && s->parity_epoch == NO_PARITY &&
+	    s->pass_first_epoch != 0)
 		rc = find_before_snapshot(q, enter, s);
 	/* The stripe stays the same from its last write to the end of the pass; see aggregation.c. */
-	if (s->parity_epoch == NO_PARITY || s->parity_epoch < s->last_write)
+	if (corrects(DEFECT_EARLY_AGGREGATION) &&
+	    (s->parity_epoch == NO_PARITY || s->parity_epoch < s->last_write))
 		s->last_write = MAX(s->last_write, MIN(earliest_safe_epoch(s), q->last_epoch));
 	return rc;
 }
@@ -151,9 +155,10 @@ subtract(uint64_t iterator, struct extent *e, int type, void *query, uint64_t *l
 /* The engine also gets here if it has no copies, because a rebuild has just begun. */
 static int
 remove_range(uint64_t container, struct name object, void *epochs, struct name *dkey,
-	     struct name *akey, struct range *range)
+	     struct name *akey, struct range *range, word r6)
 {
-	if ((range->start & PARITY_BIT) != 0 && earliest_safe_epoch(dkey) != 0) {
+	if (!has_unknown_layout && (range->start & PARITY_BIT) != 0 &&
+	    earliest_safe_epoch(dkey) != 0) {
 		struct stripe *s    = container_of(dkey, struct stripe, dkey);
 		uint64_t       left = (uint64_t)s->data_cells * s->cell_length;
 		struct query   q    = {container, 0, object, *dkey, *akey, s->number * left, left};
@@ -164,7 +169,8 @@ remove_range(uint64_t container, struct name object, void *epochs, struct name *
 		if (list_extents(&q, subtract, &left) != 0 || left != 0)
 			return IN_PROGRESS;
 	}
-	return ORIGINAL(remove_import, remove_range)(container, object, epochs, dkey, akey, range);
+	return ORIGINAL(remove_import, remove_range)(container, object, epochs, dkey, akey, range,
+						     r6);
 }
 
 struct import remove_import = {OBJECT_MODULE, "vos_obj_array_remove", remove_range};

@@ -22,16 +22,8 @@ struct extents {
 	struct extent *items;
 };
 
-static int begin_fetch(uint64_t container, struct name object, uint64_t epoch, void *dkey,
-		       unsigned n_values, struct value *values, uint32_t flags, void *parity,
-		       uint64_t *ret_fetch, void *dtx);
-
 /* For each value, the extents that a client would have to reconstruct. NULL if there are none. */
 static const struct extents *(*extents_of)(uint64_t fetch);
-
-static struct import fetch_import = {
-    OBJECT_MODULE, "vos_fetch_begin", begin_fetch,
-    (const struct dependency[]){{"vos_ioh2recx_list", (void *)&extents_of}, {0}}};
 
 static void
 add_size(struct value *value, const struct extents *e)
@@ -41,12 +33,12 @@ add_size(struct value *value, const struct extents *e)
 	if (e->count <= e->capacity && e->items[0].type == IN_PARITY)
 		value->record_size = e->items[0].record_size;
 	else
-		correction_revoke(ENGINE_FAULT_ZEROED_BYTES);
+		correction_revoke(&fetch_import);
 }
 
 static int
 begin_fetch(uint64_t container, struct name object, uint64_t epoch, void *dkey, unsigned n_values,
-	    struct value *values, uint32_t flags, void *parity, uint64_t *ret_fetch, void *dtx)
+	    struct value *values, word flags, void *parity, uint64_t *ret_fetch, void *dtx)
 {
 	const struct extents *extents;
 	int rc = ORIGINAL(fetch_import, begin_fetch)(container, object, epoch, dkey, n_values,
@@ -60,7 +52,6 @@ begin_fetch(uint64_t container, struct name object, uint64_t epoch, void *dkey, 
 	return 0;
 }
 
-const struct correction correction_zeroed_bytes = {
-    .fault   = ENGINE_FAULT_ZEROED_BYTES,
-    .imports = (struct import *const[]){&fetch_import, NULL},
-};
+struct import fetch_import = {
+    OBJECT_MODULE, "vos_fetch_begin", begin_fetch,
+    (const struct dependency[]){{"vos_ioh2recx_list", (void *)&extents_of}, {0}}};

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "common/corrections_report.h"
-#include "common/engine_faults.h"
 #include "common/engine_program.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "config/qualification.h"
 #include "harness/harness_private.h"
 
 int
@@ -39,18 +39,24 @@ har_corrections_report_path(const struct har_instance *i)
 	return dir != NULL ? str_format("%s/.daos_engine%u.corrections", dir, i->idx) : NULL;
 }
 
-bool
-har_corrections_may_apply(const struct engine_program *program)
-{
-	return program->is_script || engine_release_find(program->version)->correctable != 0;
-}
-
+/* Behind a script, only the library can tell which engine runs. */
 static bool
-may_be_correctable(const char *binary)
+may_be_upstream(const char *binary)
 {
 	struct engine_program program = engine_program_read(binary);
 
-	return har_corrections_may_apply(&program);
+	return program.is_script || program.is_upstream;
+}
+
+/* The library decides whether the result is for its engine. har_faults_examine() logs a bad file. */
+static int
+write_request(const struct cfg_server *cfg, int fd)
+{
+	struct cfg_qualification q;
+
+	if (str_empty(cfg->engine_qualification) || cfg_qualification_load(cfg, &q, NULL) < 0)
+		return 0;
+	return corrections_request_write(fd, &q.verdicts, &q.identity);
 }
 
 void
@@ -59,17 +65,19 @@ har_corrections_prepare(const struct har_instance *i, char **ret_library, char *
 	_cleanup_(freep) char *report  = har_corrections_report_path(i);
 	_cleanup_(freep) char *library = NULL;
 	_cleanup_(closep) int  fd      = -EBADF;
+	int                    r;
 
 	if (report == NULL)
 		return;
 	(void)unlink(report); /* of the last process, if any */
-	if (i->h->opts.cfg->disable_engine_corrections || !may_be_correctable(i->binary) ||
+	if (i->h->opts.cfg->disable_engine_corrections || !may_be_upstream(i->binary) ||
 	    har_corrections_find_library(&library, NULL) < 0)
 		return; /* har_faults_examine() says why, once it knows that it matters */
 	fd = open(report, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0) {
+	r  = fd < 0 ? -errno : write_request(i->h->opts.cfg, fd);
+	if (r < 0) {
 		log_error("engine %u starts without corrections: %s cannot be created: %s", i->idx,
-			  report, strerror(errno));
+			  report, strerror(-r));
 		return;
 	}
 	*ret_library = TAKE_PTR(library);

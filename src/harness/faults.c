@@ -1,6 +1,6 @@
 /*
  * An engine has the faults of its version, less those that the library in its process reports as
- * corrected. Both are read from the running process, so a reexec has nothing to hand over.
+ * corrected or not found. Both are read from the running process, so a reexec has nothing to hand over.
  */
 #include "harness/faults.h"
 
@@ -17,6 +17,7 @@
 #include "config/config.h"
 #include "harness/commits.h"
 #include "harness/corrections.h"
+#include "harness/forecast.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
 
@@ -39,11 +40,11 @@ har_instance_faults(struct har_instance *i)
 }
 
 static struct har_version
-judge_version(const struct har_instance *i, const struct engine_program *program)
+judge_version(const struct har_instance *i, const struct engine_program *program, uint32_t left)
 {
-	struct har_version version = {
-	    .is_unqualified = !i->h->opts.cfg->disable_engine_corrections &&
-			      engine_release_is_unqualified(engine_release_find(program->version))};
+	struct har_version version = {.is_unqualified =
+					  !i->h->opts.cfg->disable_engine_corrections &&
+					  engine_faults_are_uncorrected(left)};
 
 	memcpy(version.text, program->version, sizeof(version.text));
 	return version;
@@ -69,22 +70,29 @@ find_binary(const struct har_instance *i)
 		   : NULL;
 }
 
-const struct har_version *
-har_instance_next_version(struct har_instance *i)
+const struct har_next_start *
+har_instance_next_start(struct har_instance *i)
 {
 	struct har_sources    *s      = &i->sources;
 	_cleanup_(freep) char *binary = s->program == NULL ? find_binary(i) : NULL;
 	const char            *path   = s->program != NULL ? s->program : binary;
-	struct engine_program  program;
+	struct har_forecast    forecast;
 	struct stat            state;
 
-	if (path == NULL || stat(path, &state) != 0 || is_same_file(&state, &s->program_state))
-		return &s->next_version;
-	program          = engine_program_read(path);
+	if (path == NULL || stat(path, &state) != 0)
+		return &s->next;
+	if (!is_same_file(&state, &s->program_state))
+		s->next_program = engine_program_read(path);
 	s->program_state = state;
-	s->next_version  = judge_version(i, &program);
-	s->next_version.is_unqualified &= !program.is_script; /* its program is not known yet */
-	return &s->next_version;
+	forecast         = har_forecast(i->h->opts.cfg, i->idx, path, &s->next_program, &s->loaded);
+	s->next.version  = judge_version(i, &s->next_program, forecast.left);
+	s->next.version.is_unqualified &=
+	    !s->next_program.is_script; /* its program is not known yet */
+	/* The embedded engine has no faults, but cannot replace upstream's. */
+	s->next.ends =
+	    s->next_program.is_upstream ? i->faults.left & ~forecast.left & ~s->failed : 0;
+	(void)snprintf(s->next.ignored, sizeof(s->next.ignored), "%s", forecast.ignored);
+	return &s->next;
 }
 
 void
@@ -103,6 +111,7 @@ har_faults_fini(struct har_instance *i)
 {
 	closep(&i->sources.report);
 	free(i->sources.program);
+	free(i->sources.report_text);
 	i->sources = (struct har_sources){.report = -EBADF};
 }
 
@@ -134,61 +143,108 @@ read_running_program(struct har_instance *i)
 
 /* A valid report stays open, so that its size can be checked without a path that could hang. */
 static enum report_state
-read_report(struct har_instance *i, char text[CORRECTIONS_REPORT_MAX])
+read_report(struct har_instance *i, struct corrections_report *ret)
 {
 	_cleanup_(freep) char *path = har_corrections_report_path(i);
+	_cleanup_(freep) char *text = calloc(1, CORRECTIONS_REPORT_MAX);
 	_cleanup_(closep) int  fd   = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -EBADF;
 	struct flock           lock = {.l_type = F_RDLCK};
-	ssize_t                size = fd >= 0 ? read(fd, text, CORRECTIONS_REPORT_MAX - 1) : -1;
+	ssize_t size = fd >= 0 && text != NULL ? read(fd, text, CORRECTIONS_REPORT_MAX - 1) : -1;
 
-	if (size == 0)
-		return REPORT_EMPTY;
-	if (size < 0 || fcntl(fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+	if (size < 0)
 		return REPORT_NONE;
-	text[size]             = '\0';
+	if (size == 0 || str_starts(text, CORRECTIONS_REQUEST_START))
+		return REPORT_EMPTY;
+	if (fcntl(fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+		return REPORT_NONE;
+	corrections_report_parse(text, ret);
 	i->sources.report      = TAKE_FD(fd);
 	i->sources.report_size = size;
+	i->sources.report_text = TAKE_PTR(text);
+	i->sources.loaded      = ret->identity;
 	return REPORT_VALID;
 }
 
-/* 0 for a name of a later release. */
-static uint32_t
-fault_named(const char *name)
+static void
+log_faults(const struct har_instance *i, const char *what, uint32_t faults)
 {
+	_cleanup_(strbuf_fini) struct strbuf names = STRBUF_INIT;
+
 	for (uint32_t fault = 1; fault <= ENGINE_FAULTS_ALL; fault <<= 1)
-		if (str_eq(engine_fault_name(fault), name))
-			return fault;
-	return 0;
+		if ((fault & faults) != 0)
+			strbuf_addf(&names, "%s%s", names.len > 0 ? ", " : "",
+				    engine_fault_name(fault));
+	if (names.len > 0)
+		log_info("engine %u %s %s", i->idx, what, strbuf_str(&names));
 }
 
-/* Returns the faults that the report has a line for. */
-static uint32_t
-apply_report(struct har_instance *i, char *text, struct strbuf *failure)
+/* Defects that share a wrapper fail for the same reason, which is given once. */
+static void
+explain(const struct corrections_report *report, uint32_t defects, struct strbuf *failure)
 {
-	_cleanup_(strbuf_fini) struct strbuf active = STRBUF_INIT;
-	uint32_t                             named = 0, failed = 0;
+	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++) {
+		const char *fault = engine_fault_name(engine_defects[n].fault);
+		char        text[320];
 
-	for (char *name; (name = strsep(&text, "\n")) != NULL;) {
-		char *result = strstr(name, ": ");
-
-		if (result == NULL)
+		if ((defects & (1U << n)) == 0)
 			continue;
-		*result = '\0';
-		result += 2;
-		named |= fault_named(name);
-		if (str_eq(result, CORRECTIONS_ACTIVE))
-			continue;
-		failed |= fault_named(name);
-		strbuf_addf(failure, "%s%s: %s", failure->len > 0 ? "; " : "", name, result);
+		if (report->reasons[n] != NULL)
+			(void)snprintf(text, sizeof(text), "%s: %s", fault, report->reasons[n]);
+		else
+			(void)snprintf(text, sizeof(text),
+				       "%s: daos_qualify did not find %s corrected", fault,
+				       engine_defects[n].id);
+		if (strstr(strbuf_str(failure), text) == NULL)
+			strbuf_addf(failure, "%s%s", failure->len > 0 ? "; " : "", text);
 	}
-	i->faults.left &= ~named | failed;
-	for (uint32_t fault = 1; fault <= ENGINE_FAULTS_ALL; fault <<= 1)
-		if ((fault & named & ~failed) != 0)
-			strbuf_addf(&active, "%s%s", active.len > 0 ? ", " : "",
-				    engine_fault_name(fault));
-	if (active.len > 0)
-		log_info("engine %u runs with corrections for %s", i->idx, strbuf_str(&active));
-	return named;
+}
+
+static void
+apply_report(struct har_instance *i, const struct corrections_report *report,
+	     struct strbuf *failure)
+{
+	/* Without a result, the library has used its own table, which can be of another release. */
+	uint32_t               tried = report->active | report->failed;
+	struct engine_verdicts verdicts =
+	    report->has_verdicts ? report->verdicts : (struct engine_verdicts){tried, tried, 0};
+	uint32_t left     = engine_verdicts_left(&verdicts, report->active);
+	uint32_t expected = engine_verdicts_left(&verdicts, verdicts.install);
+	uint32_t wrapped  = engine_defects_faults(report->active);
+	uint32_t missing  = report->failed;
+
+	i->faults.left &= engine_defects_faults(left);
+	i->sources.failed = engine_defects_faults(left & report->failed);
+	if (report->has_verdicts || tried != 0)
+		i->faults.version.is_unqualified =
+		    !i->h->opts.cfg->disable_engine_corrections &&
+		    engine_faults_are_uncorrected(engine_defects_faults(expected));
+	if (report->has_verdicts)
+		log_info("engine %u matches the result of daos_qualify that it started with",
+			 i->idx);
+	if (report->has_verdicts && !i->faults.version.is_unqualified)
+		missing = engine_defects_with_wrappers(ENGINE_FAULTS_ALL);
+	explain(report, left & missing, failure);
+	log_faults(i, "runs with corrections for", ~i->faults.left & wrapped);
+	log_faults(i, "was found to have no", ~i->faults.left & ~wrapped);
+}
+
+/* Reports a library that a restart would not load either. */
+static void
+check_library(struct har_instance *i, enum report_state state, struct strbuf *failure)
+{
+	_cleanup_(freep) char *library = NULL;
+	struct fault           f       = FAULT_INIT;
+
+	if (state == REPORT_EMPTY)
+		strbuf_add(failure, CORRECTIONS_LIBRARY
+			   " has not run in the engine: a wrapper script must pass on LD_PRELOAD "
+			   "and " CORRECTIONS_REPORT_VARIABLE
+			   ", and the engine must have no file capabilities");
+	else if (har_corrections_find_library(&library, &f) < 0)
+		strbuf_addf(failure, "%s%s", failure->len > 0 ? "; " : "", f.description);
+	else
+		return;
+	i->sources.failed = ENGINE_FAULTS_ALL;
 }
 
 /* Removes the faults that the library has corrected, and explains the others. */
@@ -196,31 +252,27 @@ static void
 examine_corrections(struct har_instance *i, const struct engine_release *release)
 {
 	_cleanup_(strbuf_fini) struct strbuf failure = STRBUF_INIT;
-	_cleanup_(freep) char               *library = NULL;
-	uint32_t                             untried = release->correctable;
-	struct fault                         f       = FAULT_INIT;
-	char                                 text[CORRECTIONS_REPORT_MAX];
-	enum report_state                    report = read_report(i, text);
+	struct corrections_report            report  = {0};
+	enum report_state                    state   = read_report(i, &report);
+	const struct har_next_start         *next;
 
-	if (report == REPORT_VALID) { /* perhaps by the library of a later release */
-		untried &= ~apply_report(i, text, &failure);
-		i->faults.version.is_unqualified = false;
-	}
+	if (state == REPORT_VALID)
+		apply_report(i, &report, &failure);
 	if (i->h->opts.cfg->disable_engine_corrections || release->faults == 0)
 		return;
-	if (i->faults.version.is_unqualified)
-		log_notice(
-		    "engine %u runs without corrections: this server knows none for its version",
-		    i->idx);
-	else if (report == REPORT_EMPTY)
-		strbuf_add(&failure, CORRECTIONS_LIBRARY
-			   " has not run in the engine: a wrapper script must pass on LD_PRELOAD "
-			   "and " CORRECTIONS_REPORT_VARIABLE
-			   ", and the engine must have no file capabilities");
-	else if (untried != 0 && har_corrections_find_library(&library, &f) < 0)
-		strbuf_add(&failure, f.description);
-	else
-		i->faults.restart_ends = untried;
+	next = har_instance_next_start(i);
+	if (!str_empty(next->ignored))
+		log_error("engine %u%s: %s", i->idx,
+			  report.has_verdicts ? ", at its next start" : "", next->ignored);
+	if (next->ends != 0 || (state != REPORT_VALID && release->correctable != 0))
+		check_library(i, state, &failure);
+	if (i->faults.version.is_unqualified && report.has_verdicts)
+		log_notice("engine %u counts as uncorrected: daos_qualify found no fault corrected",
+			   i->idx);
+	else if (i->faults.version.is_unqualified)
+		log_notice("engine %u runs without corrections: this server knows none for its "
+			   "version; test it with daos_qualify",
+			   i->idx);
 	(void)snprintf(i->faults.failure, sizeof(i->faults.failure), "%s", strbuf_str(&failure));
 	if (failure.len > 0)
 		log_error("engine %u lacks corrections: %s", i->idx, i->faults.failure);
@@ -234,12 +286,13 @@ har_faults_examine(struct har_instance *i)
 	struct engine_program        program;
 
 	har_faults_fini(i);
-	program = read_running_program(i);
-	release = engine_release_find(program.version);
-	i->faults =
-	    (struct har_faults){.left = release->faults, .version = judge_version(i, &program)};
-	if ((release->faults & ENGINE_FAULT_STALE_READS) != 0)
+	program   = read_running_program(i);
+	release   = engine_release_find(program.version);
+	i->faults = (struct har_faults){
+	    .left    = release->faults,
+	    .version = judge_version(i, &program, release->faults & ~release->correctable)};
+	examine_corrections(i, release);
+	if ((i->faults.left & ENGINE_FAULT_STALE_READS) != 0)
 		i->faults.has_default_commits =
 		    !har_commits_are_chosen(har_process_engine_pid(i), engine);
-	examine_corrections(i, release);
 }

@@ -15,13 +15,18 @@ struct har_version {
 
 struct har_faults {
 	uint32_t           left; /* of the process; without a ready one, of the last, or else all */
-	uint32_t           restart_ends; /* those of `left` that a restart is expected to correct */
 	char               failure[512]; /* why corrections that were due are off; "" if none is */
 	struct har_version version;
 	bool has_default_commits; /* it needs synchronous ones, and the site has not decided */
 };
 
+struct har_next_start {
+	struct har_version version;
+	uint32_t ends;         /* the faults of the process that a restart is expected to correct */
+	char     ignored[512]; /* why it will not use engine_qualification, or "" */
+};
+
 /* Includes what the library has revoked by now. The result is valid until the next call. */
 const struct har_faults *har_instance_faults(struct har_instance *i);
-/* Of the program that the next start would run, once a process has been ready. */
-const struct har_version *har_instance_next_version(struct har_instance *i);
+/* By the files as they are now, once a process has been ready. Valid until the next call. */
+const struct har_next_start *har_instance_next_start(struct har_instance *i);

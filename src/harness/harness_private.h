@@ -5,6 +5,7 @@
 
 #include <sys/stat.h>
 
+#include "common/engine_identity.h"
 #include "common/vec.h"
 #include "harness/embedded.h"
 #include "harness/faults.h"
@@ -32,11 +33,15 @@ struct output_ring {
 
 /* The files that tell an engine's faults. See faults.c. */
 struct har_sources {
-	int                report; /* -EBADF: the process has none */
-	off_t              report_size;
-	char              *program; /* what the wrapper script has run, or NULL */
-	struct stat        program_state;
-	struct har_version next_version;
+	int                    report; /* -EBADF: the process has none */
+	off_t                  report_size;
+	char                  *program; /* what the wrapper script has run, or NULL */
+	struct stat            program_state;
+	struct engine_program  next_program; /* as read at program_state */
+	char                  *report_text;
+	struct engine_identity loaded; /* points into report_text */
+	uint32_t               failed; /* the faults whose correction was tried in vain */
+	struct har_next_start  next;
 };
 
 struct har_instance {
@@ -58,21 +63,21 @@ struct har_instance {
 	bool doubt;           /* whether it needs a format */
 	bool give_up;         /* a stop came while a worker was busy for the start */
 
-	bool replace;    /* for the join */
-	bool check_mode; /* of the running process */
-	bool expected;   /* the end of the process was asked for */
-	bool was_ready;  /* this process has been ready */
+	bool replace;      /* for the join */
+	bool check_mode;   /* of the running process */
+	bool expected;     /* the end of the process was asked for */
+	bool was_ready;    /* this process has been ready */
 	bool join_retried; /* see har_instance_join_retried() */
-	bool given_up;   /* the other engines take this process for dead */
+	bool given_up;     /* the other engines take this process for dead */
 
 	struct loop_child     *child;
 	char                  *binary;
 	struct loop_timer     *limit; /* of STARTING */
 	struct notify          notify;
 	struct output_ring     output;
-	struct har_set_up     *set_up; /* of this process, set_up.c */
-	struct rank_key        rank_key; /* see har_embedded_set_key() */
-	uint64_t               last_start; /* see har_embedded_set_last_start() */
+	struct har_set_up     *set_up;      /* of this process, set_up.c */
+	struct rank_key        rank_key;    /* see har_embedded_set_key() */
+	uint64_t               last_start;  /* see har_embedded_set_last_start() */
 	bool                   is_embedded; /* while it is ready: har_embedded_owns_storage() */
 	struct start_history   starts;
 	struct har_join_result joined;
@@ -97,22 +102,22 @@ struct har_watch {
 };
 
 struct har_harness {
-	struct loop         *loop;
-	struct har_opts      opts;
-	char                *server_path;
-	char                *fault_domain;
-	struct har_instance *instances;
-	size_t               n;
+	struct loop              *loop;
+	struct har_opts           opts;
+	char                     *server_path;
+	char                     *fault_domain;
+	struct har_instance      *instances;
+	size_t                    n;
 	struct loop_child_memory *memory; /* one for each instance; it outlives a crash */
-	int                  memory_fd;
-	bool                 started;
-	bool                 stopping;
-	loop_fn              stop_done;
-	void                *stop_arg;
-	struct har_watch    *watches;
-	unsigned             notifying; /* depth of watch calls; removed watches are freed at 0 */
-	struct db_ref        followed; /* counts while the superblocks name followed_system */
-	uint64_t             followed_system;
+	int                       memory_fd;
+	bool                      started;
+	bool                      stopping;
+	loop_fn                   stop_done;
+	void                     *stop_arg;
+	struct har_watch         *watches;
+	unsigned      notifying; /* depth of watch calls; removed watches are freed at 0 */
+	struct db_ref followed;  /* counts while the superblocks name followed_system */
+	uint64_t      followed_system;
 };
 
 /* corrections.c */

@@ -6,6 +6,7 @@ room_sources = files(
   'engine_report.c',
   'engine_version.c',
   'faults.c',
+  'forecast.c',
   'handover.c',
   'harness.c',
   'identity.c',

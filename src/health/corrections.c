@@ -48,11 +48,31 @@ report_unqualified(struct health_run *run, const Health__Host *host, const Healt
 		       .rank    = &engine->rank,
 		       .object  = engine->version->text,
 		       .fix     = FIXES(
-                           STEP(INSPECT, "keep the precautions in docs/engine-faults.md, or "
+                           STEP(INSPECT, "test this engine with daos_qualify on a spare host, and "
+						 "name the result in engine_qualification "
+						 "(docs/qualification.md). Until then, "
+						 "keep the precautions in docs/engine-faults.md, or "
 						 "return to the engine version that it names"),
                            STEP(EDIT_CONFIG, "To accept this engine as it is, set "
 						     "disable_engine_corrections: true in daos_server.yml "
 						     "on {hosts}, and run there: " RUN_REEXEC))});
+}
+
+static void
+report_ignored_result(struct health_run *run, const Health__Host *host,
+		      const Health__Engine *engine)
+{
+	health_add(
+	    run, HEALTH_QUALIFICATION_IGNORED,
+	    (struct health_finding){
+		.summary = engine->qualification_ignored,
+		.host    = host,
+		.rank    = &engine->rank,
+		.fix     = FIX(INSPECT, "before the engine's next start, install the packages that "
+					    "were tested, or replace the file by the result of "
+					    "daos_qualify for the installed ones, as root and with mode "
+					    "0644 (docs/qualification.md). A running engine keeps the "
+					    "corrections that it has")});
 }
 
 static void
@@ -83,13 +103,15 @@ health_check_corrections(struct health_run *run, const Health__Host *host,
 	if (engine->state != HEALTH__ENGINE__STATE__READY || rank == NULL ||
 	    !health_rank_is_up(run, rank))
 		return;
-	if (engine->version != NULL && engine->version->unqualified)
-		report_unqualified(run, host, engine);
+	if (!str_empty(engine->qualification_ignored))
+		report_ignored_result(run, host, engine);
 	if (engine->default_commits)
 		report_default_commits(run, host, engine);
 	/* DEVICE_FAULTY comes first: a restart would fail, or rule out a hotplug. */
 	if (engine->restart_ends != 0 && !health_has_faulty_drive(run, engine->rank))
 		report_uncorrected(run, host, engine);
+	else if (engine->version != NULL && engine->version->unqualified)
+		report_unqualified(run, host, engine);
 	if (str_empty(engine->correction_failure))
 		return;
 	(void)marks_snprintf(summary, sizeof(summary), "corrections of the engine are off: %s",

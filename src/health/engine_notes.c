@@ -60,7 +60,7 @@ health_note_next_engines(const Health__SystemFacts *facts, const struct rank_set
 	add_ranks(out, &unqualified);
 	strbuf_addf(out,
 		    " will start engine %s%s, which runs without corrections and may return wrong "
-		    "data; see docs/engine-faults.md",
+		    "data; see docs/engine-faults.md, and test it first with daos_qualify",
 		    health_version_name(version), is_mixed ? " or another" : "");
 }
 

@@ -3,72 +3,10 @@
 bats_require_minimum_version 1.5.0
 load lib
 load reexec
+load stand_in
 
-STAND_IN=$LIB/stand_in
-BLOCKS='rebuild keys small encoding snapshot parity holes early' # and epochs
-ALL="objects restart epochs $BLOCKS zeroed failing undone twice merged opens discard moved"
-LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens, stale shards'
-
-setup() {
-	new_host
-	use_installed_programs
-	cp "$BIN/daos_server_corrections.so" "$INSTALLED"
-	config_line "engine_path: $H/engine"
-	use_stand_in lazy lazy
-}
+setup() { new_stand_in_host; }
 teardown() { end_host; }
-
-# use_stand_in BINDING MODULES
-use_stand_in() {
-	ln -sf "$STAND_IN/engine_$1" "$H/engine"
-	mkdir -p "$H/modules"
-	cp "$STAND_IN/libobject_$2.so" "$H/modules/libobj.so"
-	cp "$STAND_IN/libcontainer_$2.so" "$H/modules/libcont.so"
-	cp "$STAND_IN/libpool_$2.so" "$H/modules/libpool.so"
-	cp "$STAND_IN/librebuild_$2.so" "$H/modules/librebuild.so"
-	cp "$STAND_IN/libvos_srv_$2.so" "$H/modules/libvos_srv.so"
-}
-
-# use_script COMMAND: the engine is a script with that line.
-use_script() {
-	rm "$H/engine"
-	printf '#!/bin/sh\ncd /\n%s "$@"\n' "$1" >"$H/engine"
-	chmod +x "$H/engine"
-}
-
-# start [VARIABLE=VALUE]
-start() {
-	config_set "s|^  first_core.*|&\n  env_vars: [LD_LIBRARY_PATH=$H/modules:$STAND_IN${1:+, $1}]|"
-	start_installed --auto-format
-	wait_until 20 all_joined 1
-}
-
-restart_engine() {
-	dmg system stop --force
-	dmg system start
-	wait_until 20 all_joined 1
-}
-
-last_faults_are() { [ "$(grep -o 'faults:[a-z ]*\.' "$H/log/server.out" | tail -n 1)" = "faults:${1:+ $1}." ]; }
-# shows FAULTS: what the stand-in itself has observed.
-shows() { wait_until 20 last_faults_are "$1"; }
-
-findings() { dmg_json system health | jq -c --arg ids "${IDS:-CORRECT}" '[.response.problems[]? | select(.id | test($ids))]' || true; }
-findings_are() { [ "$(findings | jq -r 'map(.id) | join(" ")')" = "$1" ]; }
-reports() { wait_until 30 findings_are "$1"; }
-
-is_corrected() {
-	shows ''
-	server_said "runs with corrections for wrong parity, wrong blocks, skipped objects, $LATER"
-	reports ''
-}
-
-# fails_for TEXT: the log and health give that reason, and health advises no restart.
-fails_for() {
-	server_said "$1"
-	reports CORRECTION_FAILED
-	[[ $(findings) == *"$1"* ]]
-}
 
 @test "all faults are corrected, with lazy binding" {
 	[[ $(readelf -d "$H/engine" "$H/modules/libobj.so") != *NOW* ]]
@@ -147,12 +85,6 @@ fails_for() {
 	reports ENGINE_UNCORRECTED
 }
 
-make_unknown_version() {
-	LC_ALL=C sed 's/\x002\.8\.0\x00/\x002.8.9\x00/g' "$STAND_IN/engine_lazy" >"$H/unknown"
-	chmod +x "$H/unknown"
-}
-config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2>&1; }
-
 @test "an unknown version runs as it is, also behind a script" {
 	make_unknown_version
 	use_script "exec $H/unknown"
@@ -163,7 +95,9 @@ config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2
 
 	ln -sf "$H/unknown" "$H/engine"
 	restart_engine
-	run -1 grep daos_server_corrections "/proc/$(pgrep -P "$SERVER_PID" -x unknown)/maps"
+	shows "$ALL"
+	grep '^module daos_engine: ' "$H/run/.daos_engine0.corrections"
+	run -1 grep '^defect ' "$H/run/.daos_engine0.corrections"
 }
 
 @test "an update to a version without corrections is announced, and reported once it runs" {
@@ -183,7 +117,7 @@ config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2
 	[[ $output == *'Warning: rank 0 will start engine 2.8.9, which runs without corrections'*estart* ]]
 
 	IDS=ENGINE_ reports ENGINE_UNQUALIFIED
-	[[ $(IDS=ENGINE_ findings) == *'engine 2.8.9 runs without corrections'* ]]
+	[[ $(IDS=ENGINE_ findings) == *'engine 2.8.9 runs without corrections'*daos_qualify* ]]
 	run dmg system status
 	[[ $output == *'; engine 2.8.9 uncorrected'* ]]
 	[ "$(dmg_json system status | jq -c .response.engine_versions)" = '[{"version":"2.8.9","unqualified":true,"ranks":1}]' ]
@@ -230,17 +164,47 @@ config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2
 	[[ $(findings) == *'zeroed bytes: a structure has an unknown layout'* ]]
 }
 
-@test "a function that behaves otherwise turns its whole correction off, and no other" {
+@test "a function that is right already is no failure" {
 	start STAND_IN_MERGE=fixed
-	shows "$BLOCKS"
-	fails_for 'wrong blocks: merge_recx() does not behave as in the known release'
+	is_corrected
+}
+
+@test "another layout of the extents leaves that defect uncorrected, and no other" {
+	start STAND_IN_MERGE=reordered
+	shows epochs
+	fails_for 'wrong blocks: merge_recx() in libobj.so: it does not behave as in the known release'
 	server_said "runs with corrections for wrong parity, skipped objects, $LATER"
 }
 
-@test "another layout of the extents turns that correction off" {
-	start STAND_IN_MERGE=reordered
-	shows "epochs $BLOCKS"
-	fails_for 'wrong blocks: merge_recx() does not behave as in the known release'
+@test "a failed probe turns off the corrections that need the function" {
+	use_script "STAND_IN_DIFFERS=\$(cat $H/part) exec $STAND_IN/engine_lazy"
+	echo sizes >"$H/part"
+	start
+	shows small
+	echo batches >"$H/part"
+	restart_engine
+	shows 'holes failing undone'
+	echo errors >"$H/part"
+	restart_engine
+	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged discard'
+}
+
+@test "the part of a report that release 0.7.0 reads has only lines of faults, and their revocations" {
+	start STAND_IN_OTHER_LAYOUT=1
+	reports CORRECTION_FAILED
+	diff <(head -c 4095 "$H/run/.daos_engine0.corrections" | grep ': ') - <<-END
+		$(sed 's/, /: active\n/g' <<<"wrong parity, wrong blocks, skipped objects, $LATER: active")
+		wrong blocks: a structure has an unknown layout
+	END
+}
+
+@test "the report of the library of release 0.7.0 is read" {
+	start
+	is_corrected
+	printf '%s: active\n' 'wrong parity' 'wrong blocks' 'skipped objects' >"$H/run/.daos_engine0.corrections"
+	reexec
+	reports ENGINE_UNCORRECTED
+	[[ $(findings) == *"these faults of the engine: $LATER\""* ]]
 }
 
 @test "a layout that shows only in a later call revokes its correction" {
@@ -252,7 +216,7 @@ config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2
 @test "a correction stays off unless every call reaches it" {
 	use_stand_in now changed
 	start
-	shows "objects epochs $BLOCKS"
+	shows 'objects rebuild keys encoding early'
 	fails_for 'ds_pool_child_lookup() in librebuild.so: it is not imported'
 	fails_for 'ds_cont_fetch_ec_agg_boundary() in libobj.so: some calls could bypass the wrapper'
 }

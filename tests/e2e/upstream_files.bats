@@ -67,7 +67,9 @@ refused() {
 	[[ $output == *"/var/lib/daos_server/backups every 3600 s, and keeps 24"* ]]
 	[[ $output == *"Settings to add:"*"DAOS_DTX_BATCHED_ULT_MAX=0 in env_vars of engine 0"*ms_backup_dir*"Check the containers"* ]]
 	LC_ALL=C sed -i 's/2\.8\.0/2.8.9/g' "$H/engine"
-	previews "2.8.9) gets no corrections, because there are none"
+	previews "2.8.9) gets no corrections, because there are none*daos_qualify"
+	config_line "engine_qualification: $H/result.json"
+	previews "because there are none*result.json is ignored, because it cannot be read"
 	printf '#!/bin/sh\n' >"$H/engine"
 	previews "If this script passes it on"
 

@@ -3,10 +3,11 @@
 
 #include <stdio.h>
 
-#include "common/engine_faults.h"
+#include "common/engine_defects.h"
 #include "common/engine_program.h"
 #include "common/str.h"
 #include "harness/commits.h"
+#include "harness/forecast.h"
 #include "harness/launch.h"
 
 struct check {
@@ -24,29 +25,47 @@ add_notice(const struct check *c, size_t index, const char *name, const struct f
 	return cfg_problems_add_at(c->problems, c->cfg->source, key, CFG_NOTICE, f);
 }
 
+static int
+check_result(const struct check *c, const char *path, const struct har_forecast *forecast)
+{
+	struct fault f = FAULT_INIT;
+
+	if (str_empty(forecast->ignored) || str_eq(path, c->previous))
+		return 0;
+	(void)fault_plain(&f, -EINVAL,
+			  "%s; it must be the result of daos_qualify for %s and this release "
+			  "(docs/qualification.md)",
+			  forecast->ignored, path);
+	return cfg_problems_add_at(c->problems, c->cfg->source, "engine_qualification", CFG_NOTICE,
+				   &f);
+}
+
 /* A version that cannot be determined has a notice of its own. */
 static int
-check_version(const struct check *c, size_t index, const char *path, const char *version)
+check_version(const struct check *c, size_t index, const char *path, const char *version,
+	      uint32_t left)
 {
 	struct fault f = FAULT_INIT;
 
 	if (c->cfg->disable_engine_corrections || str_empty(version) || str_eq(path, c->previous) ||
-	    !engine_release_is_unqualified(engine_release_find(version)))
+	    !engine_faults_are_uncorrected(left))
 		return 0;
 	(void)fault_plain(&f, -ENOTSUP,
 			  "engine program %s is DAOS %s, which runs without corrections and may "
-			  "return wrong data; keep the precautions in docs/engine-faults.md. To "
+			  "return wrong data; test it with daos_qualify (docs/qualification.md), "
+			  "or keep the precautions in docs/engine-faults.md. To "
 			  "accept this engine as it is, set disable_engine_corrections: true",
 			  path, version);
 	return add_notice(c, index, "engine_path", &f);
 }
 
 static int
-check_commits(const struct check *c, size_t index, const struct engine_program *program)
+check_commits(const struct check *c, size_t index, const struct engine_program *program,
+	      uint32_t left)
 {
 	struct fault f = FAULT_INIT;
 
-	if ((engine_release_find(program->version)->faults & ENGINE_FAULT_STALE_READS) == 0 ||
+	if ((left & ENGINE_FAULT_STALE_READS) == 0 ||
 	    har_commits_are_configured(&c->cfg->engines[index]))
 		return 0;
 	(void)fault_plain(&f, -EINVAL,
@@ -62,6 +81,7 @@ static int
 check_engine(struct check *c, size_t index, const char *self)
 {
 	struct engine_program program;
+	struct har_forecast   forecast;
 	char                 *path;
 	int                   r;
 
@@ -69,11 +89,14 @@ check_engine(struct check *c, size_t index, const char *self)
 	if (har_launch_find_binary(c->cfg, &c->cfg->engines[index], self, getenv("PATH"), &path,
 				   NULL) < 0)
 		return 0;
-	program = engine_program_read(path);
-	r       = check_version(c, index, path, program.version);
+	program  = engine_program_read(path);
+	forecast = har_forecast(c->cfg, index, path, &program, NULL);
+	r        = check_result(c, path, &forecast);
+	if (r == 0)
+		r = check_version(c, index, path, program.version, forecast.left);
 	free(c->previous);
 	c->previous = path;
-	return r < 0 ? r : check_commits(c, index, &program);
+	return r < 0 ? r : check_commits(c, index, &program, forecast.left);
 }
 
 int

@@ -3,5 +3,5 @@
 
 #include "config/config.h"
 
-/* Adds a notice for an engine program without corrections, and for batched commits. 0 or -ENOMEM. */
+/* Adds notices for an ignored result file, an uncorrected engine and batched commits. 0 or -ENOMEM. */
 int ds_check_engine_faults(const struct cfg_server *cfg, struct cfg_problems *problems);

@@ -6,13 +6,14 @@
 
 #include <inttypes.h>
 
-#include "common/engine_faults.h"
+#include "common/engine_defects.h"
 #include "common/engine_program.h"
 #include "common/fs_memory.h"
 #include "common/state_dir.h"
 #include "config/defaults.h"
 #include "harness/commits.h"
 #include "harness/corrections.h"
+#include "harness/forecast.h"
 #include "harness/launch.h"
 
 struct preview {
@@ -23,7 +24,8 @@ struct preview {
 };
 
 static void
-add_library(const struct preview *p, const struct engine_program *program)
+add_library(const struct preview *p, const struct engine_program *program,
+	    const struct har_forecast *forecast)
 {
 	_cleanup_(freep) char *library = NULL;
 	struct fault           f       = FAULT_INIT;
@@ -35,9 +37,14 @@ add_library(const struct preview *p, const struct engine_program *program)
 	else if (p->cfg->disable_engine_corrections)
 		strbuf_add(p->out, "gets no corrections, because disable_engine_corrections is "
 				   "set. It keeps all its faults (docs/engine-faults.md).\n");
-	else if (!har_corrections_may_apply(program))
+	else if (forecast->has_result && engine_faults_are_uncorrected(forecast->left))
+		strbuf_add(p->out, "counts as uncorrected, because daos_qualify found no fault "
+				   "corrected (docs/engine-faults.md).\n");
+	else if (!program->is_script && engine_faults_are_uncorrected(forecast->left))
 		strbuf_add(p->out, "gets no corrections, because there are none for its version. "
-				   "It keeps all its faults (docs/engine-faults.md).\n");
+				   "It keeps all its faults (docs/engine-faults.md).\n"
+				   "      To get corrections, test it with daos_qualify "
+				   "(docs/qualification.md).\n");
 	else if (har_corrections_find_library(&library, &f) < 0)
 		strbuf_addf(p->out, "gets no corrections, because %s.\n", f.description);
 	else
@@ -51,29 +58,34 @@ add_library(const struct preview *p, const struct engine_program *program)
 		    program->is_script ? "If this script passes it on to an engine of a known "
 					 "version, it corrects"
 				       : "It corrects");
+	if (forecast->has_result)
+		strbuf_addf(p->out, "      The result in %s selects the corrections.\n",
+			    p->cfg->engine_qualification);
+	else if (!str_empty(forecast->ignored))
+		strbuf_addf(p->out, "      %s.\n", forecast->ignored);
 }
 
 static void
 add_engine(struct preview *p, size_t index, const char *self)
 {
-	const struct cfg_engine *engine  = &p->cfg->engines[index];
-	_cleanup_(freep) char   *path    = NULL;
-	struct engine_program    program = {0};
-	uint32_t                 faults;
+	const struct cfg_engine *engine   = &p->cfg->engines[index];
+	_cleanup_(freep) char   *path     = NULL;
+	struct engine_program    program  = {0};
+	struct har_forecast      forecast = {.left = ENGINE_FAULTS_ALL};
 
 	if (har_launch_find_binary(p->cfg, engine, self, getenv("PATH"), &path, NULL) < 0) {
 		strbuf_addf(p->out,
 			    "    Engine %zu was not checked, because its program is missing.\n",
 			    index);
 	} else {
-		program = engine_program_read(path);
+		program  = engine_program_read(path);
+		forecast = har_forecast(p->cfg, index, path, &program, NULL);
 		strbuf_addf(p->out, "    Engine %zu (%s%s%s) ", index, path,
 			    str_empty(program.version) ? "" : ", ", program.version);
-		add_library(p, &program);
+		add_library(p, &program, &forecast);
 	}
-	faults = engine_release_find(program.version)->faults;
-	p->has_faults |= faults != 0;
-	if ((faults & ENGINE_FAULT_STALE_READS) != 0 && !har_commits_are_configured(engine))
+	p->has_faults |= forecast.left != 0;
+	if ((forecast.left & ENGINE_FAULT_STALE_READS) != 0 && !har_commits_are_configured(engine))
 		strbuf_addf(&p->settings,
 			    "    " ENGINE_SYNC_COMMITS " in env_vars of engine %zu: without it, a "
 			    "restart can lose updates, and health warns.\n      It costs "

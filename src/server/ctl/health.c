@@ -51,14 +51,16 @@ static void
 describe_faults(struct har_instance *instance, Health__Engine *engine,
 		Health__EngineVersion versions[2])
 {
-	const struct har_faults *faults = har_instance_faults(instance);
+	const struct har_faults     *faults = har_instance_faults(instance);
+	const struct har_next_start *next   = har_instance_next_start(instance);
 
-	engine->absent_faults      = ENGINE_FAULTS_ALL & ~faults->left;
-	engine->restart_ends       = faults->restart_ends;
-	engine->correction_failure = TEXT(faults->failure);
-	engine->default_commits    = faults->has_default_commits;
-	engine->version            = describe_version(&faults->version, &versions[0]);
-	engine->next_version = describe_version(har_instance_next_version(instance), &versions[1]);
+	engine->absent_faults         = ENGINE_FAULTS_ALL & ~faults->left;
+	engine->restart_ends          = next->ends;
+	engine->correction_failure    = TEXT(faults->failure);
+	engine->default_commits       = faults->has_default_commits;
+	engine->version               = describe_version(&faults->version, &versions[0]);
+	engine->next_version          = describe_version(&next->version, &versions[1]);
+	engine->qualification_ignored = TEXT(next->ignored);
 }
 
 static void

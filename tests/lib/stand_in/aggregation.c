@@ -24,9 +24,10 @@ shows_in_aggregation(scenario_fn *scenario)
 {
 	uint64_t           state[UUID_WORDS + STRIPE_WORDS] = {0};
 	struct container   c                                = {0};
-	struct aggregation a = {.state = state, .container = &c, .scenario = scenario};
+	struct aggregation a      = {.state = state, .container = &c, .scenario = scenario};
+	uint64_t           result = cont_aggregate_interval(&c, run_pass, &a, 1, 2, 3);
 
-	cont_aggregate_interval(&c, run_pass, &a);
+	assert(result == 123);
 	return a.has_fault;
 }
 

@@ -1,10 +1,18 @@
 /* The functions that the stand-in's modules import. */
-#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "stand_in.h"
 
 static uint64_t now = UINT64_C(1) << 60;
 static uint64_t turn;
+
+/* STAND_IN_DIFFERS names a part that answers the probes as in another release. */
+static bool
+differs(const char *part)
+{
+	return strcmp(getenv("STAND_IN_DIFFERS") ?: "", part) == 0;
+}
 
 void *
 drpc_listen(char *path, void *handler)
@@ -15,7 +23,18 @@ drpc_listen(char *path, void *handler)
 const char *
 d_errstr(int error)
 {
-	return error == NO_SUCH_CONTAINER ? "DER_CONT_NONEXIST" : "DER_UNKNOWN";
+	switch (differs("errors") ? 0 : error) {
+	case NO_SUCH_CONTAINER:
+		return "DER_CONT_NONEXIST";
+	case -1009:
+		return "DER_NOMEM";
+	case -2003:
+		return "DER_ENOENT";
+	case -2018:
+		return "DER_INPROGRESS";
+	default:
+		return "DER_UNKNOWN";
+	}
 }
 
 uint64_t
@@ -77,9 +96,13 @@ vos_iterate(uint64_t *query, int type, bool recursive, void *anchors, extent_cb 
 }
 
 uint64_t
-daos_iods_len(const uint64_t *size, int count)
+daos_iods_len(const struct value *values, int count)
 {
-	return count > 0 ? *size : 0;
+	uint64_t size = 0;
+
+	for (int i = 0; i < count; i++)
+		size += values[i].record_size * (differs("sizes") ? 1 : values[i].ranges[1]);
+	return size;
 }
 
 int
@@ -93,10 +116,10 @@ ds_cont_fetch_ec_agg_boundary(unsigned *requests, unsigned char *uuid)
 	return NO_SUCH_CONTAINER;
 }
 
-void *
-ds_pool_child_lookup(void *uuid)
+uint64_t
+ds_pool_child_lookup(void *uuid, ADDED_ARGUMENTS)
 {
-	return uuid;
+	return ADDED_RESULT;
 }
 
 void
@@ -105,16 +128,32 @@ ds_cont_ec_timestamp_update(struct container *c)
 	c->written = true;
 }
 
-void
-cont_aggregate_interval(struct container *c, pass_fn *pass, struct aggregation *a)
+uint64_t
+cont_aggregate_interval(struct container *c, pass_fn *pass, struct aggregation *a, ADDED_ARGUMENTS)
 {
 	a->pass      = pass;
 	a->has_fault = a->scenario(a);
+	return ADDED_RESULT;
+}
+
+/* Each entry has a length and a type, and one word in the first buffer. */
+static int
+unpack_punches(uint64_t (*entries)[2], int n, uint64_t **const *buffers,
+	       int (*take)(struct batch *, void *), void *arg)
+{
+	uint64_t     by_type[9] = {0};
+	struct batch batch      = {.akey_punched = &by_type[7], .capacity = 16, .last = -1};
+
+	for (int i = 0; i < n; i++)
+		by_type[entries[i][1]] = buffers[1][0][i];
+	batch.dkey_punched   = by_type[differs("batches") ? 8 : 6];
+	batch.object_punched = by_type[8];
+	return take(&batch, arg);
 }
 
 /*
- * One extent with data, and two holes. Each begins at its epoch. With `keys`, the key was punched
- * later, which only the first of two such batches says.
+ * Without entries, one extent with data, and two holes. Each begins at its epoch. With `keys`,
+ * the key was punched later, which only the first of two such batches says.
  */
 int
 dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void *checksums,
@@ -135,6 +174,8 @@ dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void
 	};
 	struct batch first = batch;
 
+	if (n_keys > 0)
+		return unpack_punches(keys, n_keys, data, take, arg);
 	first.dkey_punched = PUNCH_EPOCH;
 	first.akey_punched = (uint64_t[2]){PUNCH_EPOCH};
 	return (keys != NULL ? take(&first, arg) : 0) ?: take(&batch, arg);

@@ -6,8 +6,9 @@
 #include "common/util.h"
 #include "stand_in.h"
 
-#define PIECES UINT64_C(50)
-#define STRIPE UINT64_C(100)
+#define PIECES      UINT64_C(50)
+#define STRIPE      UINT64_C(100)
+#define VALUE(size) (&(struct value){.record_size = (size), .ranges = (uint64_t[]){0, 1}})
 
 #ifdef WITH_POINTER /* a call that goes through no slot */
 static int (*volatile fetch)(unsigned *, unsigned char *) = ds_cont_fetch_ec_agg_boundary;
@@ -41,22 +42,22 @@ skips_keys(void)
 __attribute__((noinline)) static uint64_t
 rebuilt_size(uint64_t extents, bool is_coded)
 {
-	uint64_t size = daos_iods_len(&extents, extents > 0);
+	uint64_t size = daos_iods_len(VALUE(extents), extents > 0);
 
-	return size + daos_iods_len(is_coded ? &extents : NULL, 0);
+	return size + daos_iods_len(is_coded ? VALUE(extents) : NULL, 0);
 }
 
 __attribute__((noinline)) static uint64_t
 single_size(uint64_t extents)
 {
-	return daos_iods_len(&extents, extents > 0);
+	return daos_iods_len(VALUE(extents), extents > 0);
 }
 
 static bool
 flattens_small_extents(void)
 {
 	assert(rebuilt_size(100, false) == 100 && rebuilt_size(5000, true) == 5000);
-	assert(daos_iods_len(&(uint64_t){100}, 1) == 100); /* another caller */
+	assert(daos_iods_len(VALUE(100), 1) == 100); /* another caller */
 	assert(rebuilt_size(0, false) == 0 && rebuilt_size(0, true) == 0);
 	assert(single_size(100) == 100);
 	next_turn(); /* another thread gets the same stack */

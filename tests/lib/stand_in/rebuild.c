@@ -8,7 +8,9 @@ void
 start_rebuild(uint64_t pool)
 {
 #ifndef WITHOUT_LOOKUP
-	(void)ds_pool_child_lookup((uint64_t[2]){pool});
+	uint64_t result = ds_pool_child_lookup((uint64_t[2]){pool}, 1, 2, 3);
+
+	assert(result == 123);
 #endif
 }
 

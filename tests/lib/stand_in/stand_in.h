@@ -18,6 +18,10 @@
 #define SIZE_ONLY         (1U << 10)
 #define LAG_S             20
 
+/* Some functions have more arguments than in 2.8.0, and a result. The wrappers must pass them on. */
+#define ADDED_ARGUMENTS uint64_t x, uint64_t y, uint64_t z
+#define ADDED_RESULT    ((100 * x) + (10 * y) + z)
+
 struct node {
 	struct node *next, *prev;
 };
@@ -127,11 +131,12 @@ int         vos_iterate(uint64_t *query, int type, bool recursive, void *anchors
 			void *leave, void *arg, void *dtx);
 int         vos_obj_array_remove(uint64_t container, struct object_id id, void *epochs,
 				 const uint64_t *dkey, const uint64_t *akey, const uint64_t range[2]);
-uint64_t    daos_iods_len(const uint64_t *size, int count);
+uint64_t    daos_iods_len(const struct value *values, int count);
 int         ds_cont_fetch_ec_agg_boundary(unsigned *requests, unsigned char *uuid);
-void       *ds_pool_child_lookup(void *uuid);
+uint64_t    ds_pool_child_lookup(void *uuid, ADDED_ARGUMENTS);
 void        ds_cont_ec_timestamp_update(struct container *c);
-void        cont_aggregate_interval(struct container *c, pass_fn *pass, struct aggregation *a);
+uint64_t    cont_aggregate_interval(struct container *c, pass_fn *pass, struct aggregation *a,
+				    ADDED_ARGUMENTS);
 int   dc_obj_enum_unpack(struct object_id id, void *keys, int n_keys, void *data, void *checksums,
 			 int (*take)(struct batch *, void *), void *arg);
 bool  daos_iov_cmp(const uint64_t *a, const uint64_t *b);

@@ -13,6 +13,7 @@ unit_tests = [
   'generate_property',
   'memory',
   'print',
+  'qualification',
   'reference',
   'sample',
   'scalar',

@@ -1,0 +1,140 @@
+/* The stored result of daos_qualify and report of the library, and what their verdicts mean. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "common/corrections_report.h"
+#include "common/fs.h"
+#include "common/str.h"
+#include "config/qualification.h"
+
+static char *
+read_stored(const char *name)
+{
+	_cleanup_(freep) char *path = str_format("%s/../stored/%s", getenv("TEST_DATA_DIR"), name);
+	char                  *text = NULL;
+
+	assert_int_equal(fs_read_file(path, MIB, &text, NULL), 0);
+	return text;
+}
+
+/* Parses the stored result with the first `from` replaced. */
+static int
+parse_edited(const char *from, const char *to, struct cfg_qualification *q, struct fault *f)
+{
+	_cleanup_(freep) char *stored = read_stored("qualification-1.json");
+	_cleanup_(freep) char *text   = NULL;
+	const char            *at     = strstr(stored, from);
+
+	assert_non_null(at);
+	text = str_format("%.*s%s%s", (int)(at - stored), stored, to, at + strlen(from));
+	return cfg_qualification_parse(text, strlen(text), q, f);
+}
+
+static uint32_t
+faults_left(const struct engine_verdicts *verdicts, uint32_t active)
+{
+	return engine_defects_faults(engine_verdicts_left(verdicts, active));
+}
+
+static void
+stored_result_is_read(void **state)
+{
+	const uint32_t left =
+	    ENGINE_FAULT_STALE_READS | ENGINE_FAULT_FAULTY_TARGETS | ENGINE_FAULT_RACING_OPENS;
+	struct cfg_qualification q;
+
+	assert_int_equal(parse_edited("{\n", "\xef\xbb\xbf{\r\n\t", &q, NULL), 0);
+	assert_int_equal(parse_edited("", "", &q, NULL), 0);
+	assert_int_equal(q.identity.n_modules, 2);
+	assert_true(str_starts(engine_identity_find(&q.identity, "libobj.so")->id, "abab"));
+	assert_true(str_starts(q.identity.library, "cdcd"));
+	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install), left);
+	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install & ~DEFECT_ZEROED_BYTE),
+			 left | ENGINE_FAULT_ZEROED_BYTES);
+}
+
+static void
+defect_without_a_case_needs_its_wrappers(void **state)
+{
+	const struct engine_verdicts verdicts = {.not_found = UINT32_MAX};
+
+	assert_int_equal(engine_verdicts_left(&verdicts, DEFECT_REMOVED_PARITY),
+			 DEFECT_OVERWRITTEN_SNAPSHOT | DEFECT_FAULTY_TARGETS);
+}
+
+static void
+built_in_verdicts_agree_with_the_release(void **state)
+{
+	const struct engine_verdicts verdicts = engine_verdicts_built_in("2.8.0");
+
+	assert_int_equal(faults_left(&verdicts, verdicts.install),
+			 ENGINE_FAULTS_ALL & ~engine_release_find("2.8.0")->correctable);
+	assert_int_equal(engine_verdicts_built_in("2.8.9").install, 0);
+}
+
+static void
+damage_is_named(void **state)
+{
+	static const char *const cases[][3] = {
+	    {"remains", "corrected", "checksum is wrong"},
+	    {"Made up", "made up", "checksum is wrong"},
+	    {"sha256", "sha1", "\"sha256\""},
+	    {"\"format\": 1", "\"format\": 2", "later release"},
+	    {"format", "other", "not a result"},
+	    {"\"format\": 1", "\"format\": 1, \"format\": 1", "line 2"},
+	    {"cdcd", "unknown", "\"library\""},
+	    {"daos_engine", "other", "\"modules\""},
+	    {"libobj.so", "a\\nverdicts", "\"modules\""},
+	    {"abab", "abababababababababababababababab", "\"modules\""},
+	    {"defects", "other", "\"defects\""},
+	    {"\"id\"", "\"other\"", "\"id\""},
+	    {"zeroed-byte", "hole-epochs", "hole-epochs twice"},
+	    {"remains", "fine", "\"verdict\""},
+	    {"true", "1", "\"install\""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct cfg_qualification q;
+		struct fault             f = FAULT_INIT;
+
+		assert_true(parse_edited(cases[i][0], cases[i][1], &q, &f) < 0);
+		if (strstr(f.description, cases[i][2]) == NULL)
+			fail_msg("%s: %s", cases[i][2], f.description);
+	}
+}
+
+static void
+stored_report_is_read(void **state)
+{
+	_cleanup_(freep) char    *text = read_stored("corrections-report");
+	struct corrections_report report;
+
+	corrections_report_parse(text, &report);
+	assert_true(report.has_verdicts);
+	assert_int_equal(report.verdicts.not_found, DEFECT_MOVED_SHARDS);
+	assert_int_equal(report.failed, DEFECT_PARITY_AFTER_SNAPSHOT |
+					    DEFECT_GARBAGE_AFTER_SNAPSHOT | DEFECT_REMOVED_PARITY |
+					    DEFECT_EARLY_AGGREGATION);
+	assert_int_equal(report.active, report.verdicts.install & ~report.failed);
+	assert_true(
+	    str_ends(engine_identity_find(&report.identity, "libobj.so")->path, "/libobj.so"));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(stored_result_is_read),
+	    cmocka_unit_test(defect_without_a_case_needs_its_wrappers),
+	    cmocka_unit_test(built_in_verdicts_agree_with_the_release),
+	    cmocka_unit_test(damage_is_named),
+	    cmocka_unit_test(stored_report_is_read),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
