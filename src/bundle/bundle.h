@@ -6,8 +6,9 @@
 #include "common/fault.h"
 #include "common/util.h"
 
-#define BUNDLE_DEFAULT_DIR "/etc/daos"
-#define BUNDLE_MAX_BYTES   (4 * MIB)
+#define BUNDLE_DEFAULT_DIR        "/etc/daos"
+#define BUNDLE_MAX_BYTES          (4 * MIB)
+#define BUNDLE_QUALIFICATION_FILE "engine_qualification.json"
 
 enum bundle_role { BUNDLE_SERVER, BUNDLE_ADMIN, BUNDLE_CLIENT, _BUNDLE_ROLE_MAX };
 
@@ -17,6 +18,7 @@ enum bundle_part {
 	BUNDLE_AGENT_CERT, /* servers verify credentials with it */
 	BUNDLE_CERT,
 	BUNDLE_KEY,
+	BUNDLE_QUALIFICATION, /* optional; the parts before it are below certs/ */
 	BUNDLE_CONFIG,
 	_BUNDLE_PART_MAX
 };
@@ -51,7 +53,7 @@ void bundle_notify(bundle_notice_cb notice, const char *format, ...) _printf_(2,
 void bundle_fini(struct bundle *b);
 /* The same for one text; for _cleanup_. */
 void bundle_erasep(char **text);
-/* Makes the configuration name the certificates below dir instead of BUNDLE_DEFAULT_DIR. */
+/* Makes the configuration name the other files below dir instead of BUNDLE_DEFAULT_DIR. */
 int bundle_relocate(struct bundle *b, const char *dir, struct fault *f);
 
 /* ---- format.c ---- */

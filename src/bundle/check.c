@@ -12,8 +12,8 @@
 #include "security/security.h"
 
 struct memory_files {
-	int  fds[BUNDLE_CONFIG];
-	char paths[BUNDLE_CONFIG][PATH_OF_FD_MAX];
+	int  fds[BUNDLE_QUALIFICATION];
+	char paths[BUNDLE_QUALIFICATION][PATH_OF_FD_MAX];
 };
 
 static void
@@ -26,7 +26,7 @@ memory_files_fini(struct memory_files *m)
 static int
 open_files(const struct bundle *b, struct memory_files *m)
 {
-	for (enum bundle_part i = 0; i < BUNDLE_CONFIG; i++) {
+	for (enum bundle_part i = 0; i < BUNDLE_QUALIFICATION; i++) {
 		const char *text = b->texts[i] != NULL ? b->texts[i] : "";
 
 		m->fds[i] = memfd_create("bundle", MFD_CLOEXEC);
@@ -44,7 +44,7 @@ rename_fault(const struct bundle *b, const struct memory_files *m, int err, stru
 {
 	char *text = strdup(f->description);
 
-	for (size_t i = BUNDLE_CONFIG; text != NULL && i-- > 0;) {
+	for (size_t i = BUNDLE_QUALIFICATION; text != NULL && i-- > 0;) {
 		_cleanup_(freep) char *old = text;
 
 		text = bundle_replace(old, m->paths[i], bundle_layout(b->role)->paths[i] ?: "");

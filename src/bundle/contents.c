@@ -12,16 +12,16 @@ static const struct bundle_layout layouts[_BUNDLE_ROLE_MAX] = {
 		       "daos_server",
 		       "daos_server",
 		       {"certs/daosCA.crt", "certs/clients/agent.crt", "certs/server.crt",
-			"certs/server.key", "daos_server.yml"}},
+			"certs/server.key", BUNDLE_QUALIFICATION_FILE, "daos_server.yml"}},
     [BUNDLE_ADMIN]  = {"admin",
 		       "dmg",
 		       NULL,
-		       {"certs/daosCA.crt", NULL, "certs/admin.crt", "certs/admin.key",
+		       {"certs/daosCA.crt", NULL, "certs/admin.crt", "certs/admin.key", NULL,
 			"daos_control.yml"}},
     [BUNDLE_CLIENT] = {"client",
 		       "daos_agent",
 		       "daos_agent",
-		       {"certs/daosCA.crt", NULL, "certs/agent.crt", "certs/agent.key",
+		       {"certs/daosCA.crt", NULL, "certs/agent.crt", "certs/agent.key", NULL,
 			"daos_agent.yml"}},
 };
 
@@ -79,22 +79,28 @@ bundle_replace(const char *text, const char *from, const char *to)
 	return strbuf_take(&out);
 }
 
-int
-bundle_relocate(struct bundle *b, const char *dir, struct fault *f)
+static int
+relocate_path(struct bundle *b, const char *path, const char *dir, struct fault *f)
 {
-	_cleanup_(freep) char *certs = str_format("%s/certs/", dir);
-	char                  *text;
+	_cleanup_(freep) char *moved = str_format("%s%s", dir, path + strlen(BUNDLE_DEFAULT_DIR));
+	char *text = moved != NULL ? bundle_replace(b->texts[BUNDLE_CONFIG], path, moved) : NULL;
 
-	if (dir[0] != '/' || dir[strspn(dir, PATH_CHARS)] != '\0')
-		return fault_plain(f, -EINVAL,
-				   "the directory's full path may contain only letters, digits and "
-				   "the characters /._+@-");
-	text = certs != NULL
-		   ? bundle_replace(b->texts[BUNDLE_CONFIG], BUNDLE_DEFAULT_DIR "/certs/", certs)
-		   : NULL;
 	if (text == NULL)
 		return fault_plain(f, -ENOMEM, "out of memory");
 	free(b->texts[BUNDLE_CONFIG]);
 	b->texts[BUNDLE_CONFIG] = text;
 	return 0;
+}
+
+int
+bundle_relocate(struct bundle *b, const char *dir, struct fault *f)
+{
+	int r;
+
+	if (dir[0] != '/' || dir[strspn(dir, PATH_CHARS)] != '\0')
+		return fault_plain(f, -EINVAL,
+				   "the directory's full path may contain only letters, digits and "
+				   "the characters /._+@-");
+	r = relocate_path(b, BUNDLE_DEFAULT_DIR "/certs/", dir, f);
+	return r ?: relocate_path(b, BUNDLE_DEFAULT_DIR "/" BUNDLE_QUALIFICATION_FILE, dir, f);
 }

@@ -12,6 +12,7 @@
 #include "common/private_file.h"
 #include "common/str.h"
 #include "common/version.h"
+#include "config/qualification.h"
 #include "config/volatile.h"
 #include "security/authority.h"
 #include "security/trust.h"
@@ -196,6 +197,26 @@ check_template(const char *name, struct cfg_server *cfg, struct fault *f)
 	return r < 0 ? r : bundle_server_validate(name, text, NULL, f);
 }
 
+/* The template names the file on this host, and the bundle's configuration the installed copy. */
+static int
+add_qualification(struct bundle *b, struct cfg_server *cfg, struct fault *f)
+{
+	int r;
+
+	if (str_empty(cfg->engine_qualification))
+		return 0;
+	r = cfg_qualification_read(cfg, &b->texts[BUNDLE_QUALIFICATION], f);
+	if (r < 0) {
+		fault_wrap(f, "engine_qualification %s", cfg->engine_qualification);
+		fault_resolve(f,
+			      "copy the result of daos_qualify there, as root and with mode 0644");
+		return r;
+	}
+	free(cfg->engine_qualification);
+	cfg->engine_qualification = strdup(BUNDLE_DEFAULT_DIR "/" BUNDLE_QUALIFICATION_FILE);
+	return cfg->engine_qualification != NULL ? 0 : -ENOMEM;
+}
+
 static int
 make_configs(struct creation *c, struct fault *f)
 {
@@ -220,6 +241,8 @@ make_configs(struct creation *c, struct fault *f)
 	if (r == 0)
 		r = bundle_server_default_to_sync_commits(base);
 	if (r == 0)
+		r = add_qualification(&c->bundles[BUNDLE_SERVER], base, f);
+	if (r == 0)
 		r = bundle_server_print(base, &c->bundles[BUNDLE_SERVER].texts[BUNDLE_CONFIG]);
 	return r ?: check_template(c->opts->template ?: "daos_server.yml", base, f);
 }
@@ -241,6 +264,8 @@ keep_configs(struct creation *c, struct fault *f)
 					   "settings from",
 					   o->dir, bundle_layout(i)->name);
 		c->bundles[i].texts[BUNDLE_CONFIG] = TAKE_PTR(*text);
+		c->bundles[i].texts[BUNDLE_QUALIFICATION] =
+		    TAKE_PTR(c->previous.bundles[i].texts[BUNDLE_QUALIFICATION]);
 	}
 	c->server_text = TAKE_PTR(c->previous.servers);
 	return 0;
@@ -284,7 +309,7 @@ on_certificate(const char *path, const char *action, void *arg)
 static int
 read_certificates(const struct creation *c, struct bundle *b, struct fault *f)
 {
-	for (enum bundle_part i = 0; i < BUNDLE_CONFIG; i++) {
+	for (enum bundle_part i = 0; i < BUNDLE_QUALIFICATION; i++) {
 		const char            *name = bundle_layout(b->role)->paths[i];
 		_cleanup_(freep) char *path = NULL;
 		int                    r;

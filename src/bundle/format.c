@@ -2,6 +2,7 @@
  * A bundle as a file: {"daos_bundle": 1, "role": NAME, "files": {PATH: TEXT}, "crc32c": N}. The
  * checksum covers the texts in the order of the role's layout, each with its terminating NUL.
  * A server's bundle also has "servers": HOSTS, which release 0.3.0 neither writes nor reads.
+ * Only a bundle with the result of daos_qualify has version 2, so release 0.7.0 reads the others.
  */
 #include <string.h>
 
@@ -12,7 +13,8 @@
 #include "common/fs.h"
 #include "common/str.h"
 
-#define VERSION 1
+#define VERSION                    1
+#define VERSION_WITH_QUALIFICATION 2
 
 static uint32_t
 checksum(const struct bundle *b)
@@ -32,12 +34,13 @@ bundle_encode(const struct bundle *b, char **ret, struct fault *f)
 	json_auto_t                *files  = json_object();
 	json_auto_t                *root   = NULL;
 	char                       *text;
+	int version = b->texts[BUNDLE_QUALIFICATION] != NULL ? VERSION_WITH_QUALIFICATION : VERSION;
 
 	for (size_t i = 0; files != NULL && i < _BUNDLE_PART_MAX; i++)
-		if (layout->paths[i] != NULL &&
+		if (b->texts[i] != NULL &&
 		    json_object_set_new(files, layout->paths[i], json_string(b->texts[i])) != 0)
 			return fault_plain(f, -EINVAL, "%s is not UTF-8 text", layout->paths[i]);
-	root = json_pack("{si ss ss* sO sI}", "daos_bundle", VERSION, "role", layout->name,
+	root = json_pack("{si ss ss* sO sI}", "daos_bundle", version, "role", layout->name,
 			 "servers", b->servers, "files", files, "crc32c", (json_int_t)checksum(b));
 	text = root != NULL ? json_dumps(root, JSON_INDENT(1)) : NULL;
 	if (text == NULL)
@@ -57,7 +60,7 @@ damaged(struct fault *f, const char *why)
 }
 
 static int
-take_files(const json_t *files, struct bundle *b, struct fault *f)
+take_files(const json_t *files, json_int_t version, struct bundle *b, struct fault *f)
 {
 	const struct bundle_layout *layout = bundle_layout(b->role);
 	size_t                      n      = 0;
@@ -65,7 +68,7 @@ take_files(const json_t *files, struct bundle *b, struct fault *f)
 	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++) {
 		const char *text;
 
-		if (layout->paths[i] == NULL)
+		if (layout->paths[i] == NULL || (i == BUNDLE_QUALIFICATION && version == VERSION))
 			continue;
 		text = json_string_value(json_object_get(files, layout->paths[i]));
 		if (text == NULL)
@@ -91,18 +94,18 @@ bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 
 	if (root == NULL)
 		return damaged(f, len == 0 ? "it is empty" : "it is cut short, or not JSON");
-	if (version > VERSION)
+	if (version > (str_eq(role, "server") ? VERSION_WITH_QUALIFICATION : VERSION))
 		return fault_plain(f, -EBADMSG,
 				   "a later release has made this bundle; " MARK_FIX
 				   "install that release here");
-	if (version != VERSION || role == NULL)
+	if (version < VERSION || role == NULL)
 		return damaged(f, "it has no version or no role");
 	while (!str_eq(role, bundle_layout(b.role)->name)) {
 		if (b.role + 1 == _BUNDLE_ROLE_MAX)
 			return damaged(f, "its role is unknown");
 		b.role++;
 	}
-	r = take_files(json_object_get(root, "files"), &b, f);
+	r = take_files(json_object_get(root, "files"), version, &b, f);
 	if (r < 0)
 		return r;
 	if (json_integer_value(json_object_get(root, "crc32c")) != checksum(&b))

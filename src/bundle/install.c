@@ -259,7 +259,7 @@ make_plan(struct plan *p, struct fault *f)
 		const char    *name = bundle_layout(p->bundle->role)->paths[i];
 		struct target *t    = &p->targets[i];
 
-		if (name == NULL || (i == BUNDLE_CONFIG && opts->skip_config))
+		if (p->bundle->texts[i] == NULL || (i == BUNDLE_CONFIG && opts->skip_config))
 			continue;
 		t->owner = i == BUNDLE_KEY ? p->service : (struct owner){geteuid(), getegid()};
 		t->path  = fs_join(opts->dir, name);
@@ -399,8 +399,9 @@ advise_service(const struct plan *p)
 	const struct bundle_layout *layout   = bundle_layout(p->bundle->role);
 	bool                        replaced = false;
 
+	/* The server reads the result of daos_qualify again without being asked. */
 	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++)
-		replaced |= overwrites(&p->targets[i]);
+		replaced |= i != BUNDLE_QUALIFICATION && overwrites(&p->targets[i]);
 	if (p->bundle->role == BUNDLE_SERVER && p->ca == BUNDLE_CA_DISJOINT)
 		bundle_notify(
 		    p->opts->notice,

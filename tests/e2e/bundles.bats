@@ -181,6 +181,27 @@ commits() {
 	refuses 'revoked_certificates: it is damaged' create ca --force
 }
 
+@test "the server's bundle carries the result of daos_qualify, also through a renewal" {
+	[ "$(jq .daos_bundle ca/server.bundle)" = 1 ]
+	echo "engine_qualification: $PWD/result.json" >>template.yml
+	refuses 'result.json: it cannot be read' create ca --force --servers 127.0.0.1 --template template.yml
+	sed 's/remains/corrected/' "$TOP/tests/stored/qualification-1.json" | install -m 0644 /dev/stdin result.json
+	refuses 'checksum is wrong' create ca --force --servers 127.0.0.1 --template template.yml
+	cp "$TOP/tests/stored/qualification-1.json" result.json
+	create ca --force --servers 127.0.0.1 --template template.yml
+	rm result.json
+	create ca --force
+	[ "$(jq .daos_bundle ca/{server,admin,client}.bundle | xargs)" = '2 1 1' ]
+
+	refuses 'a file is missing' put daos_server <(jq 'del(.files["engine_qualification.json"])' ca/server.bundle)
+	refuses 'later release' put daos_server <(jq '.daos_bundle = 3' ca/server.bundle)
+	refuses 'certs/daosCA.crt is not usable' put daos_server "$TOP/tests/stored/server-2.bundle"
+	put daos_server ca/server.bundle
+	cmp etc/engine_qualification.json "$TOP/tests/stored/qualification-1.json"
+	[ "$(stat -c %a etc/engine_qualification.json)" = 644 ]
+	grep -x "engine_qualification: $ETC/engine_qualification.json" etc/daos_server.yml
+}
+
 @test "create takes host names as people paste them, and names a wrong one" {
 	servers() { create ca --force -j --replicas a --servers "$1" | jq -r .response.servers; }
 	for text in $'a\nb\nc\n' $'\xef\xbb\xbfa\r\nb\r\n\r\nc\r\n' 'a;b; c;' $'# servers\n a, # first\n\tb,c,a' $'a\xc2\xa0b c'; do
