@@ -1,4 +1,5 @@
 /* Reports engines that lack corrections or synchronous commits, and the pools that such engines may have damaged. */
+#include "common/engine_faults.h"
 #include "health/engine_notes.h"
 #include "health/health_private.h"
 
@@ -93,11 +94,26 @@ report_default_commits(struct health_run *run, const Health__Host *host,
 				   "Then " HEALTH_FIX_RESTART)});
 }
 
+/* Why corrections that were due are off, unless a restart is the remedy; else NULL. */
+static const char *
+failure_of(const Health__Engine *engine)
+{
+	if (!str_empty(engine->correction_failure))
+		return engine->correction_failure;
+	if (engine->version == NULL || engine->version->unqualified || engine->restart_ends != 0 ||
+	    engine->next_version == NULL || !engine->next_version->unqualified ||
+	    (engine_release_find(engine->version->text)->correctable & ~engine->absent_faults) == 0)
+		return NULL;
+	return "it was started without some, and a restart would run a program that gets none; "
+	       "test that with daos_qualify first";
+}
+
 void
 health_check_corrections(struct health_run *run, const Health__Host *host,
 			 const Health__Engine *engine)
 {
 	const Health__Rank *rank = health_find_rank(run, engine->rank);
+	const char *failure = failure_of(engine);
 	char                summary[HEALTH_TEXT_SIZE];
 
 	if (engine->state != HEALTH__ENGINE__STATE__READY || rank == NULL ||
@@ -112,10 +128,10 @@ health_check_corrections(struct health_run *run, const Health__Host *host,
 		report_uncorrected(run, host, engine);
 	else if (engine->version != NULL && engine->version->unqualified)
 		report_unqualified(run, host, engine);
-	if (str_empty(engine->correction_failure))
+	if (failure == NULL)
 		return;
 	(void)marks_snprintf(summary, sizeof(summary), "corrections of the engine are off: %s",
-			     engine->correction_failure);
+			     failure);
 	health_add(
 	    run, HEALTH_CORRECTION_FAILED,
 	    (struct health_finding){

@@ -198,13 +198,18 @@ teardown() { end_host; }
 	END
 }
 
-@test "the report of the library of release 0.7.0 is read" {
+@test "the report of the library of release 0.7.0 is read, and a restart is advised only if it helps" {
 	start
 	is_corrected
 	printf '%s: active\n' 'wrong parity' 'wrong blocks' 'skipped objects' >"$H/run/.daos_engine0.corrections"
 	reexec
 	reports ENGINE_UNCORRECTED
 	[[ $(findings) == *"these faults of the engine: $LATER\""* ]]
+
+	make_unknown_version
+	ln -sf "$H/unknown" "$H/engine"
+	reports CORRECTION_FAILED
+	[[ $(findings) == *'a restart would run a program that gets none'* ]]
 }
 
 @test "a layout that shows only in a later call revokes its correction" {
