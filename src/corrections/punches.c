@@ -9,7 +9,7 @@
 #define FIRST_CODED_CLASS 32
 
 enum { CODED, REPLICATED };
-enum { DKEY = 2, AKEY, DKEY_PUNCH = 6, AKEY_PUNCH, OBJECT_PUNCH }; /* entries of a listing */
+enum { DKEY = 2, AKEY = 3, DKEY_PUNCH = 6, AKEY_PUNCH = 7, OBJECT_PUNCH = 8 }; /* in a listing */
 
 /* The beginning of the argument of the rebuild's receiver. */
 struct rebuild {

@@ -112,8 +112,8 @@ void
 health_check_corrections(struct health_run *run, const Health__Host *host,
 			 const Health__Engine *engine)
 {
-	const Health__Rank *rank = health_find_rank(run, engine->rank);
-	const char *failure = failure_of(engine);
+	const Health__Rank *rank    = health_find_rank(run, engine->rank);
+	const char         *failure = failure_of(engine);
 	char                summary[HEALTH_TEXT_SIZE];
 
 	if (engine->state != HEALTH__ENGINE__STATE__READY || rank == NULL ||

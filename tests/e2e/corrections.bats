@@ -193,7 +193,7 @@ teardown() { end_host; }
 	start STAND_IN_OTHER_LAYOUT=1
 	reports CORRECTION_FAILED
 	diff <(head -c 4095 "$H/run/.daos_engine0.corrections" | grep ': ') - <<-END
-		$(sed 's/, /: active\n/g' <<<"wrong parity, wrong blocks, skipped objects, $LATER: active")
+		$(tr , '\n' <<<"wrong parity, wrong blocks, skipped objects, $LATER" | sed 's/^ //; s/$/: active/')
 		wrong blocks: a structure has an unknown layout
 	END
 }

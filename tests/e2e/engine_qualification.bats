@@ -113,7 +113,7 @@ is_ignored_because() {
 }
 
 @test "each defect can be withdrawn alone, also from 2.8.0" {
-	PROGRAM=$STAND_IN/engine_lazy
+	cp "$STAND_IN/engine_lazy" "$PROGRAM"
 	use_result
 	start
 	while read -r -u 4 id symptoms; do
@@ -228,7 +228,7 @@ is_ignored_because() {
 		[ "$(grep -c '^defect .*: active' "$REPORT")" = "$(wc -l <<<"$DEFECTS")" ]
 		qualify '.defects = []'
 	}
-	PROGRAM=$STAND_IN/engine_lazy
+	cp "$STAND_IN/engine_lazy" "$PROGRAM"
 	use_result '.defects = []'
 	start
 	shows "$ALL"
