@@ -172,6 +172,7 @@ endforeach
 subdir('include/daos_control')
 subdir('include/daos_embedded')
 subdir('src/cmd')
+subdir('src/qualify')
 subdir('packaging')
 if get_option('tests')
   subdir('tests')

@@ -11,7 +11,8 @@ endforeach
 install_subdir('logrotate.d', install_dir: get_option('datadir') / meson.project_name())
 
 # dmg, daos_server, daos_agent and daos_kv generate their pages from their command tables.
-install_man('man/daos_engine.8', 'man/daos_firmware_helper.8', 'man/daos_hwprobe.8', 'man/daos_server_helper.8')
+install_man('man/daos_engine.8', 'man/daos_firmware_helper.8', 'man/daos_hwprobe.8', 'man/daos_qualify.8',
+  'man/daos_server_helper.8')
 install_data('bash-completion/daos_kv', install_dir: get_option('datadir') / 'bash-completion' / 'completions')
 install_subdir('monitoring', install_dir: get_option('datadir') / meson.project_name())
 install_data('reboot-hosts', install_dir: get_option('datadir') / meson.project_name(), install_mode: 'rwxr-xr-x')

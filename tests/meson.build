@@ -15,6 +15,7 @@ subdir('model')
 subdir('sim')
 
 test('upstream/ftest_runner', files('upstream/ftest/runner_test.py'), suite: ['unit', 'tools'], protocol: 'tap', timeout: 60)
+test('qualify/verdicts', files('qualify/qualify_test.py'), suite: ['unit', 'tools'], protocol: 'tap', timeout: 60)
 
 # Case tables: build/tests/cases runs any directory of them, the test those kept here. Built from this level, because the
 # program is to lie beside this directory's name, not in it.

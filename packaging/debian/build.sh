@@ -24,7 +24,7 @@ deb_control() {
 	server)
 		# libmicrohttpd is loaded at run time.
 		depends+=", e2fsprogs, libmicrohttpd12, systemd | systemd-sysusers, systemd | systemd-tmpfiles"
-		echo "Recommends: $name-admin, kmod, logrotate, pciutils, procps"
+		echo "Recommends: $name-admin, kmod, logrotate, pciutils, procps, python3" # the last for daos_qualify
 		echo "Suggests: $name-engine, ipmctl"
 		echo "Conflicts: daos-server, daos-firmware"
 		;;

@@ -5,6 +5,7 @@ Requires: e2fsprogs
 Requires(post,preun): %{name}-libs = %{epoch}:%{version}-%{release}
 Requires(pre,post,preun): systemd >= 252
 Recommends: logrotate
+Recommends: python3
 Provides: user(daos_server) group(daos_server)
 
 %pre server

@@ -77,7 +77,7 @@ def install_stand_ins(job: Job, root: Path) -> None:
     if not Path(job.daos, "bin/cart_ctl").exists():  # the harness only writes to logs with it
         link(root / job.daos[1:] / "bin/cart_ctl", "/usr/bin/true")
     subprocess.run(["cc", "-shared", "-fPIC", "-o", root / OURS / "engine.so",
-                    HERE / "host/idle.c", HERE / "host/caches.c"], check=True)
+                    HERE.parents[2] / "src/qualify/idle.c", HERE / "host/caches.c"], check=True)
 
 
 def install_spdk_stand_ins(job: Job, root: Path) -> None:

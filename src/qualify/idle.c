@@ -4,7 +4,9 @@
  * Its scheduler asks for the total size of a pool only when nothing can run.
  * During a rebuild, tasks also wait by yielding. That shows as a series of very short cycles.
  */
+#ifndef _GNU_SOURCE
 #define _GNU_SOURCE
+#endif
 #include <dlfcn.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,6 +30,7 @@ int ABT_cond_wait(void *cond, void *mutex);
 int ABT_pool_get_total_size(void *pool, size_t *size);
 int crt_progress(void *context, int64_t timeout_us);
 int swim_progress(void *context, int64_t timeout_us);
+int hwloc_set_cpubind(void *topology, const void *set, int flags);
 
 static _Thread_local bool idle;
 
@@ -122,7 +125,7 @@ ABT_cond_wait(void *cond, void *mutex)
 	return rc;
 }
 
-/* All engines of a lab would bind their busiest thread to the same core. */
+/* All engines of a test would bind their busiest thread to the same core. */
 int
 hwloc_set_cpubind(void *topology, const void *set, int flags)
 {

@@ -1,0 +1,69 @@
+"""What the engines' logs say about one pool. No command reports the progress of aggregation."""
+import glob
+import re
+import time
+from typing import Dict, Iterator, Set, Tuple
+
+# What the engines need so that they log these lines at once.
+LOG_MASK = "INFO,container=DEBUG"
+LOG_VARIABLES = ["DD_MASK=epc", "D_LOG_FLUSH=DEBUG", "D_LOG_FILE_APPEND_PID=1"]
+
+EPOCH_START_S = 1609459200
+EPOCHS_PER_S = 16 * 10**9
+BOUNDARY = re.compile(r": refresh ec_agg_eph ([0-9a-f]+)")
+# The thread, the container with its target, and the end of the range unless the pass has finished.
+PASS = re.compile(r"(\[\d+/\d+/\d+\]).* (\S+): Aggregating (?:\{\S+ -> ([0-9a-f]+)\}|finished\. 0)")
+
+
+def present_epoch() -> int:
+    return int((time.time() - EPOCH_START_S) * EPOCHS_PER_S)
+
+
+class EngineLog:
+    def __init__(self, pattern: str, pool_uuid: str) -> None:
+        self._pattern = pattern
+        self._pool = pool_uuid[:8].encode()
+        self._offsets: Dict[str, int] = {}
+        self._boundaries: Set[int] = set()
+        self._latest: Dict[str, int] = {}
+        self._running: Dict[Tuple[str, str], int] = {}
+        self._finished: Set[Tuple[str, str, int]] = set()
+        self._scans = 0
+
+    def _new_lines(self, path: str) -> Iterator[str]:
+        with open(path, "rb") as file:
+            file.seek(self._offsets.get(path, 0))
+            *lines, incomplete = file.read().split(b"\n")
+            self._offsets[path] = file.tell() - len(incomplete)
+        return (line.decode(errors="replace") for line in lines if self._pool in line)
+
+    def _read(self) -> None:
+        for path in glob.glob(self._pattern):
+            for line in self._new_lines(path):
+                self._scans += "rebuild_tgt_scan_handler" in line
+                for boundary in BOUNDARY.findall(line):
+                    self._latest[path] = int(boundary, 16)
+                    self._boundaries.add(self._latest[path])
+                for thread, shard, end in PASS.findall(line):
+                    if end:
+                        self._running[path, thread] = int(end, 16)
+                    elif (path, thread) in self._running:
+                        self._finished.add((path, shard, self._running[path, thread]))
+
+    def rebuild_has_begun(self) -> bool:
+        self._read()
+        return self._scans > 0
+
+    def count_agreed(self, epoch: int) -> int:
+        """The engines that have learnt that the parity of a container is complete beyond the epoch."""
+        self._read()
+        return sum(boundary > epoch for boundary in self._latest.values())
+
+    def count_aggregated(self, epoch: int, by_vos: bool) -> int:
+        """The pairs of a container and a target that have finished a pass beyond the epoch.
+
+        A pass of VOS is told from one that writes parity by its end, which is a boundary that the ranks have agreed on.
+        """
+        self._read()
+        return len({(path, shard) for path, shard, end in self._finished
+                    if end > epoch and (end in self._boundaries) == by_vos})

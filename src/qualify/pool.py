@@ -1,0 +1,122 @@
+"""The pool of one case, and what an administrator does to it. Only a restart concerns other pools."""
+import contextlib
+import time
+from typing import Any, Iterator, List
+
+from access import Access
+from container import STRIPE, Container
+from engine_log import EngineLog, present_epoch
+from outcome import Unfinished, wait_for
+
+TARGETS = 2  # of each rank
+REBUILD_LIMIT_S = 300
+AGGREGATION_LIMIT_S = 400
+AGGREGATION_GAP_S = 20  # the engine leaves younger writes alone
+JOIN_LIMIT_S = 120
+
+
+class RebuildFailed(Unfinished):
+    def __init__(self, status: int) -> None:
+        super().__init__(f"a rebuild failed with the status {status}")
+        self.status = status
+
+
+class Pool:
+    def __init__(self, access: Access, label: str, ranks: List[int]) -> None:
+        self._access = access
+        self._label = label
+        self._containers: List[Container] = []
+        self.ranks = ranks
+        # Without reclaim:time, busy targets would keep old versions, which hide wrong parity.
+        created = self._dmg("create", *access.pool_sizes, "--properties=rd_fac:1,svc_rf:1,reclaim:time",
+                            "--ranks=" + ",".join(map(str, ranks)))
+        self._log = EngineLog(access.engine_logs, created["uuid"])
+
+    def _dmg(self, command: str, *words: str) -> Any:
+        return self._access.dmg("pool", command, self._label, *words)
+
+    def _query(self) -> Any:
+        return self._dmg("query", "--health-only")
+
+    def leader(self) -> int:
+        return int(self._query()["svc_ldr"])
+
+    def set(self, setting: str) -> None:
+        self._dmg("set-prop", setting)
+
+    def new_container(self, file_class: str, chunk: int = 16 * STRIPE, checksums: bool = True) -> Container:
+        label = f"box{len(self._containers)}"
+        self._containers.append(Container(self._access, self._label, label, file_class, chunk, checksums))
+        return self._containers[-1]
+
+    def compare(self) -> None:
+        for container in self._containers:
+            container.compare()
+
+    def compare_shards(self) -> None:
+        for container in self._containers:
+            container.compare_shards()
+
+    @contextlib.contextmanager
+    def rebuilding(self, command: str, rank: int, targets: int = TARGETS) -> Iterator[None]:
+        """Drains, excludes or reintegrates a rank's first targets, runs the block, and awaits the rebuild."""
+        before = self._query()
+        disabled = before["disabled_targets"] + (-targets if command == "reintegrate" else targets)
+        options = [] if targets == TARGETS else ["--target-idx=" + ",".join(map(str, range(targets)))]
+
+        def is_rebuilt() -> bool:
+            now = self._query()
+            if now["rebuild"]["status"] != 0:
+                raise RebuildFailed(now["rebuild"]["status"])
+            # The map changes once for each target at the start of a rebuild, and again at its end.
+            return bool(now["version"] > before["version"] + targets and now["disabled_targets"] == disabled
+                        and now["rebuild"]["state"] == "done")
+
+        self._dmg(command, f"--ranks={rank}", *options)
+        yield
+        wait_for(f"the rebuild of dmg pool {command}", REBUILD_LIMIT_S, is_rebuilt)
+
+    def rebuild(self, command: str, rank: int, targets: int = TARGETS) -> None:
+        with self.rebuilding(command, rank, targets):
+            pass
+
+    def await_first_scan(self) -> None:
+        wait_for("the start of a rebuild", REBUILD_LIMIT_S, self._log.rebuild_has_begun, pause_s=0.2)
+
+    def lose(self, rank: int) -> None:
+        """Excludes the rank without a rebuild, so that reads need the parity or the other replica."""
+        self.set("self_heal:exclude;delay_rebuild")
+        self._dmg("exclude", f"--ranks={rank}")
+
+    def allow_restarts(self) -> None:
+        self.set("self_heal:rebuild")  # excludes no rank, however long its restart takes
+
+    def restart_last_rank(self) -> None:
+        rank = self.ranks[-1]
+        self._access.dmg("system", "stop", "--force", f"--ranks={rank}")
+        self._access.dmg("system", "start", f"--ranks={rank}")
+        wait_for("a restarted rank", JOIN_LIMIT_S,
+                 lambda: any(member["rank"] == rank for member in self._access.joined()))
+
+    def _await_pass(self, epoch: int, by_vos: bool) -> None:
+        info = self._query()
+        shards = len(self._containers) * int(info["total_targets"] - info["disabled_targets"])
+        wait_for("aggregation", AGGREGATION_LIMIT_S, lambda: self._log.count_aggregated(epoch, by_vos) >= shards,
+                 pause_s=0.5)
+
+    def await_parity(self) -> None:
+        """Returns once the parity has been brought up to date with all that is written."""
+        self._await_pass(present_epoch(), by_vos=False)
+
+    def await_aggregation(self) -> None:
+        """Returns once the old versions are dropped too. Until then, parity that describes them reads right."""
+        self._await_pass(present_epoch(), by_vos=True)
+
+    def make_aggregation_due(self) -> None:
+        """For a pool with reclaim:disabled. Afterwards, only that property keeps it from dropping old versions."""
+        epoch = present_epoch()
+        time.sleep(AGGREGATION_GAP_S)
+        self.set("reclaim:time")
+        self._await_pass(epoch, by_vos=False)
+        self.set("reclaim:disabled")  # before the ranks agree on the new boundary
+        wait_for("aggregation", AGGREGATION_LIMIT_S, lambda: self._log.count_agreed(epoch) >= len(self.ranks))

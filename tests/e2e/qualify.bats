@@ -1,0 +1,72 @@
+#!/usr/bin/env bats
+# daos_qualify without upstream's engine: its refusals, and that its sandbox leaves nothing. tests/qualify has the verdicts.
+bats_require_minimum_version 1.5.0
+load lib
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir upstream
+	ln -s /bin/false upstream/daos
+}
+
+teardown() { [ -z "${command_pid:-}" ] || kill -KILL "$command_pid" 2>/dev/null || true; }
+
+qualify() { "$BUILD_DIR/bin/daos_qualify" "$@"; }
+
+# engine_does SCRIPT
+engine_does() {
+	printf '#!/bin/sh\ncd "%s"\n%s\n' "$PWD" "$1" >upstream/daos_engine
+	chmod +x upstream/daos_engine
+}
+
+need_sandbox() {
+	unshare --net --mount --pid --fork true 2>/dev/null || skip "needs root and namespaces"
+	PYTHONPATH=$TOP/src/qualify python3 -Bc 'import installation; installation.check_memory()' || skip "needs 16 GiB of free memory"
+}
+
+has_no_process_in() { ! readlink /proc/[0-9]*/ns/pid 2>/dev/null | grep -qxF "$1"; }
+
+@test "a missing engine and a bad output file are refused at once, with a way on" {
+	PATH=$BUILD_DIR/bin:/usr/bin run -1 qualify
+	[[ $output == *"upstream's daos_engine is not on PATH"*--engine* ]]
+	run -1 qualify --engine upstream
+	[[ $output == *'upstream is not a program'* ]]
+	run -1 qualify --output missing/result
+	[[ $output == *'cannot write to missing: No such file'* ]]
+	echo kept >result
+	run -1 --separate-stderr qualify --json --output result
+	jq -e '.response == null and .status != 0 and (.error | test("result exists"))' <<<"$output"
+	[ "$(<result)" = kept ]
+}
+
+@test "an engine that does not start gives its own words, and no result" {
+	need_sandbox
+	engine_does 'echo "libmercury is missing" >&2; exit 3'
+	run -1 qualify --engine upstream/daos_engine
+	[[ $output == *'the engine does not start: a server or an engine failed'*'libmercury is missing'* ]]
+	[ "$(ls -A)" = upstream ]
+}
+
+@test "the system has its own namespaces, and no signal leaves anything behind" {
+	local signal mounts kind
+	need_sandbox
+	mounts=$(</proc/self/mountinfo)
+	engine_does 'readlink /proc/self/ns/* >new; ! test -w /proc/sys/vm/swappiness && mv new seen; exec sleep infinity'
+	for signal in INT TERM KILL; do
+		env --default-signal "$BUILD_DIR/bin/daos_qualify" --engine upstream/daos_engine 2>said 3>&- &
+		command_pid=$!
+		wait_until 60 test -e seen
+		for kind in ipc mnt net pid; do
+			run -1 grep -xF "$(readlink /proc/self/ns/$kind)" seen
+		done
+		run -1 has_no_process_in "$(grep -m 1 ^pid: seen)"
+		kill -$signal "$command_pid"
+		wait "$command_pid" || true
+		[ $signal = KILL ] || grep interrupted said
+		wait_until 60 has_no_process_in "$(grep -m 1 ^pid: seen)"
+		rm seen said
+		[ "$(ls -A)" = upstream ]
+		[ ! -e /run/daos_qualify ]
+		[ "$(</proc/self/mountinfo)" = "$mounts" ]
+	done
+}
