@@ -3,18 +3,16 @@
 
 usage: dfs_write.py LIBDFS POOL CONTAINER FILE overwrite COPY
        dfs_write.py LIBDFS POOL CONTAINER FILE rate BYTES THREADS
-       dfs_write.py LIBDFS POOL CONTAINER FILE scatter CHUNKS
 
 overwrite changes a part of every stripe, in FILE and in its local COPY alike.
 rate writes blocks of BYTES for some seconds, and prints the writes per second.
-scatter leaves 1,024 small extents in each chunk of 32 KiB, half of them overwritten.
 """
 import os
 import stat
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from ctypes import CDLL, addressof, byref, c_uint64, c_void_p, create_string_buffer
+from ctypes import CDLL, byref, c_uint64, c_void_p
 
 STRIPE_BYTES = 256 << 10  # two cells of the default size
 PART_BYTES = 64 << 10
@@ -48,18 +46,6 @@ def overwrite(path):
             copy.write(data)
 
 
-def scatter(chunks):
-    count, length, base = 512, 32, c_void_p()
-    call("dfs_sys2base", mount, byref(base))
-    data = create_string_buffer(b"x" * count * length, count * length)
-    vector = (c_uint64 * 3)(addressof(data), len(data), len(data))
-    for chunk in 2 * list(range(int(chunks))):
-        ranges = (c_uint64 * (2 * count))(
-            *(word for i in range(count) for word in (2 * (chunk * count + i) * length, length)))
-        call("dfs_writex", base, file, (c_uint64 * 2)(count, addressof(ranges)),
-             (c_uint64 * 2)(1, addressof(vector)), None)
-
-
 def rate(size, threads):
     data = os.urandom(int(size))
     for chunk in range(RATE_CHUNKS):  # sets up the connections
@@ -81,7 +67,7 @@ def rate(size, threads):
 call("dfs_init")
 call("dfs_sys_connect", pool.encode(), None, container.encode(), os.O_RDWR, 0, None, byref(mount))
 call("dfs_sys_open", mount, f"/{name}".encode(), stat.S_IFREG, os.O_RDWR, 0, c_uint64(0), None, byref(file))
-{"overwrite": overwrite, "rate": rate, "scatter": scatter}[mode](*arguments)
+{"overwrite": overwrite, "rate": rate}[mode](*arguments)
 call("dfs_sys_close", file)
 call("dfs_sys_disconnect", mount)
 call("dfs_fini")

@@ -7,10 +7,10 @@ DFUSE_PIDS=()
 
 note() { sed "s/^/# [$SECONDS s] /" >&3; }
 
-# modelled_site HOSTS: with synchronous commits, as a bundle has them, and the pool tank.
-# POOL_HOSTS puts the pool on the first hosts only. SERVER=upstream runs upstream's daos_server.
-modelled_site() {
-	local variables host ranks=
+# logging_site HOSTS: with synchronous commits, as a bundle has them, and logs that show aggregation.
+# SERVER=upstream runs upstream's daos_server.
+logging_site() {
+	local variables
 	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1
 	new_site "$1" upstream
 	each_host config_set "s/env_vars: \[/&$variables/; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
@@ -18,12 +18,18 @@ modelled_site() {
 	[ "${SERVER:-ours}" = ours ] || use_upstream_server
 	start_site "${SERVER:-ours}"
 	export NO_FORMAT=1
+	AGENT=$BUILD_DIR/bin/daos_agent start_agent
+}
+
+# modelled_site HOSTS: the same with the pool tank. POOL_HOSTS puts the pool on the first hosts only.
+modelled_site() {
+	local host ranks=
+	logging_site "$1"
 	for ((host = 1; host <= ${POOL_HOSTS:-0}; host++)); do
 		ranks+=,$(rank_of $host)
 	done
 	# Without reclaim:time, busy targets would keep old versions, which hide wrong parity.
 	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time ${ranks:+--ranks "${ranks#,}"} tank
-	AGENT=$BUILD_DIR/bin/daos_agent start_agent
 	BOXES=()
 }
 

@@ -8,7 +8,7 @@ A PLACE is the label of a POSIX container with cells of 8 KiB, or a directory of
 write makes STEPS overwrites in each, or goes on until SIGTERM if that is 0, and reads back as it goes.
 The overwrites have any length and alignment, and often overlap or touch. They stay near the end of a file that grows,
 because a later write to a stripe would repair its parity.
-FILES, MAX_BYTES, TRUNCATE and PAUSE_S in the environment change the load. SIGUSR1 pauses and resumes it.
+FILES and PAUSE_S in the environment change the load. SIGUSR1 pauses and resumes it.
 
 Exit status: 0 right, 1 wrong or missing bytes, 2 a call failed.
 """
@@ -28,8 +28,6 @@ WINDOW = 16 * STRIPE
 WRITES_PER_STRIPE = 4
 STALL_S = 5
 FILES = int(os.environ.get("FILES", 6))
-MAX_BYTES = int(os.environ.get("MAX_BYTES", STRIPE))
-TRUNCATE = "TRUNCATE" in os.environ
 PAUSE_S = float(os.environ.get("PAUSE_S", 0.1))
 
 library, pool, copies, mode, *places = sys.argv[1:]
@@ -107,14 +105,6 @@ class Place:
                 self.compared += path.stat().st_size // STRIPE
                 print(f"{self.name}/{path.name} is missing", file=sys.stderr)
 
-    def truncate(self, name, file, copy):
-        """Cuts off up to two stripes, and writes on behind the hole."""
-        end = copy.size()
-        size = end - random.randint(1, 2 * STRIPE)
-        call("dfs_sys_punch", self.root, f"/{name}".encode(), c_uint64(size), c_uint64(-1))
-        os.ftruncate(copy.fd, size)
-        put(file, copy, end, 3 * STRIPE)
-
     def write(self):
         files = [self.open(f"file{n}") for n in range(FILES)]
         ends, step = {}, 0
@@ -126,15 +116,12 @@ class Place:
             if copy.size() == 0 or random.randrange(WRITES_PER_STRIPE) == 0:
                 put(file, copy, copy.size(), STRIPE if copy.size() else WINDOW)
             size = random.choice([random.randint(1, 512), random.randint(1, 6000), 4096, random.randint(1, STRIPE)])
-            size = min(size, MAX_BYTES)
             anywhere = copy.size() - random.randrange(WINDOW)
             last = ends.get(name, anywhere)
             offset = random.choice([anywhere, anywhere // 4096 * 4096, last, last - random.randrange(size)])
             offset = max(0, min(offset, copy.size() - size))
             put(file, copy, offset, size)
             ends[name] = offset + size
-            if TRUNCATE and random.randrange(4) == 0:
-                self.truncate(name, file, copy)
             if random.randrange(2) == 0:
                 back = random.randint(1, random.choice([WINDOW, copy.size()]) // STRIPE)
                 self.compare(name, file, copy, copy.size() - back * STRIPE, STRIPE)
