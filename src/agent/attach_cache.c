@@ -10,6 +10,7 @@
 #include "common/der.h"
 #include "common/foreign_phrases.h"
 #include "control/retry.h"
+#include "rpc/message.h"
 
 #define TRUST_MIN_MS      1000
 #define TRUST_MAX_MS      30000
@@ -101,8 +102,7 @@ info_new(const Mgmt__GetAttachInfoResp *resp, uint32_t provider_index,
 	if (info != NULL) {
 		info->refs    = 1;
 		info->n_ranks = rest.n_rank_uris;
-		info->hint    = (Mgmt__ClientNetHint *)agent_message_copy(
-                    (const ProtobufCMessage *)rest.client_net_hint);
+		info->hint    = rpc_message_copy((const ProtobufCMessage *)rest.client_net_hint);
 		rest.client_net_hint          = NULL;
 		rest.data_version             = 0;
 		rest.n_numa_fabric_interfaces = 0;

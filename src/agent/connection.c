@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "drpc/blob.h"
+#include "rpc/message.h"
 
 int
 agent_connection_init(struct agent_connection *c, const struct cfg_agent *cfg, struct sec_tls *tls,
@@ -53,7 +54,7 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 				       rpc_status_format(status, text, sizeof(text)));
 		return;
 	}
-	p->resp = agent_message_copy(resp);
+	p->resp = rpc_message_copy(resp);
 	if (p->resp == NULL)
 		p->error = fault_plain(p->fault, -ENOMEM, "out of memory");
 }
@@ -96,19 +97,6 @@ agent_read_attach_info(const struct cfg_agent *cfg, struct sec_tls *tls,
 	if (r == 0)
 		*ret = (Mgmt__GetAttachInfoResp *)resp;
 	return r;
-}
-
-ProtobufCMessage *
-agent_message_copy(const ProtobufCMessage *message)
-{
-	struct drpc_blob *packed = drpc_blob_pack(message);
-	ProtobufCMessage *copy   = NULL;
-
-	if (packed != NULL)
-		copy =
-		    protobuf_c_message_unpack(message->descriptor, NULL, packed->len, packed->data);
-	(void)drpc_blob_unref(packed);
-	return copy;
 }
 
 void

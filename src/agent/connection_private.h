@@ -21,7 +21,5 @@ void agent_connection_fini(struct agent_connection *c);
 int agent_connection_call(struct agent_connection *c, struct ctl_ms_opts *opts,
 			  ProtobufCMessage **ret, struct fault *f);
 
-/* A deep copy to free with protobuf-c; NULL without memory. */
-ProtobufCMessage *agent_message_copy(const ProtobufCMessage *message);
 /* The host name up to its first dot, as credentials and pool handles carry it. */
 void agent_machine_name(char *buf, size_t size);

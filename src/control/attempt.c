@@ -16,6 +16,7 @@
 #include "control/message.h"
 #include "control/survey.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "rpc/message.h"
 #include "rpc/policy.h"
 #include "rpc/reuse.h"
 
@@ -416,7 +417,7 @@ record_success(struct target *t, const ProtobufCMessage *resp)
 	}
 	a->winner = t;
 	if (!is_change(a) && version != NULL && end_of_waiting(a) > now_ms(a))
-		copy = ctl_message_copy(resp);
+		copy = rpc_message_copy(resp);
 	if (copy == NULL) {
 		finish(a, resp);
 		return;

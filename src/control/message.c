@@ -6,18 +6,6 @@
 #include "common/str.h"
 #include "control/arena.h"
 
-ProtobufCMessage *
-ctl_message_copy(const ProtobufCMessage *m)
-{
-	size_t                    n   = protobuf_c_message_get_packed_size(m);
-	_cleanup_(freep) uint8_t *buf = malloc(MAX(n, 1));
-
-	if (buf == NULL)
-		return NULL;
-	(void)protobuf_c_message_pack(m, buf);
-	return protobuf_c_message_unpack(m->descriptor, NULL, n, buf);
-}
-
 static void *
 arena_alloc(void *arena, size_t size)
 {

@@ -5,9 +5,7 @@
 
 struct ctl_arena;
 
-/* NULL when out of memory. */
-ProtobufCMessage *ctl_message_copy(const ProtobufCMessage *m);
-/* The same in an arena, which frees it. */
+/* rpc_message_copy() into an arena, which frees the copy. */
 void *ctl_message_copy_to(struct ctl_arena *memory, const ProtobufCMessage *m);
 /* Frees a copy. NULL is allowed. */
 void ctl_message_free(ProtobufCMessage *m);

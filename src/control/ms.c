@@ -12,6 +12,7 @@
 #include "control/message.h"
 #include "control/unowned.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "rpc/message.h"
 
 struct ctl_ms_call {
 	struct ctl_client *client;
@@ -325,7 +326,7 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 		call->opts.total_ms = CTL_MS_TOTAL_MS;
 	call->deadline_ms = loop_now_ms(loop) + call->opts.total_ms;
 	call->method      = strdup(opts->method);
-	call->req         = ctl_message_copy(opts->req);
+	call->req         = rpc_message_copy(opts->req);
 	if (call->method == NULL || call->req == NULL)
 		r = -ENOMEM;
 	if (r == 0)

@@ -14,6 +14,7 @@ room_sources = files(
   'link.c',
   'listener.c',
   'make_room.c',
+  'message.c',
   'pause.c',
   'policy.c',
   'policy_table.c',

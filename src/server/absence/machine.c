@@ -1,8 +1,8 @@
 /* The step: matches the leader's memory with the stored state, and applies the rules in order. */
 #include <assert.h>
 
+#include "rpc/message.h"
 #include "server/absence/machine_private.h"
-#include "server/request/message.h"
 
 #define CHANGES_MAX 128 /* of each kind, so that they fit in one log entry */
 
@@ -67,7 +67,7 @@ avail_add_reservation(struct avail_step *s, const Admin__Reservation *msg)
 
 	if (s->error != 0)
 		return;
-	change.msg = (Admin__Reservation *)srv_dup_message(&msg->base);
+	change.msg = rpc_message_copy(&msg->base);
 	avail_check(s, change.msg != NULL ? vec_push(&s->out->reservations, change) : -ENOMEM);
 	if (s->error != 0 && change.msg != NULL)
 		admin__reservation__free_unpacked(change.msg, NULL);

@@ -8,8 +8,8 @@
 #include <assert.h>
 
 #include "common/advice.h"
+#include "rpc/message.h"
 #include "server/absence/machine_private.h"
-#include "server/request/message.h"
 
 #define NOT_RESERVED "nothing was stopped: %.64s is not reserved"
 
@@ -51,7 +51,7 @@ avail_edits_fini(struct avail_edits *edits)
 static int
 put(struct editor *e, const Admin__Reservation *msg)
 {
-	Admin__Reservation *copy = (Admin__Reservation *)srv_dup_message(&msg->base);
+	Admin__Reservation *copy = rpc_message_copy(&msg->base);
 
 	if (copy != NULL && vec_push(&e->out->put, copy) == 0)
 		return 0;

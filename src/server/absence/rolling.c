@@ -2,8 +2,8 @@
  * A rolling restart. The plan has the ranks and those that are restarted. Each step is a reservation
  * of the hosts of one fault domain, and the next begins when the pools are whole again.
  */
+#include "rpc/message.h"
 #include "server/absence/machine_private.h"
-#include "server/request/message.h"
 
 #define STEP_MS (4 * 3600 * 1000ULL) /* for which the hosts of a failed step stay reserved */
 
@@ -79,7 +79,7 @@ describe_disabled(const struct avail_pool *p, const struct rank_set *disabled)
 	msg.uuid   = TEXT(p->uuid.s);
 	msg.ranks  = text;
 	msg.in_use = list;
-	return (Admin__PoolRanks *)srv_dup_message(&msg.base);
+	return rpc_message_copy(&msg.base);
 }
 
 /*

@@ -5,10 +5,10 @@
 #include <stdio.h>
 
 #include "health/admission.h"
+#include "rpc/message.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
 #include "server/health/health.h"
-#include "server/request/message.h"
 
 struct op {
 	struct srv_availability *s;
@@ -36,7 +36,7 @@ op_new(struct srv_availability *s, struct rpc_call *call, const ProtobufCMessage
 	struct op *op = malloc(sizeof(*op));
 
 	if (op != NULL)
-		*op = (struct op){s, call, srv_dup_message(req)};
+		*op = (struct op){s, call, rpc_message_copy(req)};
 	if (op != NULL && op->req != NULL)
 		return op;
 	free(op);
@@ -113,7 +113,7 @@ on_facts(const Health__SystemFacts *facts, void *arg)
 								     : health_admit(facts, (const Admin__ReserveReq *)op->req, &a);
 
 	if (r == 0) {
-		op->decision = (Admin__Decision *)srv_dup_message(&a.decision.base);
+		op->decision = rpc_message_copy(&a.decision.base);
 		r            = op->decision != NULL ? 0 : -ENOMEM;
 	}
 	if (r < 0 || a.decision.granted == NULL) {

@@ -15,10 +15,10 @@
 #include "common/str.h"
 #include "control/fanout.h"
 #include "harness/harness.h"
+#include "rpc/message.h"
 #include "server/availability/availability_private.h"
 #include "server/availability/fabric_probe.h"
 #include "server/group/group.h"
-#include "server/request/message.h"
 
 #define BATCH_MS     2000
 #define DEADLINE_MS  2500
@@ -284,7 +284,7 @@ on_probed(void *arg)
 	batch->n                = n;
 	batch->delivery.n_ranks = n;
 	if (n > 0 && batch_is_current(s) && srv_group_map_get(s->deps.group, &map) == 0)
-		batch->delivery.map = (Mgmt__GroupUpdateReq *)srv_dup_message(&map.req.base);
+		batch->delivery.map = rpc_message_copy(&map.req.base);
 	if (batch->delivery.map == NULL ||
 	    call_hosts(s, (struct ctl_fanout_opts){.method    = "SetGroupMap",
 						   .req       = &batch->delivery.base,

@@ -3,8 +3,8 @@
 
 #include "common/str.h"
 #include "rpc/caller.h"
+#include "rpc/message.h"
 #include "server/availability/availability_private.h"
-#include "server/request/message.h"
 
 struct change {
 	struct srv_availability *s;
@@ -220,7 +220,7 @@ srv_stop_reserved(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 	if (c == NULL)
 		return;
-	c->stop = (Admin__StopReservedReq *)srv_dup_message(msg);
+	c->stop = rpc_message_copy(msg);
 	r = c->stop != NULL ? avail_stop_reserved(&c->in, req, &c->edits, &c->fault) : -ENOMEM;
 	change_submit(c, r, on_stop_stored);
 }

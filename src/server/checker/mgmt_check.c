@@ -8,6 +8,7 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/ranks.h"
+#include "rpc/message.h"
 #include "server/availability/availability.h"
 #include "server/checker/check_store.h"
 #include "server/checker/checker_private.h"
@@ -99,7 +100,7 @@ srv_checker_commit(struct srv_checker *s, struct rpc_call *call,
 		return;
 	}
 	if (c != NULL)
-		*c = (struct commit){.s = s, .call = call, .resp = srv_dup_message(resp)};
+		*c = (struct commit){.s = s, .call = call, .resp = rpc_message_copy(resp)};
 	if (c != NULL && c->resp != NULL)
 		r = sys_db_set_attrs(srv_db_get(s->database), change->attrs.v, change->attrs.n,
 				     committed, c);
@@ -312,7 +313,7 @@ srv_checker_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void 
 		r = -ENOMEM;
 	if (r == 0) {
 		*sp =
-		    (struct set_policy){.s = s, .call = call, .req = (void *)srv_dup_message(msg)};
+		    (struct set_policy){.s = s, .call = call, .req = rpc_message_copy(msg)};
 		r = sp->req == NULL ? -ENOMEM
 				    : srv_engine_call(s->pools, DRPC_MGMT_CHECKER_SET_POLICY, msg,
 						      &mgmt__daos_resp__descriptor,
@@ -357,7 +358,7 @@ void
 srv_checker_engine_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_checker       *s      = arg;
-	Shared__CheckReportReq   *req    = (void *)srv_dup_message(msg);
+	Shared__CheckReportReq   *req    = rpc_message_copy(msg);
 	Shared__CheckReportResp   resp   = SHARED__CHECK_REPORT_RESP__INIT;
 	struct srv_checker_change change = {0};
 	struct fault              f      = FAULT_INIT;

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "control/fanout.h"
 #include "ctl/ctl.pb-c.h"
+#include "rpc/message.h"
 #include "server/checker/check_store.h"
 #include "server/checker/checker_private.h"
 #include "server/pools/pools.h"
@@ -45,7 +46,7 @@ op_new(struct srv_checker *s, struct rpc_call *call, const ProtobufCMessage *msg
 	struct fault     f  = FAULT_INIT;
 
 	if (op != NULL) {
-		*op = (struct check_op){.s = s, .call = call, .req = srv_dup_message(msg)};
+		*op = (struct check_op){.s = s, .call = call, .req = rpc_message_copy(msg)};
 		if (op->req != NULL)
 			return op;
 	}

@@ -14,11 +14,11 @@
 #include "common/str.h"
 #include "ctl/ranks.pb-c.h"
 #include "mgmt/svc.pb-c.h"
+#include "rpc/message.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
 #include "server/engines/engines.h"
-#include "server/request/message.h"
 
 #define EARLY_START_MS 100
 
@@ -451,7 +451,7 @@ srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct loop_timer  *timer;
 
 	if (x != NULL) {
-		*x = (struct early_start){s, call, (Ctl__RanksReq *)srv_dup_message(msg),
+		*x = (struct early_start){s, call, rpc_message_copy(msg),
 					  loop_now_ms(s->loop) + srv_call_time_ms(call) / 2};
 		if (x->req != NULL && loop_timer_new(s->loop, retry_start, x, &timer) == 0) {
 			loop_timer_start(timer, EARLY_START_MS, EARLY_START_MS);

@@ -12,9 +12,9 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "harness/embedded.h"
+#include "rpc/message.h"
 #include "server/engines/engines_private.h"
 #include "server/host/preflight.h"
-#include "server/request/message.h"
 #include "storage/storage.h"
 
 #define SYSTEM_TARGET 1024
@@ -214,7 +214,7 @@ srv_drives_note(struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devi
 		return;
 	load_record(d);
 	forget_list(d);
-	d->list = (Ctl__SmdDevResp *)srv_dup_message(&devices->base);
+	d->list = rpc_message_copy(&devices->base);
 	if (d->list != NULL && !d->is_embedded && update_record(d) == 0)
 		store_record(d);
 }

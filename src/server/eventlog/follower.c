@@ -5,8 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "rpc/message.h"
 #include "server/eventlog/eventlog_private.h"
-#include "server/request/message.h"
 
 struct follower_op {
 	struct srv_disk_op  op;
@@ -149,6 +149,6 @@ srv_eventlog_handle_append(struct rpc_call *call, const ProtobufCMessage *msg, v
 	o->op     = (struct srv_disk_op){merge, merged};
 	o->commit = req->commit;
 	if (req->batch != NULL)
-		o->op.batch = (Admin__EventBatch *)srv_dup_message(&req->batch->base);
+		o->op.batch = rpc_message_copy(&req->batch->base);
 	submit(arg, o);
 }

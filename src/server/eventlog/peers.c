@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "rpc/message.h"
 #include "server/eventlog/eventlog_private.h"
-#include "server/request/message.h"
 
 #define CALL_MS       2000
 #define KEEP_MS       30000 /* an idle connection */
@@ -152,7 +152,7 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 	} else if (!p->fetch.with_events) {
 		take_state(p, fetched);
 	} else if (fetched->batch != NULL) {
-		p->fetched = (Admin__EventBatch *)srv_dup_message(&fetched->batch->base);
+		p->fetched = rpc_message_copy(&fetched->batch->base);
 	} else {
 		back_off(p, SRV_PEER_UNKNOWN);
 	}

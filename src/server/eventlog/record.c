@@ -7,7 +7,7 @@
 #include "common/escape.h"
 #include "common/marks.h"
 #include "common/rank_text.h"
-#include "server/request/message.h"
+#include "rpc/message.h"
 
 #define TEXT_MAX       512
 #define POSITION_BYTES 44 /* the four numbers that the leader sets */
@@ -102,7 +102,7 @@ srv_record_new(const Admin__Event *from)
 				longest = flexible[i];
 		cut(longest, strlen(longest) * 7 / 8, longest == e.ranks);
 	}
-	return (Admin__Event *)srv_dup_message(&e.base);
+	return rpc_message_copy(&e.base);
 }
 
 Admin__Event *

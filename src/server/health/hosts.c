@@ -3,8 +3,8 @@
 
 #include "common/crc.h"
 #include "common/str.h"
+#include "rpc/message.h"
 #include "server/health/health_private.h"
-#include "server/request/message.h"
 
 #define PROBE_MS        3000
 #define REPLICA_KEEP_MS 15000 /* longer than the background interval */
@@ -175,7 +175,7 @@ static void
 store_result(struct srv_health_host *host, const Health__Host *result)
 {
 	health__host__free_unpacked(host->result, NULL);
-	host->result = result != NULL ? (Health__Host *)srv_dup_message(&result->base) : NULL;
+	host->result = result != NULL ? rpc_message_copy(&result->base) : NULL;
 	host->probe  = ctl_survey_free(host->probe);
 	srv_inventory_store(host);
 	srv_refresh_end(host->owner, &host->check);

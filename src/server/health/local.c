@@ -9,6 +9,7 @@
 #include "common/str.h"
 #include "ctl/smd.pb-c.h"
 #include "mgmt/svc.pb-c.h"
+#include "rpc/message.h"
 #include "security/expiry.h"
 #include "security/revocation.h"
 #include "server/backup/backup.h"
@@ -17,7 +18,6 @@
 #include "server/health/health_private.h"
 #include "server/host/failures.h"
 #include "server/host/crashes.h"
-#include "server/request/message.h"
 #include "system/stats.h"
 
 #define PROBE_MS       1000
@@ -210,7 +210,7 @@ add_faulty_drive(const Health__FaultyDevice *device, void *arg)
 {
 	struct host_message *m    = arg;
 	ProtobufCMessage    *copy = m->facts.n_faulty_devices < ARRAY_SIZE(m->device_list)
-					? srv_dup_message(&device->base)
+					? rpc_message_copy(&device->base)
 					: NULL;
 
 	if (copy != NULL)

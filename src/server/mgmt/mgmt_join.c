@@ -14,6 +14,7 @@
 #include "common/ranks.h"
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
+#include "rpc/message.h"
 #include "rpc/system_id.h"
 #include "server/discovery/discovery.h"
 #include "server/group/group.h"
@@ -655,7 +656,7 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		r = -EBUSY;
 	} else if (j != NULL) {
 		*j = (struct srv_join){
-		    .s = s, .call = call, .req = (Mgmt__JoinReq *)srv_dup_message(msg)};
+		    .s = s, .call = call, .req = rpc_message_copy(msg)};
 		if (j->req != NULL) {
 			srv_discovery_note_rank(s->discovery, call, j->req->rank);
 			r = sys_join_addr(j->req->addr, rpc_call_peer_ip(call), j->addr);

@@ -13,6 +13,7 @@
 #include "common/version.h"
 #include "embedded/pool_ext.h"
 #include "mgmt/system.pb-c.h"
+#include "rpc/message.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
 #include "system/reservation.h"
@@ -164,7 +165,7 @@ pool_request(char *sys, const struct sys_attr *attrs, size_t n, Mgmt__PoolSetPro
 	req.properties = list;
 	*ret           = NULL;
 	if (r == 0 && req.n_properties > 0) {
-		*ret = (Mgmt__PoolSetPropReq *)srv_dup_message(&req.base);
+		*ret = rpc_message_copy(&req.base);
 		r    = *ret == NULL ? -ENOMEM : 0;
 	}
 	free(list);

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "control/ms.h"
+#include "rpc/message.h"
 #include "server/discovery/discovery.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
@@ -162,7 +163,7 @@ change_new(struct srv_mgmt *s, struct rpc_call *call, const Shared__ClusterEvent
 	*c =
 	    (struct srv_state_change){.s    = s,
 				      .call = call,
-				      .req = (Shared__ClusterEventReq *)srv_dup_message(&req->base),
+				      .req = rpc_message_copy(&req->base),
 				      .next = s->changes,
 				      .link = &s->changes};
 	if (c->next != NULL)

@@ -9,8 +9,8 @@
 #include "control/message.h"
 #include "harness/embedded.h"
 #include "health/pool_usage.h"
+#include "rpc/message.h"
 #include "server/poolquery/poolquery_private.h"
-#include "server/request/message.h"
 #include "system/reservation.h"
 
 #define QUERY_MAP 0x1eU /* bits of query_mask: the rebuild and the three lists of ranks */
@@ -204,7 +204,7 @@ send_request(struct srv_pool_read *r, enum phase phase)
 	map.svc_ranks   = service_ranks_of(r->req, &n);
 	map.n_svc_ranks = *n;
 
-	req = srv_dup_message(phase == READS_MAP ? &map.base : r->req);
+	req = rpc_message_copy(phase == READS_MAP ? &map.base : r->req);
 	if (req == NULL)
 		return -ENOMEM;
 	omit_down_service_ranks(r, req);
@@ -276,7 +276,7 @@ start_shared(struct srv_pool_read *r, const ProtobufCMessage *req, uint64_t time
 	struct uuid                              uuid;
 	bool                                     has_map;
 
-	r->req = srv_dup_message(req);
+	r->req = rpc_message_copy(req);
 	if (r->req == NULL || loop_timer_new(r->owner->deps.host->loop, on_tick, r, &r->timer) < 0)
 		return -ENOMEM;
 	if (uuid_read(*ctl_message_pool_id(r->req), &uuid) < 0)

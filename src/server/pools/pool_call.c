@@ -13,6 +13,7 @@
 #include "control/message.h"
 #include "rpc/caller.h"
 #include "embedded/pool_ext.h"
+#include "rpc/message.h"
 #include "server/pools/pool_private.h"
 #include "system/rebuild.h"
 
@@ -472,7 +473,7 @@ srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_sta
 
 		*c = (struct pool_call){.s   = s,
 					.m   = find_method(o->method),
-					.req = srv_dup_message(o->req),
+					.req = rpc_message_copy(o->req),
 					.cb  = o->cb,
 					.arg = o->arg};
 		if (c->req != NULL) {

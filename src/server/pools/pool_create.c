@@ -13,6 +13,7 @@
 #include "common/ranks.h"
 #include "common/sysprop.h"
 #include "embedded/pool_ext.h"
+#include "rpc/message.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 
@@ -615,7 +616,7 @@ engine_answered(int err, const struct fault *f, ProtobufCMessage *msg, void *arg
 		remove_record(c, &why);
 		return;
 	}
-	c->resp = (Mgmt__PoolCreateResp *)srv_dup_message(msg);
+	c->resp = rpc_message_copy(msg);
 	ready   = (struct sys_pool_change){.set_state  = true,
 					   .state      = SYS_POOL_READY,
 					   .replicas   = resp->svc_reps,
@@ -741,7 +742,7 @@ srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void
 	c = calloc(1, sizeof(*c));
 	if (c != NULL) {
 		*c = (struct srv_create){
-		    .s = s, .call = call, .req = (Mgmt__PoolCreateReq *)srv_dup_message(msg)};
+		    .s = s, .call = call, .req = rpc_message_copy(msg)};
 		if (s->creates.n >= WAITING_MAX)
 			r = fault_plain(&f, -EBUSY, "%d pool creations are waiting already",
 					WAITING_MAX);

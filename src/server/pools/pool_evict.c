@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
 #define COLLECT_MS 250
@@ -169,7 +170,7 @@ srv_pool_evict(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		srv_pool_forward(call, msg, arg);
 		return;
 	}
-	copy = (Mgmt__PoolEvictReq *)srv_dup_message(msg);
+	copy = rpc_message_copy(msg);
 	if (copy != NULL) {
 		/* only what is about handles is merged */
 		copy->destroy = copy->force_destroy = false;

@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "embedded/pool_ext.h"
+#include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
 #define PROP_LABEL 1
@@ -253,7 +254,7 @@ srv_pool_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 	if (x != NULL)
 		*x = (struct set_prop){
-		    .s = arg, .call = call, .req = (Mgmt__PoolSetPropReq *)srv_dup_message(msg)};
+		    .s = arg, .call = call, .req = rpc_message_copy(msg)};
 	if (x == NULL || x->req == NULL) {
 		free(x);
 		srv_call_fail(call, -ENOMEM, &f);

@@ -17,6 +17,7 @@
 #include "health/fault_gate.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
+#include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
 #define RETRY_MS    500
@@ -362,7 +363,7 @@ srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
 	x->s           = s;
 	x->o           = *o;
 	x->start_ms    = loop_now_ms(s->loop);
-	x->req         = (Mgmt__PoolReintReq *)srv_dup_message(o->req);
+	x->req         = rpc_message_copy(o->req);
 	x->is_embedded = engine != NULL && har_embedded_owns_storage(engine);
 	health__host_facts_req__init(&x->facts_req);
 	if (x->req == NULL || srv_pool_name_by_uuid(s, &x->req->base) < 0 ||

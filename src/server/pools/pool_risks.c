@@ -7,6 +7,7 @@
 #include "embedded/pool_ext.h"
 #include "harness/embedded.h"
 #include "health/fault_gate.h"
+#include "rpc/message.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 #include "system/evidence.h"
@@ -125,7 +126,7 @@ on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 	struct movement *m = arg;
 
 	if (failed == NULL && !m->is_no_op && !m->s->host->stopping)
-		m->resp = srv_dup_message(resp);
+		m->resp = rpc_message_copy(resp);
 	if (m->resp == NULL || srv_pools_poll_hosts(m->s, on_writes, m) < 0)
 		finish(m, failed, resp);
 }

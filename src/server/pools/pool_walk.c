@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "control/ms.h"
+#include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
 #define REPLY_MS 1000 /* of the caller's time, kept for the reply */
@@ -54,7 +55,7 @@ srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t 
 	     const ProtobufCMessage *req)
 {
 	struct srv_walk_step step = {
-	    .method = method, .pool = strdup(pool), .rank = rank, .req = srv_dup_message(req)};
+	    .method = method, .pool = strdup(pool), .rank = rank, .req = rpc_message_copy(req)};
 
 	if (step.pool != NULL && step.req != NULL && srv_pool_name_by_uuid(w->s, step.req) == 0 &&
 	    vec_push(&w->steps, step) == 0)

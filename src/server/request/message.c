@@ -16,21 +16,6 @@ srv_make_rows(size_t n, size_t size)
 	return list;
 }
 
-ProtobufCMessage *
-srv_dup_message(const ProtobufCMessage *msg)
-{
-	size_t            len  = protobuf_c_message_get_packed_size(msg);
-	uint8_t          *buf  = malloc(len + 1);
-	ProtobufCMessage *copy = NULL;
-
-	if (buf != NULL) {
-		(void)protobuf_c_message_pack(msg, buf); /* returns len */
-		copy = protobuf_c_message_unpack(msg->descriptor, NULL, len, buf);
-	}
-	free(buf);
-	return copy;
-}
-
 int
 srv_set_text(char **field, const char *value)
 {

@@ -1,4 +1,4 @@
-/* Copying and editing protobuf messages. */
+/* Building and editing protobuf messages. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -8,8 +8,6 @@
  * without memory.
  */
 void *srv_make_rows(size_t n, size_t size);
-/* A copy that is freed with protobuf_c_message_free_unpacked(); NULL without memory. */
-ProtobufCMessage *srv_dup_message(const ProtobufCMessage *msg);
-/* Replaces a string, or a list of numbers, of a message that was unpacked or made by the above. */
+/* Replaces a string, or a list of numbers, of a message that was unpacked or copied. */
 int srv_set_text(char **field, const char *value);
 int srv_set_ranks(uint32_t **field, size_t *n_field, const uint32_t *ranks, size_t n);

@@ -1,6 +1,6 @@
 /* The system database: members, reservations and saved policies. Every replica has all of it. */
 #include "common/str.h"
-#include "server/request/message.h"
+#include "rpc/message.h"
 #include "sim.h"
 
 static const char *const names[SLOTS] = {
@@ -101,7 +101,7 @@ db_put(struct world *w, unsigned slot, const Admin__Reservation *msg)
 	Admin__Reservation                      *copy  = NULL;
 
 	if (msg != NULL) {
-		copy = (Admin__Reservation *)srv_dup_message(&msg->base);
+		copy = rpc_message_copy(&msg->base);
 		must(copy != NULL && rank_set_parse(&ranks, msg->ranks, NULL) == 0);
 		note(w, "%s is %s: kind=%d phase=%d ranks=%s left_s=%u%s%s%s %s", names[slot],
 		     avail_state_name(msg->state), msg->kind, msg->phase, msg->ranks,
@@ -124,8 +124,7 @@ db_save_policy(struct world *w, unsigned pool, const Admin__SavedPoolPolicy *sav
 {
 	if (w->db.saved[pool] != NULL)
 		admin__saved_pool_policy__free_unpacked(w->db.saved[pool], NULL);
-	w->db.saved[pool] =
-	    saved != NULL ? (Admin__SavedPoolPolicy *)srv_dup_message(&saved->base) : NULL;
+	w->db.saved[pool] = saved != NULL ? rpc_message_copy(&saved->base) : NULL;
 	note(w, "pool %u: its policy is %s", pool,
 	     saved == NULL    ? "dropped"
 	     : saved->delayed ? "saved, with a delayed rebuild"

@@ -1,5 +1,5 @@
 /* The machine's shell, as in driver.c, module.c and exclusion.c. */
-#include "server/request/message.h"
+#include "rpc/message.h"
 #include "sim.h"
 
 #define REPLICA_HOSTS (BIT(REPLICAS) - 1)
@@ -134,7 +134,7 @@ leader_read_table(struct world *w, struct sys_reservations *ret)
 
 		if (msg == NULL)
 			continue;
-		r.msg   = (Admin__Reservation *)srv_dup_message(&msg->base);
+		r.msg   = rpc_message_copy(&msg->base);
 		r.ranks = set_of(w->db.ranks[slot]);
 		must(r.msg != NULL && vec_push(&ret->list, r) == 0);
 		if (w->old_rule == OLD_WALL_CLOCK_ENDS_A_WAIT && msg->end_ms != 0 &&

@@ -1,7 +1,7 @@
 /* The leader's calls. A request or a reply can be lost, doubled, delayed or garbled. */
 #include <inttypes.h>
 
-#include "server/request/message.h"
+#include "rpc/message.h"
 #include "sim.h"
 
 #define LATE_MS 4000 /* twice the deadline of a call */
@@ -95,7 +95,7 @@ transmit(struct message m, const ProtobufCMessage *body)
 			continue;
 		copy       = must_have(malloc(sizeof(*copy)));
 		*copy      = m;
-		copy->body = body != NULL ? must_have(srv_dup_message(body)) : NULL;
+		copy->body = body != NULL ? must_have(rpc_message_copy(body)) : NULL;
 		if (world.garbles && chance(15))
 			garble(copy->body);
 		world.n_in_flight++;

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "server/request/message.h"
+#include "rpc/message.h"
 
 #define RANKS    6 /* one on each host; the pool has all */
 #define OWN      (AVAIL_HEAL_EXCLUDE | AVAIL_HEAL_REBUILD)
@@ -77,7 +77,7 @@ store_reservation(const Admin__Reservation *msg)
 {
 	if (f.reservation != NULL)
 		admin__reservation__free_unpacked(f.reservation, NULL);
-	f.reservation = msg != NULL ? (Admin__Reservation *)srv_dup_message(&msg->base) : NULL;
+	f.reservation = msg != NULL ? rpc_message_copy(&msg->base) : NULL;
 }
 
 static void
@@ -98,8 +98,7 @@ step(void)
 	in.now_ms = in.wall_ms = ++f.now_s * 1000ULL;
 	pool.saved             = f.is_saved ? &f.saved : NULL;
 	if (f.reservation != NULL) {
-		struct sys_reservation copy = {
-		    (Admin__Reservation *)srv_dup_message(&f.reservation->base)};
+		struct sys_reservation copy = {rpc_message_copy(&f.reservation->base)};
 
 		assert_int_equal(rank_set_parse(&copy.ranks, f.reservation->ranks, NULL), 0);
 		assert_int_equal(vec_push(&table.list, copy), 0);

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "common/engine_faults.h"
-#include "server/request/message.h"
+#include "rpc/message.h"
 
 #define RANKS    3 /* rank 0 is to stop, and shares its pool with rank 1 */
 #define LIMIT_S  300
@@ -123,7 +123,7 @@ flush(void **state, struct load load)
 	msg.stopped     = load.held && !load.degrade;
 	msg.was_held    = load.held && load.degrade;
 	msg.degrade     = load.degrade;
-	f->msg = stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
+	f->msg = stored.msg = rpc_message_copy(&msg.base);
 	assert_non_null(f->msg);
 	assert_int_equal(rank_set_add(&stored.ranks, 0), 0);
 	assert_int_equal(vec_push(&f->table.list, stored), 0);

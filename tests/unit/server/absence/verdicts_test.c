@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "server/request/message.h"
+#include "rpc/message.h"
 
 #define HOSTS 3
 
@@ -19,7 +19,7 @@ reserve(struct sys_reservations *table, uint32_t rank)
 
 	msg.name   = name;
 	msg.state  = AVAIL_STATE(CHECKING);
-	stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
+	stored.msg = rpc_message_copy(&msg.base);
 	assert_non_null(stored.msg);
 	assert_int_equal(rank_set_add(&stored.ranks, rank), 0);
 	assert_int_equal(vec_push(&table->list, stored), 0);
