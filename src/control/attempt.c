@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "control/control_private.h"
 #include "control/leader_watch.h"
 #include "control/message.h"
@@ -290,7 +291,7 @@ time_left_ms(const struct ctl_attempt *a)
 {
 	uint64_t end = a->begin_ms + a->opts.limit_ms, now = now_ms(a);
 
-	return end > now ? end - now : 1;
+	return deadline_limit_ms(end, now);
 }
 
 /* After a refusal, or without such a pool, the change goes with its label and gets its own answer. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/vec.h"
 #include "control/control_private.h"
 
@@ -107,7 +108,7 @@ arm(struct ctl_client *c, struct ctl_kept_list *l, uint64_t due_ms)
 	uint64_t now = loop_now_ms(ctl_client_loop(c));
 
 	l->due_ms = due_ms;
-	loop_timer_start(l->timer, due_ms > now ? due_ms - now : 0, 0);
+	loop_timer_start(l->timer, deadline_left_ms(due_ms, now), 0);
 }
 
 /* Closes those that are due, and comes back for the next. */

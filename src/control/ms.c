@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "control/attempt.h"
 #include "control/control_private.h"
 #include "control/message.h"
@@ -247,7 +248,7 @@ static int
 try_start(struct ctl_ms_call *call)
 {
 	uint64_t now   = loop_now_ms(ctl_client_loop(call->client));
-	uint64_t left  = call->deadline_ms > now ? call->deadline_ms - now : 1;
+	uint64_t left  = deadline_limit_ms(call->deadline_ms, now);
 	bool     plain = !call->own_hosts && !call->plan.pointed;
 
 	return ctl_attempt_start(

@@ -4,6 +4,7 @@
 #include <daos_control/pool.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/der.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
@@ -244,7 +245,7 @@ do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_p
 						.take     = take_status,
 						.arg      = &status,
 						.ret_pool = pool,
-						.total_ms = end_ms > now ? end_ms - now : 1},
+						.total_ms = deadline_limit_ms(end_ms, now)},
 			&e);
 	pool_ext_clear(&m.base);
 	ret->errored = r != 0 || status != 0;

@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/der.h"
 #include "common/error_cause.h"
 #include "common/ranks.h"
@@ -79,7 +80,7 @@ time_left_ms(const struct wait *w)
 {
 	uint64_t now = loop_now_ms(w->c->loop);
 
-	return w->end_ms > now ? w->end_ms - now : 0;
+	return deadline_left_ms(w->end_ms, now);
 }
 
 /* ---- the pools ---- */

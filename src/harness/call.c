@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/log.h"
 #include "harness/harness_private.h"
 
@@ -86,7 +87,7 @@ time_left(const struct har_call *c)
 
 	if (c->deadline_ms == 0)
 		return UINT64_MAX;
-	return c->deadline_ms > now ? c->deadline_ms - now : 0;
+	return deadline_left_ms(c->deadline_ms, now);
 }
 
 /* ---- calls to one instance ---- */

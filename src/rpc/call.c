@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/histogram.h"
 #include "rpc/deferred.h"
 #include "security/revocation.h"
@@ -293,7 +294,7 @@ rpc_call_time_left_ms(const struct rpc_call *c)
 
 	if (c->deadline_ms == UINT64_MAX)
 		return UINT64_MAX;
-	return c->deadline_ms > now ? c->deadline_ms - now : 0;
+	return deadline_left_ms(c->deadline_ms, now);
 }
 
 void

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client_private.h"
+#include "common/deadline.h"
 #include "common/message_marks.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -84,7 +85,7 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	if (accepts_gzip(c->ch))
 		nv[n++] = RPC_NV_LITERAL("grpc-accept-encoding", "gzip");
 	if (r->deadline_ms != UINT64_MAX) {
-		rpc_timeout_encode(r->deadline_ms > now ? r->deadline_ms - now : 1, timeout);
+		rpc_timeout_encode(deadline_limit_ms(r->deadline_ms, now), timeout);
 		nv[n++] = RPC_NV("grpc-timeout", timeout, strlen(timeout));
 		nv[n - 1].flags |= NGHTTP2_NV_FLAG_NO_INDEX; /* never the same again */
 	}

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "common/deadline.h"
 #include "security/tls.h"
 #include "wire_private.h"
 
@@ -412,7 +413,7 @@ rpc_wire_arm(struct rpc_wire *w, uint64_t due_ms)
 		return;
 	w->timer_due_ms = due_ms;
 	uv_update_time(w->loop->uv); /* the loop's own idea of now may be a long handshake old */
-	(void)uv_timer_start(&w->timer, timer_fired, due_ms > now ? due_ms - now : 0, 0);
+	(void)uv_timer_start(&w->timer, timer_fired, deadline_left_ms(due_ms, now), 0);
 }
 
 void

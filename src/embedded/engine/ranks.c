@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/der.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -124,7 +125,7 @@ send_to(struct eng_asked *a)
 	if (swim_lookup(q->e->swim, rank, &known) == 0 && known.state == SWIM_DEAD)
 		return -DER_UNREACH;
 	r = fab_call(q->e->fabric, uri, ENG_OP_SHARD, q->request, q->len,
-		     q->end_ms > now ? q->end_ms - now : 1, answered, a);
+		     deadline_limit_ms(q->end_ms, now), answered, a);
 	return r < 0 ? eng_status_of_call(r) : 0;
 }
 

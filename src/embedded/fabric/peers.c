@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/str.h"
 #include "fabric/node_private.h"
 
@@ -334,7 +335,7 @@ fab_peers_flush(struct fab_node *n, bool after_event)
 		}
 	}
 	if (next != UINT64_MAX)
-		loop_timer_start(n->retry, next > now ? next - now : 0, 0);
+		loop_timer_start(n->retry, deadline_left_ms(next, now), 0);
 }
 
 static void

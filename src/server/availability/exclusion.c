@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "common/crc.h"
+#include "common/deadline.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "common/sysprop.h"
@@ -208,7 +209,7 @@ schedule_poll(struct srv_availability *s)
 	const struct avail_failures *f   = &s->exclusion.failures;
 	uint64_t                     now = loop_now_ms(s->loop);
 
-	loop_timer_start(s->exclusion.timer, f->poll_due_ms > now ? f->poll_due_ms - now : 0, 0);
+	loop_timer_start(s->exclusion.timer, deadline_left_ms(f->poll_due_ms, now), 0);
 }
 
 static void

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "common/str.h"
@@ -269,7 +270,7 @@ run_step(struct system_op *op, enum ctl_rank_op step)
 	    .n_targets   = op->n,
 	    .force       = op->force,
 	    .check_mode  = op->check_mode,
-	    .deadline_ms = op->deadline_ms > now ? op->deadline_ms - now : 1,
+	    .deadline_ms = deadline_limit_ms(op->deadline_ms, now),
 	    .on_done     = step_done,
 	    .arg         = op,
 	};

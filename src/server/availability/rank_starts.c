@@ -2,6 +2,7 @@
  * Starts ranks. A host reports an engine that already runs as started, but that engine does not join
  * again. If its rank needs a join, the engine is killed and the start is repeated.
  */
+#include "common/deadline.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "control/fanout.h"
@@ -52,7 +53,7 @@ send_request(struct start *x, struct ctl_ranks_opts opts)
 {
 	uint64_t now_ms = loop_now_ms(x->s->loop);
 
-	opts.deadline_ms = x->deadline_ms > now_ms ? x->deadline_ms - now_ms : 1;
+	opts.deadline_ms = deadline_limit_ms(x->deadline_ms, now_ms);
 	opts.arg         = x;
 	return ctl_ranks_start(x->s->deps.client, &opts, NULL);
 }

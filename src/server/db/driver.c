@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "loop/job.h"
 #include "server/db/db_jobs.h"
 #include "server/db/db_notices.h"
@@ -374,7 +375,7 @@ send_event(struct srv_db *s, struct srv_life_event e)
 	if (s->life.wake_ms == UINT64_MAX)
 		loop_timer_stop(h->timer);
 	else
-		loop_timer_start(h->timer, s->life.wake_ms > now ? s->life.wake_ms - now : 0, 0);
+		loop_timer_start(h->timer, deadline_left_ms(s->life.wake_ms, now), 0);
 	release_waiters(s);
 }
 

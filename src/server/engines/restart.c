@@ -3,6 +3,7 @@
  * (server-lifecycle.md §7.7). Nothing else is restarted: a crash leaves its engine down for
  * somebody to look at.
  */
+#include "common/deadline.h"
 #include "common/log.h"
 #include "server/engines/engines_private.h"
 
@@ -82,7 +83,7 @@ srv_restart_resume(struct srv_restart *r)
 	uint64_t now_ms = loop_now_ms(r->s->loop);
 
 	if (!r->s->cfg->disable_engine_auto_restart)
-		loop_timer_start(r->timer, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+		loop_timer_start(r->timer, deadline_left_ms(due_ms, now_ms), 0);
 }
 
 void

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "server/eventlog/eventlog_private.h"
 #include "server/request/call.h"
 #include "system/membership.h"
@@ -432,7 +433,7 @@ srv_event_leader_step(struct srv_eventlog *s)
 	if (l->step_again)
 		next = now;
 	if (next != UINT64_MAX)
-		loop_timer_start(l->timer, next > now ? next - now : 0, 0);
+		loop_timer_start(l->timer, deadline_left_ms(next, now), 0);
 }
 
 /* ---- EventsReport ---- */

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/unknown_space.h"
 #include "control/message.h"
 #include "harness/embedded.h"
@@ -245,7 +246,7 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 static void
 arm_timer(struct srv_pool_read *r)
 {
-	uint64_t now = now_ms(r), left_ms = r->deadline_ms > now ? r->deadline_ms - now : 0;
+	uint64_t now = now_ms(r), left_ms = deadline_left_ms(r->deadline_ms, now);
 
 	loop_timer_start(r->timer, MIN(left_ms, TICK_MS), 0);
 }
