@@ -11,6 +11,9 @@ quick_linker = cc.get_supported_link_arguments('-fuse-ld=gold')
 server_wraps = ['loop_now_ms', 'loop_post', 'loop_timer_active', 'loop_timer_free', 'loop_timer_new',
   'loop_timer_start', 'loop_timer_stop', 'rpc_call_fail', 'rpc_call_path', 'rpc_call_reply',
   'srv_call_time_ms', 'srv_db_get', 'srv_db_if_leading', 'sys_db_member', 'sys_db_members']
+# Those that server/operation/sweep.h replaces.
+sweep_wraps = server_wraps + ['log_get_level', 'log_write', 'rpc_call_on_cancel', 'srv_call_fail_db', 'srv_call_is_abandoned',
+  'srv_db_is_elected', 'srv_db_is_leading', 'srv_db_status', 'srv_op_for_call', 'srv_op_new', 'sys_db_info']
 foreach r : rooms
   room = r[0]
   unit_tests = [] # names without _test.c

@@ -12,6 +12,7 @@ struct srv_db;
 struct srv_engines;
 struct srv_events;
 struct srv_host;
+struct srv_runner;
 struct stor_host;
 
 typedef void (*srv_fatal_cb)(int err, const struct fault *f, void *arg);
@@ -25,6 +26,7 @@ struct srv_ctl_deps {
 	struct srv_engines    *engines;
 	struct har_harness    *harness;
 	struct srv_db         *database;
+	struct srv_runner     *runner;
 	bool                   auto_format;
 	srv_fatal_cb           on_fatal; /* --auto-format failed: the server must exit */
 	void (*on_format)(void *arg);    /* a format is about to change storage */

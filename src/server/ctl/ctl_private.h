@@ -5,6 +5,7 @@
 #include "server/ctl/ctl.h"
 #include "server/ctl/link_watch.h"
 #include "server/host/host.h"
+#include "server/operation/operation.h"
 #include "server/request/call.h"
 #include "storage/storage.h"
 
@@ -26,6 +27,7 @@ struct srv_ctl {
 	struct srv_engines      *engines;
 	struct har_harness      *harness;
 	struct srv_db           *database;
+	struct srv_runner       *runner;
 	bool                     auto_format;
 	srv_fatal_cb             on_fatal;
 	loop_fn                  on_format;

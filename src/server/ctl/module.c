@@ -49,6 +49,7 @@ srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret)
 	s->engines     = deps->engines;
 	s->harness     = deps->harness;
 	s->database    = deps->database;
+	s->runner      = deps->runner;
 	s->auto_format = deps->auto_format;
 	s->on_fatal    = deps->on_fatal;
 	s->on_format   = deps->on_format;

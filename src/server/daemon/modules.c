@@ -125,6 +125,7 @@ new_pools(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .engines   = m->engines,
 	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
+	    .runner    = &m->runner,
 	    .group     = m->group,
 	    .poolquery = m->poolquery,
 	};
@@ -143,6 +144,7 @@ new_ctl(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .engines     = m->engines,
 	    .harness     = srv_engines_harness(m->engines),
 	    .database    = m->database,
+	    .runner      = &m->runner,
 	    .auto_format = o->server->auto_format,
 	    .on_fatal    = o->on_fatal,
 	    .on_format   = o->on_format,
@@ -165,6 +167,7 @@ new_mgmt(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .engines   = m->engines,
 	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
+	    .runner    = &m->runner,
 	    .group     = m->group,
 	    .pools     = m->pools,
 	    .discovery = m->discovery,
@@ -288,6 +291,7 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 		r = new_engines(m, o, f);
 	if (r == 0)
 		r = new_database(m, o);
+	m->runner = (struct srv_runner){.host = o->host, .database = m->database};
 	if (r == 0)
 		r = new_discovery(m, o);
 	if (r == 0)

@@ -17,6 +17,7 @@
 #include "server/host/host.h"
 #include "server/availability/availability.h"
 #include "server/mgmt/mgmt.h"
+#include "server/operation/operation.h"
 #include "server/poolhistory/poolhistory.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pools.h"
@@ -42,6 +43,7 @@ struct srv_modules {
 	struct srv_events     *events;
 	struct srv_engines    *engines;
 	struct srv_db         *database;
+	struct srv_runner      runner;
 	struct srv_discovery  *discovery;
 	struct srv_eventlog   *eventlog;
 	struct srv_revocation *revocation;

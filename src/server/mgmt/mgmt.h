@@ -23,6 +23,7 @@ struct srv_host;
 struct srv_mgmt;
 struct srv_names;
 struct srv_pools;
+struct srv_runner;
 struct stor_host;
 
 /* All borrowed. */
@@ -37,6 +38,7 @@ struct srv_mgmt_deps {
 	struct har_harness    *harness;
 	struct srv_discovery  *discovery;
 	struct srv_db         *database;
+	struct srv_runner     *runner;
 	struct srv_group      *group;
 	struct srv_pools      *pools;
 	struct srv_ctl        *ctl;

@@ -8,6 +8,7 @@
 #include "server/events/events.h"
 #include "server/host/host.h"
 #include "server/mgmt/mgmt.h"
+#include "server/operation/operation.h"
 #include "server/request/call.h"
 #include "server/request/message.h"
 
@@ -37,6 +38,7 @@ struct srv_mgmt {
 	struct har_harness      *harness;
 	struct srv_discovery    *discovery;
 	struct srv_db           *database;
+	struct srv_runner       *runner;
 	struct srv_group        *group;
 	struct srv_pools        *pools;
 	struct srv_ctl          *ctl;

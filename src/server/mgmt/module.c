@@ -57,6 +57,7 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 	s->engines   = deps->engines;
 	s->harness   = deps->harness;
 	s->database  = deps->database;
+	s->runner    = deps->runner;
 	s->group     = deps->group;
 	s->pools     = deps->pools;
 	s->ctl       = deps->ctl;

@@ -20,6 +20,7 @@ room_sources = files(
   'pool_reintegrate.c',
   'pool_risks.c',
   'pool_size.c',
+  'pool_steps.c',
   'pool_walk.c',
   'upcall_pools.c',
   'upcall_props.c',

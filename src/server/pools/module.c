@@ -81,6 +81,7 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	s->names    = deps->names;
 	s->harness  = deps->harness;
 	s->database = deps->database;
+	s->runner   = deps->runner;
 	s->group    = deps->group;
 
 	s->poolquery = deps->poolquery;

@@ -5,6 +5,7 @@
  *
  * A pool without a record has only its storage freed. If that is interrupted, it stays unlisted.
  */
+#include <assert.h>
 #include <string.h>
 
 #include "common/advice.h"
@@ -14,278 +15,142 @@
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 
+/* What the database says of the pool. It decides which steps apply. */
+enum record {
+	RECORD_NONE,
+	RECORD_LIVE, /* the pool may have clients */
+	RECORD_HELD,
+	RECORD_MARKED, /* as Destroying */
+};
+
 struct destroy {
+	struct srv_op           op;
 	struct srv_pools       *s;
 	struct srv_destroy_opts o;
 	char                   *sys;
-	uint64_t                deadline_ms; /* loop time */
-	struct rpc_status       evicted;     /* how the eviction failed, if it did */
-	char                   *absent;      /* ranks that cannot be told */
-	struct srv_pool_name    name;        /* outlives the record */
-	bool                    has_no_record;
+	struct srv_pool_name    name; /* outlives the record */
+	enum record             record;
+	bool                    has_files;   /* without a record: a host has reported some */
+	struct rpc_status       evict_error; /* to report after the mark */
+	char                   *absent_ranks;
 };
 
-static void
-finish(struct destroy *d, const struct rpc_status *failed)
-{
-	if (!d->o.locked)
-		srv_pool_unlock(d->s, &d->o.pool);
-	d->o.cb(failed, d->o.arg);
-	rpc_status_fini(&d->evicted);
-	free(d->absent);
-	free(d->sys);
-	free(d);
-}
-
-static void
-finish_error(struct destroy *d, int err, const struct fault *f)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-	struct fault      copy   = FAULT_INIT;
-
-	if (f != NULL)
-		copy = *f;
-	srv_error_status(err, &copy, &failed);
-	finish(d, &failed);
-	rpc_status_fini(&failed);
-}
-
-static void
-finish_db_error(struct destroy *d, int err, const struct fault *f)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	srv_db_status(d->s->database, err, f, &failed);
-	finish(d, &failed);
-	rpc_status_fini(&failed);
-}
-
-static uint64_t
-time_left(const struct destroy *d)
-{
-	uint64_t now = loop_now_ms(d->s->loop);
-
-	return d->deadline_ms > now ? d->deadline_ms - now : 1;
-}
-
-/* ---- the storage ---- */
-
-static void
-removed(int err, const struct fault *f, void *arg)
-{
-	struct destroy *d = arg;
-
-	if (err < 0) {
-		finish_db_error(d, err, f);
-		return;
-	}
-	log_info("pool %s destroyed", d->name.s);
-	finish(d, NULL);
-}
-
-static void
-located_again(const struct srv_pool_location *found, void *arg)
-{
-	removed(0, NULL, arg);
-}
-
-static void
-absent_noted(int err, const struct fault *f, void *arg)
-{
-	struct destroy *d = arg;
-
-	/* No change of the database tells health that its lists of the hosts' pools are outdated. */
-	if (err == 0 && d->has_no_record) {
-		if (d->s->locate(&d->o.pool, located_again, d, d->s->locate_arg) < 0)
-			removed(0, NULL, d);
-		return;
-	}
-	if (err == 0)
-		err = srv_db_get(d->s->database) == NULL
-			  ? -ECANCELED
-			  : sys_db_pool_remove(srv_db_get(d->s->database), &d->o.pool, removed, d);
-	if (err < 0)
-		finish_db_error(d, err, f);
-}
-
-/* The record goes last: while it is there somebody tries again. */
-static void
-remove_record(struct destroy *d)
-{
-	int r = srv_db_get(d->s->database) == NULL ? -ECANCELED
-				 : srv_pool_note_left(d->s, &d->o.pool, d->absent, absent_noted, d);
-
-	if (r <= 0)
-		absent_noted(r, NULL, d);
-}
-
-static void
-storage_freed(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
-{
-	struct destroy   *d      = arg;
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	if (err < 0) {
-		finish_error(d, err, f);
-	} else if (srv_pool_status(resp) != 0) {
-		rpc_status_from_daos(&failed, srv_pool_status(resp));
-		finish(d, &failed);
-		rpc_status_fini(&failed);
-	} else {
-		remove_record(d);
-	}
-}
-
-/*
- * Asks all ranks of the group, not the pool's service: that may be gone already, and ranks that were
- * excluded from the pool and are back hold parts of it too.
- */
-static void
-free_storage(struct destroy *d)
-{
-	struct sys_members         ms    = sys_db_members(srv_db_get(d->s->database));
-	struct sys_group_member   *group = calloc(ms.n + 1, sizeof(*group));
-	_cleanup_(freep) uint32_t *ranks = calloc(ms.n + 1, sizeof(*ranks));
-	Mgmt__PoolDestroyReq       req   = MGMT__POOL_DESTROY_REQ__INIT;
-	struct fault               f     = FAULT_INIT;
-	int                        r     = -ENOMEM;
-
-	if (group != NULL && ranks != NULL) {
-		size_t n = srv_pool_reachable(d->s, group);
-
-		for (size_t i = 0; i < n; i++)
-			ranks[i] = group[i].rank;
-		req.sys         = d->sys;
-		req.id          = d->o.pool.s;
-		req.force       = d->o.force;
-		req.recursive   = d->o.recursive;
-		req.svc_ranks   = ranks;
-		req.n_svc_ranks = n;
-		free(d->absent);
-		r = srv_pool_absent(d->s, ranks, n, &d->absent);
-		if (r == 0 && n == 0)
-			r = fault_plain(&f, -ENOENT, "%s", SRV_TEXT_EMPTY_GROUP);
-		if (r == 0)
-			r = srv_engine_call(d->s, DRPC_MGMT_POOL_DESTROY, &req.base,
-					    &mgmt__pool_destroy_resp__descriptor, time_left(d),
-					    storage_freed, d, NULL);
-	}
-	free(group);
-	if (r < 0)
-		finish_error(d, r, &f);
-}
-
-/* ---- the record ---- */
-
-static void
-marked(int err, const struct fault *f, void *arg)
-{
-	struct destroy *d = arg;
-
-	if (err < 0 || srv_db_get(d->s->database) == NULL)
-		finish_db_error(d, err < 0 ? err : -ECANCELED, f);
-	else if (d->evicted.code != RPC_OK && !d->o.force)
-		finish(d, &d->evicted);
-	else
-		free_storage(d);
-}
-
-static void
-mark(struct destroy *d)
-{
-	struct sys_pool_change c = {.set_state = true, .state = SYS_POOL_DESTROYING};
-	int                    r = srv_db_get(d->s->database) == NULL
-				       ? -ECANCELED
-				       : sys_db_pool_update(srv_db_get(d->s->database), &d->o.pool, &c, marked, d);
-
-	if (r < 0)
-		finish_db_error(d, r, NULL);
-}
-
-/* ---- who uses it ---- */
-
-/* Whether the pool stays as it is when its connections could not be ended. */
 static bool
-is_refusal(const struct rpc_status *st)
+is_listed(const void *arg)
 {
-	return st->detail != RPC_DETAIL_DAOS_STATUS || st->daos_status == -DER_BUSY ||
-	       st->daos_status == -DER_NO_SERVICE;
+	const struct destroy *d = arg;
+
+	return d->record != RECORD_NONE;
 }
 
-static void
-evicted(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+static bool
+is_unlisted(const void *arg)
 {
-	struct destroy *d = arg;
+	return !is_listed(arg);
+}
 
-	if (failed != NULL) {
-		char text[1200];
+static bool
+is_live(const void *arg)
+{
+	const struct destroy *d = arg;
 
-		log_notice("pool %s: connections were not ended: %s", d->name.s,
-			   rpc_status_format(failed, text, sizeof(text)));
-		if (!d->o.force && is_refusal(failed)) {
-			finish(d, failed);
-			return;
-		}
-		(void)rpc_status_copy(&d->evicted, failed); /* without memory the pool goes */
-	}
-	mark(d);
+	return d->record == RECORD_LIVE;
+}
+
+static int
+refuse_unknown_pool(struct destroy *d)
+{
+	/* A client that repeats its request takes this error for success. */
+	assert(d->op.db != NULL);
+
+	rpc_status_pool_not_found(&d->op.status, d->o.pool.s, NULL, NULL);
+	return -ENOENT;
 }
 
 /* All ranks of the pool's service, also those that are down now. */
 static void
 name_service(const struct destroy *d, uint32_t **ranks, size_t *n)
 {
-	const struct sys_pool *p = sys_db_pool(srv_db_get(d->s->database), &d->o.pool);
+	const struct sys_pool *p = sys_db_pool(d->op.db, &d->o.pool);
 
 	*ranks = p != NULL ? p->replicas : NULL;
 	*n     = p != NULL ? p->n_replicas : 0;
 }
 
-static void
-evict(struct destroy *d)
-{
-	Mgmt__PoolEvictReq   req    = MGMT__POOL_EVICT_REQ__INIT;
-	struct rpc_status    failed = RPC_STATUS_INIT;
-	struct srv_pool_opts o      = {.method  = "PoolEvict",
-				       .req     = &req.base,
-				       .locked  = true,
-				       .time_ms = time_left(d),
-				       .cb      = evicted,
-				       .arg     = d};
+/* ---- the steps ---- */
 
-	req.sys           = d->sys;
-	req.id            = d->o.pool.s;
-	req.destroy       = true;
-	req.force_destroy = d->o.force;
-	name_service(d, &req.svc_ranks, &req.n_svc_ranks);
-	if (srv_pool_call(d->s, &o, &failed) < 0) { /* nobody was asked */
-		if (d->o.force)
-			mark(d);
-		else
-			finish(d, &failed);
-	}
-	rpc_status_fini(&failed);
+static int
+destroy_read_record(void *arg)
+{
+	struct destroy        *d = arg;
+	const struct sys_pool *p = sys_db_pool(d->op.db, &d->o.pool);
+
+	if (p == NULL && !d->o.unlisted)
+		return refuse_unknown_pool(d);
+	if (p != NULL && sys_pool_is_held(p) && !d->o.recursive)
+		return srv_pool_refuse_held(p, &d->op.fault);
+
+	if (p == NULL)
+		d->record = RECORD_NONE;
+	else if (sys_pool_is_held(p))
+		d->record = RECORD_HELD;
+	else if (p->state == SYS_POOL_DESTROYING)
+		d->record = RECORD_MARKED;
+	else
+		d->record = RECORD_LIVE;
+	return SRV_STEP_NEXT;
 }
 
-static void
-finish_without_service(struct destroy *d)
+static int
+destroy_locate(void *arg)
 {
-	struct rpc_status failed = RPC_STATUS_INIT;
+	struct destroy *d = arg;
 
-	rpc_status_from_daos_reason(
-	    &failed, -DER_NOTREPLICA,
-	    "no rank that answered has the pool's service; " MARK_FIX
-	    "if " CMD_NAME("dmg system health") " reports POOL_MISSING, add --force --recursive");
-	finish(d, &failed);
-	rpc_status_fini(&failed);
+	return srv_pool_step_locate(d->s, &d->op, &d->o.pool);
+}
+
+static int
+destroy_locate_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct destroy                 *d     = arg;
+	const struct srv_pool_location *found = outcome->value;
+
+	d->has_files = !rank_set_empty(&found->ranks);
+	return SRV_STEP_NEXT;
+}
+
+/* Engines also confirm the destruction of a pool that they never had, which would hide a typing error. */
+static int
+destroy_check_files(void *arg)
+{
+	struct destroy *d = arg;
+
+	if (!d->has_files)
+		return refuse_unknown_pool(d);
+	return SRV_STEP_NEXT;
+}
+
+static int
+destroy_list_containers(void *arg)
+{
+	struct destroy   *d   = arg;
+	Mgmt__ListContReq req = MGMT__LIST_CONT_REQ__INIT;
+
+	if (d->o.recursive)
+		return SRV_STEP_NEXT;
+	req.sys = d->sys;
+	req.id  = d->o.pool.s;
+	name_service(d, &req.svc_ranks, &req.n_svc_ranks);
+	return srv_pool_step_call(d->s, &d->op, "ListContainers", &req.base,
+				  srv_op_time_left_ms(&d->op));
 }
 
 static int
 refuse_containers(const struct sys_db *db, const struct uuid *pool, struct fault *f)
 {
 	const struct sys_pool *p = db != NULL ? sys_db_pool(db, pool) : NULL;
-	int r = fault_set(f, FAULT_SERVER_POOL_HAS_CONTAINERS,
-			  "cannot destroy a pool with existing containers");
+	int                    r = fault_set(f, FAULT_SERVER_POOL_HAS_CONTAINERS,
+					     "cannot destroy a pool with existing containers");
 
 	fault_advise(f, ADVICE(INSPECT), "destroy the containers first");
 	fault_advise(f, ADVICE(DESTROY_POOL, .pool = pool->s),
@@ -295,128 +160,258 @@ refuse_containers(const struct sys_db *db, const struct uuid *pool, struct fault
 	return r;
 }
 
-static void
-containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+static int
+destroy_list_containers_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct destroy *d = arg;
-	struct fault    f = FAULT_INIT;
+	struct destroy           *d      = arg;
+	const struct rpc_status  *failed = outcome->failed;
+	const Mgmt__ListContResp *resp   = outcome->value;
 
 	if (failed != NULL && failed->detail == RPC_DETAIL_DAOS_STATUS &&
 	    failed->daos_status == -DER_NOTREPLICA)
-		finish_without_service(d);
-	else if (failed != NULL)
-		finish(d, failed);
-	else if (((Mgmt__ListContResp *)resp)->n_containers > 0)
-		finish_error(d, refuse_containers(srv_db_get(d->s->database), &d->o.pool, &f), &f);
-	else if (srv_db_get(d->s->database) == NULL)
-		finish_db_error(d, -ECANCELED, NULL);
-	else
-		evict(d);
+		return srv_op_fail_daos(
+		    &d->op, -DER_NOTREPLICA,
+		    "no rank that answered has the pool's service; " MARK_FIX "if " CMD_NAME(
+			"dmg system health") " reports POOL_MISSING, add --force --recursive");
+	if (failed != NULL)
+		return srv_op_fail(&d->op, failed);
+	if (resp->n_containers > 0)
+		return refuse_containers(d->op.db, &d->o.pool, &d->op.fault);
+	return SRV_STEP_NEXT;
 }
 
 static int
-ask_for_containers(struct destroy *d, struct rpc_status *ret)
+destroy_evict(void *arg)
 {
-	Mgmt__ListContReq    req = MGMT__LIST_CONT_REQ__INIT;
-	struct srv_pool_opts o   = {.method  = "ListContainers",
-				    .req     = &req.base,
-				    .locked  = true,
-				    .time_ms = time_left(d),
-				    .cb      = containers_known,
-				    .arg     = d};
+	struct destroy    *d   = arg;
+	Mgmt__PoolEvictReq req = MGMT__POOL_EVICT_REQ__INIT;
+	int                r;
 
-	req.sys = d->sys;
-	req.id  = d->o.pool.s;
+	req.sys           = d->sys;
+	req.id            = d->o.pool.s;
+	req.destroy       = true;
+	req.force_destroy = d->o.force;
 	name_service(d, &req.svc_ranks, &req.n_svc_ranks);
-	return srv_pool_call(d->s, &o, ret);
+	r = srv_pool_step_call(d->s, &d->op, "PoolEvict", &req.base, srv_op_time_left_ms(&d->op));
+	if (r < 0 && d->o.force) {
+		rpc_status_fini(&d->op.status);
+		return SRV_STEP_NEXT;
+	}
+	return r;
 }
 
-/* ---- the beginning ---- */
-
-static void
-finish_not_found(struct destroy *d)
+/* Whether the pool stays as it is when its connections could not be ended. */
+static bool
+is_refusal(const struct rpc_status *st)
 {
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	rpc_status_pool_not_found(&failed, d->o.pool.s, NULL, NULL);
-	finish(d, &failed);
-	rpc_status_fini(&failed);
+	return st->detail != RPC_DETAIL_DAOS_STATUS || st->daos_status == -DER_BUSY ||
+	       st->daos_status == -DER_NO_SERVICE;
 }
 
-/* Engines also confirm the destruction of a pool that they never had, which would hide a typing error. */
-static void
-located(const struct srv_pool_location *found, void *arg)
+static int
+destroy_evict_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct destroy *d = arg;
+	char            text[1200];
+
+	if (outcome->failed == NULL)
+		return SRV_STEP_NEXT;
+	log_notice("pool %s: connections were not ended: %s", d->name.s,
+		   rpc_status_format(outcome->failed, text, sizeof(text)));
+	if (d->o.force)
+		return SRV_STEP_NEXT;
+	if (is_refusal(outcome->failed))
+		return srv_op_fail(&d->op, outcome->failed);
+	/* The pool may refuse connections by now, so its record must not stay Ready. */
+	return rpc_status_copy(&d->evict_error, outcome->failed);
+}
+
+static int
+destroy_mark(void *arg)
+{
+	struct destroy        *d      = arg;
+	struct sys_pool_change change = {.set_state = true, .state = SYS_POOL_DESTROYING};
+	int                    r;
+
+	if (d->record == RECORD_MARKED)
+		return SRV_STEP_NEXT;
+	r = sys_db_pool_update(d->op.db, &d->o.pool, &change, srv_op_on_commit, d);
+	return srv_op_wait_for_commit(&d->op, r);
+}
+
+static int
+destroy_mark_done(void *arg, const struct srv_outcome *outcome)
 {
 	struct destroy *d = arg;
 
-	if (srv_db_if_leading(d->s->database) == NULL || d->s->host->stopping)
-		finish_db_error(d, -ECANCELED, NULL);
-	else if (rank_set_empty(&found->ranks))
-		finish_not_found(d);
-	else
-		free_storage(d);
+	if (outcome->failed != NULL)
+		return srv_op_fail(&d->op, outcome->failed);
+	d->record = RECORD_MARKED;
+	if (d->evict_error.code != RPC_OK)
+		return srv_op_fail(&d->op, &d->evict_error);
+	return SRV_STEP_NEXT;
 }
 
-static void
-begin_without_record(struct destroy *d)
+/*
+ * Asks all ranks of the group, not the pool's service: that may be gone already, and ranks that were
+ * excluded from the pool and are back hold parts of it too.
+ */
+static int
+destroy_free_storage(void *arg)
 {
-	int r;
+	struct destroy                           *d     = arg;
+	size_t                                    n     = sys_db_members(d->op.db).n;
+	_cleanup_(freep) struct sys_group_member *group = calloc(n + 1, sizeof(*group));
+	_cleanup_(freep) uint32_t                *ranks = calloc(n + 1, sizeof(*ranks));
+	Mgmt__PoolDestroyReq                      req   = MGMT__POOL_DESTROY_REQ__INIT;
+	int                                       r;
 
-	d->has_no_record = true;
-	r                = d->s->locate(&d->o.pool, located, d, d->s->locate_arg);
+	/* A pool that has lost storage must never return to service. */
+	assert(d->record == RECORD_MARKED || d->record == RECORD_NONE);
+
+	if (group == NULL || ranks == NULL)
+		return -ENOMEM;
+	n = srv_pool_reachable(d->s, group);
+	if (n == 0)
+		return fault_plain(&d->op.fault, -ENOENT, "%s", SRV_TEXT_EMPTY_GROUP);
+	for (size_t i = 0; i < n; i++)
+		ranks[i] = group[i].rank;
+	r = srv_pool_absent(d->s, ranks, n, &d->absent_ranks);
 	if (r < 0)
-		finish_db_error(d, r, NULL);
+		return r;
+
+	req.sys         = d->sys;
+	req.id          = d->o.pool.s;
+	req.force       = d->o.force;
+	req.recursive   = d->o.recursive;
+	req.svc_ranks   = ranks;
+	req.n_svc_ranks = n;
+
+	r = srv_engine_call(d->s, DRPC_MGMT_POOL_DESTROY, &req.base,
+			    &mgmt__pool_destroy_resp__descriptor, srv_op_time_left_ms(&d->op),
+			    srv_op_on_engine, d, NULL);
+	return srv_op_wait(r);
+}
+
+static int
+destroy_note_absent(void *arg)
+{
+	struct destroy *d = arg;
+
+	return srv_pool_step_note_left(d->s, &d->op, &d->o.pool, d->absent_ranks);
+}
+
+/* The record goes last: while it is there, somebody tries again. */
+static int
+destroy_remove_record(void *arg)
+{
+	struct destroy *d = arg;
+	int             r;
+
+	assert(d->record == RECORD_MARKED);
+	r = sys_db_pool_remove(d->op.db, &d->o.pool, srv_op_on_commit, d);
+	return srv_op_wait_for_commit(&d->op, r);
+}
+
+/* No change of the database tells health that its lists of the hosts' pools are outdated. */
+static int
+destroy_refresh_health(void *arg)
+{
+	struct destroy *d = arg;
+	int             r = srv_pool_step_locate(d->s, &d->op, &d->o.pool);
+
+	if (r < 0) { /* the pool is gone all the same */
+		rpc_status_fini(&d->op.status);
+		return SRV_STEP_NEXT;
+	}
+	return r;
+}
+
+/* No step needs the caller or time: a forced destroy of a silent pool must still reach the mark. */
+static const struct srv_step destroy_steps[] = {
+    {"read the record", SRV_NEEDS_LEADER, .start = destroy_read_record},
+    {"locate the files", SRV_NEEDS_LEADER, .start = destroy_locate, .done = destroy_locate_done,
+     .only_if = is_unlisted},
+    {"check the files", SRV_NEEDS_LEADER, .start = destroy_check_files, .only_if = is_unlisted},
+    {"list the containers", SRV_NEEDS_LEADER, .start = destroy_list_containers,
+     .done = destroy_list_containers_done, .only_if = is_live},
+    {"evict the handles", SRV_NEEDS_LEADER, .start = destroy_evict, .done = destroy_evict_done,
+     .only_if = is_live},
+    {"mark the record", SRV_NEEDS_DATABASE, .start = destroy_mark, .done = destroy_mark_done,
+     .only_if = is_listed},
+    {"free the storage", SRV_NEEDS_LEADER, .start = destroy_free_storage,
+     .done = srv_pool_step_check_status},
+    {"record the absent ranks", SRV_NEEDS_DATABASE, .start = destroy_note_absent},
+    {"remove the record", SRV_NEEDS_DATABASE, .start = destroy_remove_record, .only_if = is_listed},
+    {"refresh health", SRV_NEEDS_NOTHING, .start = destroy_refresh_health, .only_if = is_unlisted},
+};
+
+static void
+destroy_finish(void *arg, struct rpc_status *failed)
+{
+	struct destroy *d = arg;
+
+	if (failed == NULL)
+		log_info("pool %s destroyed", d->name.s);
+	if (!d->o.locked)
+		srv_pool_unlock(d->s, &d->o.pool);
+	d->o.cb(failed, d->o.arg);
 }
 
 static void
-begin_posted(void *arg)
+destroy_fini(void *arg)
 {
-	struct destroy        *d      = arg;
-	const struct sys_pool *p      = srv_db_get(d->s->database) == NULL
-					    ? NULL
-					    : sys_db_pool(srv_db_get(d->s->database), &d->o.pool);
-	struct rpc_status      failed = RPC_STATUS_INIT;
-	struct fault           f      = FAULT_INIT;
+	struct destroy *d = arg;
 
-	if (p == NULL && d->o.unlisted) {
-		begin_without_record(d);
-	} else if (p == NULL) {
-		finish_not_found(d);
-	} else if (sys_pool_is_held(p) && !d->o.recursive) {
-		finish_error(d, srv_pool_refuse_held(p, &f), &f);
-	} else if (sys_pool_is_held(p)) {
-		mark(d);
-	} else if (p->state == SYS_POOL_DESTROYING) {
-		free_storage(d);
-	} else if (d->o.recursive) {
-		evict(d);
-	} else if (ask_for_containers(d, &failed) < 0) {
-		finish(d, &failed);
+	rpc_status_fini(&d->evict_error);
+	free(d->absent_ranks);
+	free(d->sys);
+}
+
+static const struct srv_op_type destroy_type = {
+    .name    = "pool destroy",
+    .size    = sizeof(struct destroy),
+    .steps   = destroy_steps,
+    .n_steps = ARRAY_SIZE(destroy_steps),
+    .finish  = destroy_finish,
+    .fini    = destroy_fini,
+};
+
+static int
+destroy_post(struct srv_pools *s, const struct srv_destroy_opts *o)
+{
+	struct destroy *d = srv_op_new(s->runner, &destroy_type, o->time_ms);
+
+	if (d == NULL)
+		return -ENOMEM;
+	d->op.caller = o->caller;
+	d->s         = s;
+	d->o         = *o;
+	d->name      = srv_pool_name(srv_db_get(s->database), &o->pool);
+	d->sys       = strdup(o->sys != NULL ? o->sys : s->cfg->name);
+	if (d->sys == NULL) {
+		srv_op_discard(&d->op);
+		return -ENOMEM;
 	}
-	rpc_status_fini(&failed);
+	return srv_op_post(&d->op);
 }
 
 int
 srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o, struct rpc_status *ret)
 {
-	struct destroy *d   = calloc(1, sizeof(*d));
-	char           *sys = strdup(o->sys != NULL ? o->sys : s->cfg->name);
-	struct fault    f   = FAULT_INIT;
-	int             r   = d == NULL || sys == NULL ? -ENOMEM : 0;
+	struct fault f = FAULT_INIT;
+	int          r = 0;
 
-	if (r == 0 && !o->locked)
+	if (!o->locked)
 		r = srv_pool_lock(s, &o->pool, &f);
-	if (r == 0) {
-		*d = (struct destroy){
-		    .s = s, .o = *o, .sys = sys, .deadline_ms = loop_now_ms(s->loop) + o->time_ms};
-		d->name = srv_pool_name(srv_db_get(s->database), &o->pool);
-		r = loop_post(s->loop, begin_posted, d);
-		if (r < 0 && !o->locked)
-			srv_pool_unlock(s, &o->pool);
-	}
 	if (r < 0) {
-		free(sys);
-		free(d);
+		srv_error_status(r, &f, ret);
+		return r;
+	}
+	r = destroy_post(s, o);
+	if (r < 0) {
+		if (!o->locked)
+			srv_pool_unlock(s, &o->pool);
 		srv_error_status(r, &f, ret);
 	}
 	return r;
@@ -463,6 +458,7 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 					      .recursive = req->recursive,
 					      .unlisted  = req->force && req->recursive,
 					      .time_ms   = srv_call_time_ms(call),
+					      .caller    = call,
 					      .cb        = reply,
 					      .arg       = call};
 

@@ -1,7 +1,7 @@
 /*
  * Requests about pools (ms-pools.md): what the files pool_*.c and mgmt_pool*.c offer each other.
  *
- * Each request is a struct with one place where it ends. How it failed is a struct rpc_status,
+ * A request with several steps is an operation (operation.h). How it failed is a struct rpc_status,
  * because the caller may have to be told a fault, a DAOS status or "no such pool".
  */
 #pragma once
@@ -12,6 +12,7 @@
 #include "server/db/db.h"
 #include "server/group/group.h"
 #include "server/host/host.h"
+#include "server/operation/operation.h"
 #include "server/pools/pool_guard.h"
 #include "server/pools/pools.h"
 #include "server/request/call.h"
@@ -49,6 +50,7 @@ struct srv_pools {
 	struct srv_names        *names;
 	struct har_harness      *harness;
 	struct srv_db           *database;
+	struct srv_runner       *runner;
 	struct srv_group        *group;
 	struct srv_poolquery    *poolquery;
 
@@ -167,6 +169,21 @@ void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *
 	"a rank with a faulty drive takes no new pool, so leave it out with --ranks; " MARK_FIX    \
 	"find that rank: " CMD("dmg system health")
 
+/* ---- pool_steps.c: an int is the result of a step ---- */
+
+/* A srv_pool_cb that resumes the operation. */
+void srv_pool_step_on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg);
+/* Waits for srv_pool_call(). If that cannot start, op->status says why. */
+int srv_pool_step_call(struct srv_pools *s, struct srv_op *op, const char *method,
+		       const ProtobufCMessage *req, uint64_t time_ms);
+/* A `done` for srv_engine_call(): an answer with a status other than 0 fails too. */
+int srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome);
+/* Waits for a struct srv_pool_location. If the hosts cannot be asked, op->status says why. */
+int srv_pool_step_locate(struct srv_pools *s, struct srv_op *op, const struct uuid *pool);
+/* Waits for srv_pool_note_left(), if that writes anything. */
+int srv_pool_step_note_left(struct srv_pools *s, struct srv_op *op, const struct uuid *pool,
+			    const char *ranks);
+
 /* ---- pool_reintegrate.c ---- */
 
 /*
@@ -200,6 +217,8 @@ struct srv_destroy_opts {
 	bool        unlisted; /* also if it has no record, provided that a host has its files */
 	bool        locked;   /* the pool's lock is the caller's already */
 	uint64_t    time_ms;
+	/* The call that cb answers, or NULL. */
+	const struct rpc_call *caller;
 	/* failed is NULL when the pool is gone. */
 	void (*cb)(const struct rpc_status *failed, void *arg);
 	void *arg;

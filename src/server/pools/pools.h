@@ -33,6 +33,7 @@ struct srv_pools_deps {
 	struct srv_engines    *engines;
 	struct har_harness    *harness;
 	struct srv_db         *database;
+	struct srv_runner     *runner;
 	struct srv_group      *group;
 	struct srv_poolquery  *poolquery;
 };
@@ -116,6 +117,7 @@ int srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__Po
  */
 typedef void (*srv_engine_cb)(int err, const struct fault *f, ProtobufCMessage *resp, void *arg);
 struct srv_engine_request;
+struct srv_runner;
 /*
  * Calls an engine of this host for a pool. A leader without an engine that could be asked gives its
  * leadership to another replica. If this fails cb never runs. *ret (may be NULL) is valid until cb has run.

@@ -38,16 +38,17 @@ struct loop_timer {
 /* Rank i is joined at 10.0.0.<i + 1>. */
 static struct mock {
 	uint64_t          now_ms;
-	struct loop_timer timers[2];
+	struct loop_timer timers[16];
 	size_t            n_timers;
 	struct posted {
 		loop_fn fn;
 		void   *arg;
-	} posted[32];
+	} posted[256];
 	size_t                   n_posted, n_run;
 	struct sys_member        members[MOCK_HOSTS];
 	const struct sys_member *member_list[MOCK_HOSTS];
 	bool                     is_closed; /* the database */
+	bool                     is_not_leading;
 	sys_done_cb              commit_cb;
 	void                    *commit_arg;
 	char                     steps[256];
@@ -121,6 +122,8 @@ MOCK(int, loop_timer_new, struct loop *l, loop_timer_cb cb, void *arg, struct lo
 
 MOCK(struct loop_timer *, loop_timer_free, struct loop_timer *t)
 {
+	if (t != NULL)
+		*t = (struct loop_timer){0};
 	return NULL;
 }
 
@@ -198,7 +201,7 @@ MOCK(struct sys_db *, srv_db_get, const struct srv_db *s)
 
 MOCK(struct sys_db *, srv_db_if_leading, const struct srv_db *s)
 {
-	return srv_db_get(s);
+	return mock.is_not_leading ? NULL : srv_db_get(s);
 }
 
 MOCK(struct sys_members, sys_db_members, const struct sys_db *db)

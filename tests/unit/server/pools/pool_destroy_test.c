@@ -204,8 +204,9 @@ setup(void **state)
 static void
 run(const struct scenario *scenarios, size_t n)
 {
-	struct srv_host  host = {0};
-	struct srv_pools s    = {.host = &host, .locate = locate};
+	struct srv_host   host   = {0};
+	struct srv_runner runner = {.host = &host};
+	struct srv_pools  s      = {.host = &host, .runner = &runner, .locate = locate};
 
 	for (size_t i = 0; i < n; i++) {
 		_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
