@@ -577,7 +577,8 @@ finish_jobs(struct srv_server *s)
 	do {
 		(void)loop_run_once(s->host.loop, false); /* what a callback has posted */
 		loop_drain(s->host.loop);
-	} while (ctl_unowned_fail_one(s->client, "the server is shutting down"));
+	} while (ctl_unowned_fail_one(s->client, "the server is shutting down") ||
+		 srv_runner_has_posted_steps(&s->modules.runner));
 }
 
 /* Everything in reverse; each part may be missing. */

@@ -177,6 +177,15 @@ srv_runner_stop(struct srv_runner *runner)
 	}
 }
 
+bool
+srv_runner_has_posted_steps(const struct srv_runner *runner)
+{
+	for (const struct srv_op *op = runner->ops; op != NULL; op = op->next)
+		if (op->state == SRV_OP_POSTED)
+			return true;
+	return false;
+}
+
 /* ---- from step to step ---- */
 
 static int

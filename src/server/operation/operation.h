@@ -114,6 +114,8 @@ struct srv_op {
 
 /* Call it after setting host->stopping. It ends the pauses and the cancellable waits that need the server. */
 void srv_runner_stop(struct srv_runner *runner);
+/* Whether a step waits only for the next turn of the loop. It must get that while the modules exist. */
+bool srv_runner_has_posted_steps(const struct srv_runner *runner);
 
 /* ---- for the owner of an operation ---- */
 
