@@ -61,60 +61,67 @@ struct result {
 };
 
 struct all_op {
+	struct srv_op     op;
 	struct srv_pools *s;
-	struct rpc_call  *call;
+	const void       *req;  /* borrowed until the first wait */
+	struct srv_walk  *walk; /* until it is started */
 	bool              reint;
 	uint32_t          op_code;
 	char             *machine;
 	VEC(struct result) results; /* in the order of the steps */
 	ProtobufCMessage warnings;  /* only holds the extensions of the pools' answers */
-	void (*reply)(struct all_op *op);
 };
 
-static struct all_op *
-op_new(struct srv_pools *s, struct rpc_call *call, void (*reply)(struct all_op *op))
+static void
+start(struct srv_pools *s, const struct srv_op_type *type, struct rpc_call *call,
+      const ProtobufCMessage *req)
 {
-	struct all_op *op = calloc(1, sizeof(*op));
+	struct all_op *x = srv_op_for_call(s->runner, type, call);
 
-	if (op != NULL)
-		*op = (struct all_op){.s = s, .call = call, .reply = reply};
-	return op;
+	if (x == NULL)
+		return;
+	x->s   = s;
+	x->req = req;
+	srv_op_start(&x->op);
+}
+
+/* Of o, only `relayed` and `each` count. */
+static int
+make_walk(struct all_op *x, struct srv_walk_opts o)
+{
+	o.time_ms = srv_op_time_left_ms(&x->op);
+	o.done    = srv_op_on_status;
+	o.arg     = x;
+	x->walk   = srv_walk_new(x->s, &o);
+	return x->walk != NULL ? 0 : -ENOMEM;
+}
+
+/* The walk checks what it needs. */
+static int
+all_run_walk(void *arg)
+{
+	struct all_op *x = arg;
+
+	return srv_op_wait(srv_walk_start_take(TAKE_PTR(x->walk)));
 }
 
 static void
-op_free(struct all_op *op)
+all_fini(void *arg)
 {
-	vec_foreach (&op->results, r) {
+	struct all_op *x = arg;
+
+	vec_foreach (&x->results, r) {
 		free(r->pool);
 		free(r->msg);
 	}
-	vec_fini(&op->results);
-	pool_ext_clear(&op->warnings);
-	free(op->machine);
-	free(op);
-}
-
-static void
-op_fail(struct all_op *op, int err, struct fault *f)
-{
-	srv_call_fail(op->call, err, f);
-	op_free(op);
-}
-
-static void
-walked(const struct rpc_status *failed, void *arg)
-{
-	struct all_op *op = arg;
-
-	if (failed != NULL)
-		rpc_call_fail(op->call, failed);
-	else
-		op->reply(op);
-	op_free(op);
+	vec_fini(&x->results);
+	pool_ext_clear(&x->warnings);
+	free(x->machine);
+	x->walk = srv_walk_free(x->walk);
 }
 
 static int
-add_result(struct all_op *op, const struct srv_walk_step *step, const struct result *from,
+add_result(struct all_op *x, const struct srv_walk_step *step, const struct result *from,
 	   const char *msg)
 {
 	struct result r = *from;
@@ -122,17 +129,51 @@ add_result(struct all_op *op, const struct srv_walk_step *step, const struct res
 	r.pool = strdup(step->pool);
 	r.rank = step->rank;
 	r.msg  = strdup(msg);
-	if (r.pool != NULL && r.msg != NULL && vec_push(&op->results, r) == 0)
+	if (r.pool != NULL && r.msg != NULL && vec_push(&x->results, r) == 0)
 		return 0;
 	free(r.pool);
 	free(r.msg);
 	return -ENOMEM;
 }
 
+/* ---- SystemDrain ---- */
+
+static int
+drain_find_pools(void *arg)
+{
+	struct all_op                                     *x     = arg;
+	const Mgmt__SystemDrainReq                        *req   = TAKE_PTR(x->req);
+	_cleanup_(srv_selection_fini) struct srv_selection sel   = {0};
+	_cleanup_(freep) uint32_t                         *ranks = NULL;
+	int                                                r;
+
+	x->reint = req->reint;
+
+	r = srv_select_named(x->op.db, x->s->names, req->ranks, req->hosts, &sel, &x->op.fault);
+	if (r < 0)
+		return r;
+	ranks = calloc(sel.n + 1, sizeof(*ranks));
+	if (ranks == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < sel.n; i++)
+		ranks[i] = sel.v[i]->rank;
+	r = srv_pool_admit(x->s, x->reint ? SRV_ALL_POOLS_REINTEGRATE : SRV_ALL_POOLS_DRAIN, ranks,
+			   sel.n, &x->op.fault);
+	if (r < 0)
+		return r;
+	/* The method itself is allowed then, but pools are not asked. */
+	if (srv_checker_is_enabled(x->s->database) && sys_db_pools(x->op.db).n > 0)
+		return srv_gate_checker_fault(&x->op.fault);
+	/* What is to be drained is enabled now, what comes back is disabled. */
+	r = srv_pool_find_drain_ranks(x->s, ranks, sel.n, x->reint, srv_op_time_left_ms(&x->op),
+				      srv_pool_step_on_ranks, x);
+	return srv_op_wait(r);
+}
+
 /* A failure is one of the results; the others go on. */
 static int
-collect(const struct srv_walk_step *step, const struct rpc_status *failed,
-	const ProtobufCMessage *resp, void *arg)
+drain_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
+	      const ProtobufCMessage *resp, void *arg)
 {
 	char          text[1200] = "";
 	struct result r          = {.errored = failed != NULL};
@@ -144,51 +185,13 @@ collect(const struct srv_walk_step *step, const struct rpc_status *failed,
 	return add_result(arg, step, &r, text);
 }
 
-/* ---- SystemDrain ---- */
-
-static void
-reply_drained(struct all_op *op)
-{
-	size_t                n = op->results.n, n_pools = 0;
-	Mgmt__SystemDrainResp resp  = MGMT__SYSTEM_DRAIN_RESP__INIT;
-	Mgmt__PoolRanksResp **pools = srv_make_rows(n, sizeof(**pools));
-	Shared__RankResult  **ranks = srv_make_rows(n, sizeof(**ranks));
-	struct fault          f     = FAULT_INIT;
-
-	for (size_t i = 0; pools != NULL && ranks != NULL && i < n; i++) {
-		const struct result *r = &op->results.v[i];
-
-		shared__rank_result__init(ranks[i]);
-		ranks[i]->rank    = r->rank;
-		ranks[i]->errored = r->errored;
-		ranks[i]->msg     = r->msg;
-		if (n_pools == 0 || !str_eq(pools[n_pools - 1]->id, r->pool)) {
-			mgmt__pool_ranks_resp__init(pools[n_pools]);
-			pools[n_pools]->id      = r->pool;
-			pools[n_pools]->results = &ranks[i];
-			n_pools++;
-		}
-		pools[n_pools - 1]->n_results++;
-	}
-	resp.reint       = op->reint;
-	resp.responses   = pools;
-	resp.n_responses = n_pools;
-	if (pools != NULL && ranks != NULL && pool_ext_copy(&resp.base, &op->warnings) == 0)
-		rpc_call_reply(op->call, &resp.base);
-	else
-		srv_call_fail(op->call, -ENOMEM, &f);
-	pool_ext_clear(&resp.base);
-	free(pools);
-	free(ranks);
-}
-
 static int
-add_drain(const struct all_op *op, struct srv_walk *w, const char *pool, uint32_t rank)
+add_drain(const struct all_op *x, struct srv_walk *w, const char *pool, uint32_t rank)
 {
 	Mgmt__PoolDrainReq drain = MGMT__POOL_DRAIN_REQ__INIT;
 	Mgmt__PoolReintReq reint = MGMT__POOL_REINT_REQ__INIT;
 
-	if (op->reint) {
+	if (x->reint) {
 		reint.id   = (char *)(uintptr_t)pool;
 		reint.rank = rank;
 		return srv_walk_add(w, "PoolReintegrate", pool, rank, &reint.base);
@@ -198,152 +201,127 @@ add_drain(const struct all_op *op, struct srv_walk *w, const char *pool, uint32_
 	return srv_walk_add(w, "PoolDrain", pool, rank, &drain.base);
 }
 
-/* The step that failed, before a plain text; errors with details stay as they are. */
-static void
-search_failed(struct all_op *op, const struct rpc_status *failed)
-{
-	struct rpc_status told = RPC_STATUS_INIT;
-
-	if (failed->detail == RPC_DETAIL_NONE)
-		rpc_status_set(&told, failed->code, "query on pool failed: %s",
-			       failed->message ? failed->message : "");
-	walked(told.message != NULL ? &told : failed, op);
-	rpc_status_fini(&told);
-}
-
 /* A pool that gave no answer may use the ranks, so the request has not succeeded there. */
 static int
-add_unknown_pools(struct all_op *op, const struct srv_found_ranks *found)
+add_unknown_pools(struct all_op *x, const struct srv_found_ranks *found)
 {
 	int r = 0;
 
 	vec_foreach (&found->unknown, p)
 		for (size_t i = 0; r == 0 && i < p->n; i++)
 			r = add_result(
-			    op, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
+			    x, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
 			    &(struct result){.errored = true},
 			    "the pool cannot be queried, so it was not changed; see " CMD_NAME(
 				"dmg pool query"));
 	return r;
 }
 
-static void
-drain_found(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
+static int
+drain_find_pools_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct all_op       *op = arg;
-	struct fault         f  = FAULT_INIT;
-	struct srv_walk_opts o  = {.relayed = true,
-				   .time_ms = srv_call_time_ms(op->call),
-				   .each    = collect,
-				   .done    = walked,
-				   .arg     = op};
-	struct srv_walk     *w;
-	int                  r = 0;
+	struct all_op                *x      = arg;
+	const struct rpc_status      *failed = outcome->failed;
+	const struct srv_found_ranks *found  = outcome->value;
+	int                           r;
 
+	if (failed != NULL && failed->detail != RPC_DETAIL_NONE)
+		return srv_op_fail(&x->op, failed);
 	if (failed != NULL) {
-		search_failed(op, failed);
-		return;
+		rpc_status_set(&x->op.status, failed->code, "query on pool failed: %s",
+			       failed->message ?: "");
+		return -EREMOTEIO;
 	}
-	if (found->list.n == 0 && found->unknown.n == 0) {
-		op_fail(op,
-			fault_plain(&f, -ENOENT, FOREIGN_NO_POOL_RANKS ": " MARK_REASON "%s",
-				    op->reint ? "no pool has excluded or drained these ranks"
-					      : "no pool uses these ranks"),
-			&f);
-		return;
-	}
-	w = srv_walk_new(op->s, &o);
-	r = w == NULL ? -ENOMEM : add_unknown_pools(op, found);
-	for (size_t i = 0; r == 0 && i < found->list.n; i++) {
-		const struct srv_pool_ranks *p = &found->list.v[i];
+	if (found->list.n == 0 && found->unknown.n == 0)
+		return fault_plain(&x->op.fault, -ENOENT,
+				   FOREIGN_NO_POOL_RANKS ": " MARK_REASON "%s",
+				   x->reint ? "no pool has excluded or drained these ranks"
+					    : "no pool uses these ranks");
 
-		for (size_t k = 0; r == 0 && k < p->n; k++)
-			r = add_drain(op, w, p->pool, p->ranks[k]);
-	}
-	if (r == 0)
-		r = srv_walk_start_take(w);
-	else
-		(void)srv_walk_free(w); /* always NULL */
+	r = make_walk(x, (struct srv_walk_opts){.relayed = true, .each = drain_on_pool});
 	if (r < 0)
-		op_fail(op, r, &f);
+		return r;
+	vec_foreach (&found->list, p) {
+		for (size_t i = 0; i < p->n; i++) {
+			r = add_drain(x, x->walk, p->pool, p->ranks[i]);
+			if (r < 0)
+				return r;
+		}
+	}
+	return add_unknown_pools(x, found);
 }
+
+static int
+drain_reply(void *arg)
+{
+	struct all_op                         *x = arg;
+	size_t                                 n = x->results.n, n_pools = 0;
+	Mgmt__SystemDrainResp                  resp  = MGMT__SYSTEM_DRAIN_RESP__INIT;
+	_cleanup_(freep) Mgmt__PoolRanksResp **pools = srv_make_rows(n, sizeof(**pools));
+	_cleanup_(freep) Shared__RankResult  **ranks = srv_make_rows(n, sizeof(**ranks));
+	int                                    r;
+
+	if (pools == NULL || ranks == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		const struct result *row = &x->results.v[i];
+
+		shared__rank_result__init(ranks[i]);
+		ranks[i]->rank    = row->rank;
+		ranks[i]->errored = row->errored;
+		ranks[i]->msg     = row->msg;
+		if (n_pools == 0 || !str_eq(pools[n_pools - 1]->id, row->pool)) {
+			mgmt__pool_ranks_resp__init(pools[n_pools]);
+			pools[n_pools]->id      = row->pool;
+			pools[n_pools]->results = &ranks[i];
+			n_pools++;
+		}
+		pools[n_pools - 1]->n_results++;
+	}
+	resp.reint       = x->reint;
+	resp.responses   = pools;
+	resp.n_responses = n_pools;
+
+	r = pool_ext_copy(&resp.base, &x->warnings);
+	if (r == 0)
+		r = srv_op_reply(&x->op, &resp.base);
+	pool_ext_clear(&resp.base);
+	return r;
+}
+
+static const struct srv_step drain_steps[] = {
+    {"find the pools", SRV_NEEDS_LEADER, .start = drain_find_pools, .done = drain_find_pools_done},
+    {"change the pools", SRV_NEEDS_NOTHING, .start = all_run_walk},
+    {"reply", SRV_NEEDS_NOTHING, .start = drain_reply},
+};
+
+static const struct srv_op_type drain_type = {
+    .name    = "system drain or reintegrate",
+    .size    = sizeof(struct all_op),
+    .steps   = drain_steps,
+    .n_steps = ARRAY_SIZE(drain_steps),
+    .fini    = all_fini,
+};
 
 void
 srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Mgmt__SystemDrainReq *req   = (const Mgmt__SystemDrainReq *)msg;
-	struct srv_pools           *s     = arg;
-	struct srv_selection        sel   = {0};
-	_cleanup_(freep) uint32_t  *ranks = NULL;
-	struct all_op              *op    = op_new(s, call, reply_drained);
-	struct fault                f     = FAULT_INIT;
-	int                         r;
-
-	if (op == NULL) {
-		srv_call_fail(call, -ENOMEM, &f);
-		return;
-	}
-	op->reint = req->reint;
-	r = srv_select_named(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
-	if (r == 0) {
-		ranks = calloc(sel.n + 1, sizeof(*ranks));
-		r     = ranks == NULL ? -ENOMEM : 0;
-	}
-	for (size_t i = 0; r == 0 && i < sel.n; i++)
-		ranks[i] = sel.v[i]->rank;
-	if (r == 0)
-		r = srv_pool_admit(s, req->reint ? SRV_ALL_POOLS_REINTEGRATE : SRV_ALL_POOLS_DRAIN,
-				   ranks, sel.n, &f);
-	/* The method itself is allowed then, but pools are not asked. */
-	if (r == 0 && srv_checker_is_enabled(s->database) &&
-	    sys_db_pools(srv_db_get(s->database)).n > 0)
-		r = srv_gate_checker_fault(&f);
-	/* What is to be drained is enabled now, what comes back is disabled. */
-	if (r == 0)
-		r = srv_pool_find_drain_ranks(s, ranks, sel.n, req->reint, srv_call_time_ms(call),
-					      drain_found, op);
-	srv_selection_fini(&sel);
-	if (r < 0)
-		op_fail(op, r, &f);
+	start(arg, &drain_type, call, msg);
 }
 
 /* ---- SystemRebuildManage ---- */
 
-static void
-reply_rebuild(struct all_op *op)
-{
-	Mgmt__SystemRebuildManageResp   resp = MGMT__SYSTEM_REBUILD_MANAGE_RESP__INIT;
-	Mgmt__PoolRebuildManageResult **list = srv_make_rows(op->results.n, sizeof(**list));
-	struct fault                    f    = FAULT_INIT;
-
-	if (list == NULL) {
-		srv_call_fail(op->call, -ENOMEM, &f);
-		return;
-	}
-	for (size_t i = 0; i < op->results.n; i++) {
-		mgmt__pool_rebuild_manage_result__init(list[i]);
-		list[i]->id      = op->results.v[i].pool;
-		list[i]->op_code = op->op_code;
-		list[i]->errored = op->results.v[i].errored;
-		list[i]->msg     = op->results.v[i].msg;
-	}
-	resp.results   = list;
-	resp.n_results = op->results.n;
-	rpc_call_reply(op->call, &resp.base);
-	free(list);
-}
-
 static int
-rebuild_told(const struct srv_walk_step *step, const struct rpc_status *failed,
-	     const ProtobufCMessage *resp, void *arg)
+rebuild_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
+		const ProtobufCMessage *resp, void *arg)
 {
-	const struct all_op *op         = arg;
+	const struct all_op *x          = arg;
 	struct result        r          = {.errored = failed != NULL};
 	char                 text[1200] = "", inner[1100];
 
 	if (failed != NULL)
 		(void)snprintf(text, sizeof(text), "pool-rebuild %s failed: %s",
-			       op->op_code == REBUILD_START ? "start" : "stop",
+			       x->op_code == REBUILD_START ? "start" : "stop",
 			       rpc_status_format(failed, inner, sizeof(inner)));
 	return add_result(arg, step, &r, text);
 }
@@ -361,7 +339,7 @@ rebuild_refusal(const Mgmt__SystemRebuildManageReq *req, char buf[64])
 }
 
 static int
-add_rebuild(struct all_op *op, struct srv_walk *w, const Mgmt__SystemRebuildManageReq *req,
+add_rebuild(struct all_op *x, struct srv_walk *w, const Mgmt__SystemRebuildManageReq *req,
 	    const char *pool)
 {
 	Mgmt__PoolRebuildStartReq start = MGMT__POOL_REBUILD_START_REQ__INIT;
@@ -371,7 +349,7 @@ add_rebuild(struct all_op *op, struct srv_walk *w, const Mgmt__SystemRebuildMana
 	const char               *refusal = rebuild_refusal(req, buf);
 
 	if (refusal != NULL)
-		return add_result(op, &step, &(struct result){.errored = true}, refusal);
+		return add_result(x, &step, &(struct result){.errored = true}, refusal);
 	if (req->op_code == REBUILD_START) {
 		start.id = (char *)(uintptr_t)pool;
 		return srv_walk_add(w, "PoolRebuildStart", pool, DAOS_RANK_NIL, &start.base);
@@ -381,72 +359,82 @@ add_rebuild(struct all_op *op, struct srv_walk *w, const Mgmt__SystemRebuildMana
 	return srv_walk_add(w, "PoolRebuildStop", pool, DAOS_RANK_NIL, &stop.base);
 }
 
+static int
+rebuild_list_pools(void *arg)
+{
+	struct all_op                      *x     = arg;
+	const Mgmt__SystemRebuildManageReq *req   = TAKE_PTR(x->req);
+	_cleanup_(freep) const char       **names = NULL;
+	size_t                              n;
+	int                                 r;
+
+	x->op_code = req->op_code;
+
+	r = make_walk(x, (struct srv_walk_opts){.relayed = true, .each = rebuild_on_pool});
+	if (r < 0)
+		return r;
+	r = srv_pool_names(x->s, &names, &n);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < n; i++) {
+		r = add_rebuild(x, x->walk, req, names[i]);
+		if (r < 0)
+			return r;
+	}
+	return SRV_STEP_NEXT;
+}
+
+static int
+rebuild_reply(void *arg)
+{
+	struct all_op                *x    = arg;
+	Mgmt__SystemRebuildManageResp resp = MGMT__SYSTEM_REBUILD_MANAGE_RESP__INIT;
+	_cleanup_(freep) Mgmt__PoolRebuildManageResult **list =
+	    srv_make_rows(x->results.n, sizeof(**list));
+
+	if (list == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < x->results.n; i++) {
+		mgmt__pool_rebuild_manage_result__init(list[i]);
+		list[i]->id      = x->results.v[i].pool;
+		list[i]->op_code = x->op_code;
+		list[i]->errored = x->results.v[i].errored;
+		list[i]->msg     = x->results.v[i].msg;
+	}
+	resp.results   = list;
+	resp.n_results = x->results.n;
+	return srv_op_reply(&x->op, &resp.base);
+}
+
+static const struct srv_step rebuild_steps[] = {
+    {"list the pools", SRV_NEEDS_LEADER, .start = rebuild_list_pools},
+    {"change the rebuilds", SRV_NEEDS_NOTHING, .start = all_run_walk},
+    {"reply", SRV_NEEDS_NOTHING, .start = rebuild_reply},
+};
+
+static const struct srv_op_type rebuild_type = {
+    .name    = "system rebuild",
+    .size    = sizeof(struct all_op),
+    .steps   = rebuild_steps,
+    .n_steps = ARRAY_SIZE(rebuild_steps),
+    .fini    = all_fini,
+};
+
 void
 srv_system_rebuild_manage(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Mgmt__SystemRebuildManageReq *req   = (const Mgmt__SystemRebuildManageReq *)msg;
-	struct srv_pools                   *s     = arg;
-	struct all_op                      *op    = op_new(s, call, reply_rebuild);
-	struct srv_walk_opts                o     = {.relayed = true,
-						     .time_ms = srv_call_time_ms(call),
-						     .each    = rebuild_told,
-						     .done    = walked,
-						     .arg     = op};
-	struct srv_walk                    *w     = srv_walk_new(s, &o);
-	const char                        **names = NULL;
-	struct fault                        f     = FAULT_INIT;
-	size_t                              n     = 0;
-	int r = op == NULL || w == NULL ? -ENOMEM : srv_pool_names(s, &names, &n);
-
-	if (op != NULL)
-		op->op_code = req->op_code;
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = add_rebuild(op, w, req, names[i]);
-	free(names);
-	if (r == 0)
-		r = srv_walk_start_take(w);
-	else
-		(void)srv_walk_free(w); /* always NULL */
-	if (r < 0 && op != NULL)
-		op_fail(op, r, &f);
-	else if (r < 0)
-		srv_call_fail(call, r, &f);
+	start(arg, &rebuild_type, call, msg);
 }
 
 /* ---- SystemCleanup ---- */
 
-static void
-reply_cleaned(struct all_op *op)
-{
-	Mgmt__SystemCleanupResp                  resp = MGMT__SYSTEM_CLEANUP_RESP__INIT;
-	Mgmt__SystemCleanupResp__CleanupResult **list =
-	    srv_make_rows(op->results.n, sizeof(**list));
-	struct fault f = FAULT_INIT;
-
-	if (list == NULL) {
-		srv_call_fail(op->call, -ENOMEM, &f);
-		return;
-	}
-	for (size_t i = 0; i < op->results.n; i++) {
-		mgmt__system_cleanup_resp__cleanup_result__init(list[i]);
-		list[i]->status  = op->results.v[i].status;
-		list[i]->msg     = op->results.v[i].msg;
-		list[i]->pool_id = op->results.v[i].pool;
-		list[i]->count   = op->results.v[i].count;
-	}
-	resp.results   = list;
-	resp.n_results = op->results.n;
-	rpc_call_reply(op->call, &resp.base);
-	free(list);
-}
-
 /* What the service answers is a result; that nobody could be asked ends it all. */
 static int
-cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
-	const ProtobufCMessage *resp, void *arg)
+cleanup_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
+		const ProtobufCMessage *resp, void *arg)
 {
-	struct all_op *op        = arg;
-	struct result *last      = op->results.n > 0 ? &op->results.v[op->results.n - 1] : NULL;
+	struct all_op *x         = arg;
+	struct result *last      = x->results.n > 0 ? &x->results.v[x->results.n - 1] : NULL;
 	struct result  r         = {0};
 	char           text[768] = "";
 
@@ -456,7 +444,7 @@ cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
 		r.status = failed->daos_status;
 		(void)snprintf(text, sizeof(text),
 			       "Unable to clean up handles for machine %.256s on pool %s: %s",
-			       op->machine, step->pool, failed->message ?: "no reason was given");
+			       x->machine, step->pool, failed->message ?: "no reason was given");
 	} else {
 		r.count = (uint32_t)((const Mgmt__PoolEvictResp *)resp)->count;
 	}
@@ -468,7 +456,7 @@ cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
 		r.count = last->count;
 		free(last->pool);
 		free(last->msg);
-		op->results.n--;
+		x->results.n--;
 	}
 	return add_result(arg, step, &r, text);
 }
@@ -502,14 +490,14 @@ add_evictions(struct srv_walk *w, Mgmt__PoolEvictReq req)
 }
 
 static int
-add_cleanups(const struct all_op *op, struct srv_walk *w, char *sys)
+add_cleanups(const struct all_op *x, struct srv_walk *w, char *sys)
 {
 	Mgmt__PoolEvictReq req = MGMT__POOL_EVICT_REQ__INIT;
-	struct sys_pools   all = sys_db_pools(srv_db_get(op->s->database));
+	struct sys_pools   all = sys_db_pools(srv_db_get(x->s->database));
 	int                r   = 0;
 
 	req.sys     = sys;
-	req.machine = op->machine;
+	req.machine = x->machine;
 	for (size_t i = 0; r == 0 && i < all.n; i++) {
 		req.id = (char *)(uintptr_t)all.v[i]->uuid.s;
 		if (all.v[i]->state == SYS_POOL_READY)
@@ -518,30 +506,62 @@ add_cleanups(const struct all_op *op, struct srv_walk *w, char *sys)
 	return r;
 }
 
+static int
+cleanup_list_pools(void *arg)
+{
+	struct all_op                *x   = arg;
+	const Mgmt__SystemCleanupReq *req = TAKE_PTR(x->req);
+	int                           r;
+
+	if (str_empty(req->machine))
+		return fault_plain(&x->op.fault, -EINVAL, "SystemCleanup requires a machine name.");
+	x->machine = strdup(req->machine);
+	if (x->machine == NULL)
+		return -ENOMEM;
+	r = make_walk(x, (struct srv_walk_opts){.each = cleanup_on_pool});
+	if (r < 0)
+		return r;
+	return add_cleanups(x, x->walk, req->sys);
+}
+
+static int
+cleanup_reply(void *arg)
+{
+	struct all_op          *x    = arg;
+	Mgmt__SystemCleanupResp resp = MGMT__SYSTEM_CLEANUP_RESP__INIT;
+	_cleanup_(freep) Mgmt__SystemCleanupResp__CleanupResult **list =
+	    srv_make_rows(x->results.n, sizeof(**list));
+
+	if (list == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < x->results.n; i++) {
+		mgmt__system_cleanup_resp__cleanup_result__init(list[i]);
+		list[i]->status  = x->results.v[i].status;
+		list[i]->msg     = x->results.v[i].msg;
+		list[i]->pool_id = x->results.v[i].pool;
+		list[i]->count   = x->results.v[i].count;
+	}
+	resp.results   = list;
+	resp.n_results = x->results.n;
+	return srv_op_reply(&x->op, &resp.base);
+}
+
+static const struct srv_step cleanup_steps[] = {
+    {"list the pools", SRV_NEEDS_LEADER, .start = cleanup_list_pools},
+    {"evict the handles", SRV_NEEDS_NOTHING, .start = all_run_walk},
+    {"reply", SRV_NEEDS_NOTHING, .start = cleanup_reply},
+};
+
+static const struct srv_op_type cleanup_type = {
+    .name    = "system cleanup",
+    .size    = sizeof(struct all_op),
+    .steps   = cleanup_steps,
+    .n_steps = ARRAY_SIZE(cleanup_steps),
+    .fini    = all_fini,
+};
+
 void
 srv_system_cleanup(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Mgmt__SystemCleanupReq *req = (const Mgmt__SystemCleanupReq *)msg;
-	struct srv_pools             *s   = arg;
-	struct all_op                *op  = op_new(s, call, reply_cleaned);
-	struct srv_walk_opts          o   = {
-		       .time_ms = srv_call_time_ms(call), .each = cleaned, .done = walked, .arg = op};
-	struct srv_walk *w = srv_walk_new(s, &o);
-	struct fault     f = FAULT_INIT;
-	int              r = op == NULL || w == NULL ? -ENOMEM : 0;
-
-	if (r == 0 && str_empty(req->machine))
-		r = fault_plain(&f, -EINVAL, "SystemCleanup requires a machine name.");
-	if (r == 0) {
-		op->machine = strdup(req->machine);
-		r           = op->machine == NULL ? -ENOMEM : add_cleanups(op, w, req->sys);
-	}
-	if (r == 0)
-		r = srv_walk_start_take(w);
-	else
-		(void)srv_walk_free(w); /* always NULL */
-	if (r < 0 && op != NULL)
-		op_fail(op, r, &f);
-	else if (r < 0)
-		srv_call_fail(call, r, &f);
+	start(arg, &cleanup_type, call, msg);
 }

@@ -323,7 +323,7 @@ hurries(const struct pool_call *c, const struct sys_pool *p)
 }
 
 static int
-prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
+prepare(struct pool_call *c, struct rpc_status *ret)
 {
 	struct fault           f = FAULT_INIT;
 	const struct sys_pool *p;
@@ -345,7 +345,7 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 		rpc_status_from_daos(ret, -DER_AGAIN);
 		return -EAGAIN;
 	}
-	if (c->m->locks && !locked) {
+	if (c->m->locks) {
 		r           = srv_pool_lock(c->s, &c->pool, &f);
 		c->has_lock = r == 0;
 	}
@@ -477,7 +477,7 @@ srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_sta
 					.cb  = o->cb,
 					.arg = o->arg};
 		if (c->req != NULL) {
-			r = prepare(c, o->locked, ret);
+			r = prepare(c, ret);
 			if (r < 0) {
 				call_free(c);
 				return r;

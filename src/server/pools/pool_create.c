@@ -3,11 +3,10 @@
  * caller has gone. The record comes first and is removed or marked when the engines do not follow, so
  * whoever leads then knows what to look for; a repeated request of the same UUID finds what became of it.
  */
+#include <assert.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "common/der.h"
-#include "common/foreign_phrases.h"
 #include "common/log.h"
 #include "common/pool_prop.h"
 #include "common/ranks.h"
@@ -17,180 +16,32 @@
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 
-#define PROP_LABEL       1
-#define PROP_RD_FAC      11
-#define SVC_REPLICAS_MAX 9
-#define WAITING_MAX      256
+#define PROP_LABEL  1
+#define PROP_RD_FAC 11
+#define WAITING_MAX 256
 
-struct srv_create {
-	struct srv_pools     *s;
-	struct rpc_call      *call;
-	Mgmt__PoolCreateReq  *req;
-	struct uuid           pool;
-	bool                  locked;
-	uint64_t              term; /* in which it began */
-	Mgmt__PoolCreateResp *resp; /* while its record is being completed */
+/* What is known of the pool with the request's UUID. It decides which steps apply. */
+enum progress {
+	POOL_NEW,
+	POOL_EXISTS,    /* an earlier attempt has created it */
+	POOL_LEFT_OVER, /* an earlier attempt has left its record */
+	POOL_NOT_ASKED, /* no engine has got the request */
+	POOL_UNKNOWN,   /* an engine has got it, so any rank may have a part */
+	POOL_REFUSED,
+	POOL_CREATED,
 };
 
-static void     next_create(struct srv_pools *s);
-static uint64_t current_term(const struct srv_pools *s);
-
-static struct srv_pool_name
-name_of(const struct srv_create *c)
-{
-	for (size_t i = 0; i < c->req->n_properties; i++) {
-		const Mgmt__PoolProperty *p = c->req->properties[i];
-
-		if (p->number == PROP_LABEL && p->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL)
-			return srv_pool_name_of(c->req->uuid, p->strval);
-	}
-	return srv_pool_name_of(c->req->uuid, NULL);
-}
-
-/* ---- the end ---- */
-
-static void
-finish(struct srv_create *c, const struct rpc_status *failed, const Mgmt__PoolCreateResp *resp)
-{
-	struct srv_pools *s = c->s;
-	char              text[1200];
-
-	if (c->locked)
-		srv_pool_unlock(s, &c->pool);
-	if (c->term != 0 && c->term != current_term(s))
-		srv_pools_check(s, true); /* it has skipped the locked record */
-	srv_pool_check_left(s);
-	if (failed != NULL) {
-		log_notice("pool %s was not created: %s", name_of(c).s,
-			   rpc_status_format(failed, text, sizeof(text)));
-		rpc_call_fail(c->call, failed);
-	} else {
-		rpc_call_reply(c->call, &resp->base);
-	}
-	if (c->resp != NULL)
-		mgmt__pool_create_resp__free_unpacked(c->resp, NULL);
-	mgmt__pool_create_req__free_unpacked(c->req, NULL);
-	free(c);
-	s->creating = false;
-	next_create(s);
-}
-
-static void
-finish_error(struct srv_create *c, int err, const struct fault *f)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-	struct fault      copy   = FAULT_INIT;
-
-	if (f != NULL)
-		copy = *f;
-	srv_error_status(err, &copy, &failed);
-	finish(c, &failed, NULL);
-	rpc_status_fini(&failed);
-}
-
-static void
-finish_db_error(struct srv_create *c, int err, const struct fault *f)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	srv_db_status(c->s->database, err, f, &failed);
-	finish(c, &failed, NULL);
-	rpc_status_fini(&failed);
-}
-
-static void
-finish_daos(struct srv_create *c, int32_t status, const char *reason)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	rpc_status_from_daos_reason(&failed, status, reason);
-	finish(c, &failed, NULL);
-	rpc_status_fini(&failed);
-}
-
-/* ---- a pool of that UUID is there ---- */
-
-static void
-leftover_gone(const struct rpc_status *failed, void *arg)
-{
-	struct srv_create *c = arg;
-	char               text[1200];
-
-	if (failed != NULL)
-		log_notice("what is left of pool %s was not removed: %s", name_of(c).s,
-			   rpc_status_format(failed, text, sizeof(text)));
-	finish_daos(c, -DER_AGAIN, NULL);
-}
-
-static void
-existing_known(const struct rpc_status *failed, ProtobufCMessage *msg, void *arg)
-{
-	struct srv_create         *c     = arg;
-	const Mgmt__PoolQueryResp *q     = (const Mgmt__PoolQueryResp *)msg;
-	Mgmt__PoolCreateResp       resp  = MGMT__POOL_CREATE_RESP__INIT;
-	const struct sys_pool     *p     = srv_db_get(c->s->database) == NULL
-					       ? NULL
-					       : sys_db_pool(srv_db_get(c->s->database), &c->pool);
-	struct rank_set            ranks = RANK_SET_INIT;
-	_cleanup_(freep) uint32_t *list  = NULL;
-	int                        r;
-
-	if (failed != NULL || p == NULL) {
-		if (failed != NULL)
-			finish(c, failed, NULL);
-		else
-			finish_db_error(c, -ECANCELED, NULL);
-		return;
-	}
-	r = rank_set_parse(&ranks, p->ranks, NULL);
-	if (r == 0)
-		r = rank_set_array(&ranks, &list, &resp.n_tgt_ranks);
-	rank_set_fini(&ranks);
-	if (r < 0) {
-		finish_error(c, r, NULL);
-		return;
-	}
-	resp.svc_ldr      = q->svc_ldr;
-	resp.svc_reps     = p->replicas;
-	resp.n_svc_reps   = p->n_replicas;
-	resp.tgt_ranks    = list;
-	resp.tier_bytes   = (uint64_t *)(uintptr_t)p->tier_bytes;
-	resp.n_tier_bytes = p->n_tiers;
-	finish(c, NULL, &resp);
-}
-
-static void
-meet_existing(struct srv_create *c, const struct sys_pool *p)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-	int               r;
-
-	if (p->state == SYS_POOL_READY) {
-		Mgmt__PoolQueryReq   req = MGMT__POOL_QUERY_REQ__INIT;
-		struct srv_pool_opts o   = {.method  = "PoolQuery",
-					    .req     = &req.base,
-					    .time_ms = SRV_POOL_TIME_MS,
-					    .cb      = existing_known,
-					    .arg     = c};
-
-		req.sys = c->req->sys;
-		req.id  = c->pool.s;
-		r       = srv_pool_call(c->s, &o, &failed);
-	} else {
-		struct srv_destroy_opts o = {.pool      = c->pool,
-					     .force     = true,
-					     .recursive = true,
-					     .locked    = true,
-					     .time_ms   = SRV_POOL_TIME_MS,
-					     .cb        = leftover_gone,
-					     .arg       = c};
-
-		r = srv_pool_destroy(c->s, &o, &failed);
-	}
-	if (r < 0)
-		finish(c, &failed, NULL);
-	rpc_status_fini(&failed);
-}
+struct srv_create {
+	struct srv_op         op;
+	struct srv_pools     *s;
+	Mgmt__PoolCreateReq  *req;
+	struct uuid           pool;
+	bool                  has_lock;
+	uint64_t              term; /* in which it began */
+	enum progress         progress;
+	struct rpc_status     refusal; /* to report once the record is removed */
+	Mgmt__PoolCreateResp *resp;
+};
 
 /* ---- what the request lacks ---- */
 
@@ -204,219 +55,166 @@ find_property(const Mgmt__PoolCreateReq *req, uint32_t number)
 	return NULL;
 }
 
+/* "" if the request has none. */
+static const char *
+label_of(const Mgmt__PoolCreateReq *req)
+{
+	const Mgmt__PoolProperty *p = find_property(req, PROP_LABEL);
+
+	return p != NULL && p->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL ? p->strval : "";
+}
+
+static struct srv_pool_name
+name_of(const struct srv_create *c)
+{
+	return srv_pool_name_of(c->req->uuid, label_of(c->req));
+}
+
+static int
+add_property(Mgmt__PoolCreateReq *req, const struct pool_prop *prop, const char *value)
+{
+	_cleanup_(freep) Mgmt__PoolProperty *p = calloc(1, sizeof(*p));
+	Mgmt__PoolProperty                 **list;
+	int                                  r;
+
+	if (p == NULL)
+		return -ENOMEM;
+	r = srv_pool_prop_make(prop, value, p);
+	if (r < 0)
+		return r;
+	list = realloc(req->properties, (req->n_properties + 1) * sizeof(*list));
+	if (list == NULL)
+		return -ENOMEM;
+	list[req->n_properties++] = TAKE_PTR(p);
+	req->properties           = list;
+	return 0;
+}
+
 /* New pools begin with the properties the system has for all, unless the request has others. */
 static int
 add_system_properties(struct srv_create *c)
 {
-	Mgmt__PoolCreateReq  *req = c->req;
 	const struct sysprop *sys;
-	int                   r = 0;
 
-	for (size_t i = 0; r == 0 && (sys = sysprop_at(i)) != NULL; i++) {
+	for (size_t i = 0; (sys = sysprop_at(i)) != NULL; i++) {
 		const struct pool_prop *prop = srv_pool_prop_of(sys->key);
-		Mgmt__PoolProperty     *p, **list;
+		int                     r;
 
-		if (prop == NULL || find_property(req, prop->number) != NULL)
+		if (prop == NULL || find_property(c->req, prop->number) != NULL)
 			continue;
-		p    = calloc(1, sizeof(*p));
-		list = realloc(req->properties, (req->n_properties + 1) * sizeof(*list));
-		if (list != NULL)
-			req->properties = list;
-		r = p == NULL || list == NULL
-			? -ENOMEM
-			: srv_pool_prop_make(prop, srv_system_property(c->s->database, sys), p);
-		if (r == 0)
-			list[req->n_properties++] = p;
-		else
-			free(p);
+		r = add_property(c->req, prop, srv_system_property(c->s->database, sys));
+		if (r < 0)
+			return r;
 	}
-	return r;
+	return 0;
 }
 
 static int
-check_label(const struct srv_pools *s, const Mgmt__PoolCreateReq *req, const char **ret,
-	    struct fault *f)
+check_label(const struct sys_db *db, const char *label, struct fault *f)
 {
-	const Mgmt__PoolProperty *p = find_property(req, PROP_LABEL);
-	const char               *label =
-            p != NULL && p->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL ? p->strval : "";
-
 	if (str_empty(label))
 		return fault_set(f, FAULT_SERVER_POOL_NO_LABEL,
 				 "cannot create a pool without a pool label");
-	if (sys_db_pool_by_label(srv_db_get(s->database), label) != NULL)
+	if (sys_db_pool_by_label(db, label) != NULL)
 		return fault_set(f, FAULT_SERVER_POOL_DUPLICATE_LABEL,
 				 "pool label \"%s\" already exists in the system", label);
-	*ret = label;
 	return 0;
 }
 
-/* ---- ranks ---- */
-
 static int
-compare_ranks(const void *a, const void *b)
+parse_uuid(const char *text, struct uuid *ret, struct fault *f)
 {
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
+	if (uuid_read(text, ret) == 0)
+		return 0;
+	if (strlen(text) == UUID_TEXT_LEN)
+		return fault_plain(f, -EINVAL,
+				   "failed to parse pool UUID \"%s\": invalid UUID format", text);
+	return fault_plain(f, -EINVAL,
+			   "failed to parse pool UUID \"%.64s\": invalid UUID length: %zu", text,
+			   strlen(text));
 }
 
 static int
-compare_texts(const void *a, const void *b)
+find_usable_ranks(const struct srv_create *c, struct rank_set *ret, struct fault *f)
 {
-	return strcmp(a, b);
-}
+	struct sys_members ms = sys_db_members(c->op.db);
 
-/* Names them in the order of their texts, as other servers do. */
-static int
-refuse_ranks(const struct rank_set *invalid, struct fault *f)
-{
-	size_t n = 0, count = rank_set_count(invalid);
-	char(*texts)[RANK_TEXT_MAX] = calloc(count + 1, sizeof(*texts));
-	struct strbuf list          = STRBUF_INIT;
-	int           r;
+	for (size_t i = 0; i < ms.n; i++) {
+		int r;
 
-	if (texts == NULL)
-		return -ENOMEM;
-	rank_set_foreach(invalid, rank)(void) rank_format((uint32_t)rank, texts[n++]);
-	qsort(texts, n, sizeof(*texts), compare_texts);
-	for (size_t i = 0; i < n; i++)
-		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", texts[i]);
-	r = fault_set(f, FAULT_SERVER_POOL_INVALID_RANKS, "pool request contains invalid %s: %s",
-		      count == 1 ? "rank" : "ranks", strbuf_str(&list));
-	strbuf_fini(&list);
-	free(texts);
-	return r;
-}
-
-/* The ranks asked for, sorted, each once, all of them up. */
-static int
-take_named(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
-{
-	struct rank_set wanted = RANK_SET_INIT, invalid = RANK_SET_INIT;
-	uint32_t       *list = NULL;
-	size_t          n;
-	int             r = rank_set_add_array(&wanted, req->ranks, req->n_ranks);
-
-	rank_set_foreach(&wanted, rank)
-	{
-		if (r == 0 && !rank_set_has(up, (uint32_t)rank))
-			r = rank_set_add(&invalid, (uint32_t)rank);
+		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) == 0)
+			continue;
+		r = rank_set_add(ret, ms.v[i]->rank);
+		if (r < 0)
+			return r;
 	}
-	if (r == 0 && !rank_set_empty(&invalid))
-		r = refuse_ranks(&invalid, f);
-	if (r == 0)
-		r = rank_set_array(&wanted, &list, &n);
-	if (r == 0) {
-		free(req->ranks);
-		req->ranks   = list;
-		req->n_ranks = n;
-	}
-	rank_set_fini(&wanted);
-	rank_set_fini(&invalid);
-	return r;
+	return c->s->admit(SRV_POOL_PLACE_ANYWHERE, ret, f, c->s->admit_arg);
 }
 
-/* All that are up, or so many of them at random. */
 static int
-take_any(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
+choose_ranks(struct srv_create *c, struct fault *f)
 {
-	uint32_t *list = NULL;
-	size_t    n, want;
-	int       r = rank_set_array(up, &list, &n);
+	_cleanup_(rank_set_fini) struct rank_set up  = RANK_SET_INIT;
+	Mgmt__PoolCreateReq                     *req = c->req;
+	int                                      r;
 
+	r = srv_pool_admit(c->s, SRV_POOL_PLACE, req->ranks, req->n_ranks, f);
 	if (r < 0)
 		return r;
-	want = req->num_ranks > 0 ? req->num_ranks : n;
-	if (want > n) {
-		free(list);
-		return fault_set(f, FAULT_SERVER_POOL_INVALID_NUM_RANKS,
-				 "pool request contains invalid number of ranks (requested: %u, "
-				 "available: %zu)",
-				 req->num_ranks, n);
-	}
-	for (size_t i = 0; want < n && i < want; i++) {
-		uint64_t draw;
-		size_t   other;
-		uint32_t rank = list[i];
-
-		if (getrandom(&draw, sizeof(draw), 0) != (ssize_t)sizeof(draw))
-			break; /* the first ones are as good */
-		other       = i + draw % (n - i);
-		list[i]     = list[other];
-		list[other] = rank;
-	}
-	if (list != NULL)
-		qsort(list, want, sizeof(*list), compare_ranks);
-	free(req->ranks);
-	req->ranks   = list;
-	req->n_ranks = want;
-	return 0;
-}
-
-static int
-choose_ranks(const struct srv_pools *s, Mgmt__PoolCreateReq *req, struct fault *f)
-{
-	struct sys_members ms = sys_db_members(srv_db_get(s->database));
-	struct rank_set    up = RANK_SET_INIT;
-	int                r  = srv_pool_admit(s, SRV_POOL_PLACE, req->ranks, req->n_ranks, f);
-
-	for (size_t i = 0; r == 0 && i < ms.n; i++) {
-		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
-			r = rank_set_add(&up, ms.v[i]->rank);
-	}
-	if (r == 0)
-		r = s->admit(SRV_POOL_PLACE_ANYWHERE, &up, f, s->admit_arg);
-	if (r == 0)
-		r = req->n_ranks > 0 ? take_named(req, &up, f) : take_any(req, &up, f);
-	rank_set_fini(&up);
-	if (r == 0 && req->n_ranks == 0)
-		return fault_plain(f, -ENOENT, FOREIGN_NO_TARGET_RANKS);
-	if (r == 0 && req->num_svc_reps > MIN(req->n_ranks, (size_t)SVC_REPLICAS_MAX))
-		return fault_set(
-		    f, FAULT_SERVER_POOL_INVALID_SERVICE_REPS,
-		    "pool service replicas number should be an odd number between 1 and "
-		    "%zu",
-		    MIN(req->n_ranks, (size_t)SVC_REPLICAS_MAX));
-	return r;
+	r = find_usable_ranks(c, &up, f);
+	if (r < 0)
+		return r;
+	return srv_pool_choose_ranks(req, &up, f);
 }
 
 /* ---- the request as the engine wants it, and the record ---- */
 
 static int
-complete_request(struct srv_create *c, const char **label, struct fault *f)
+complete_request(struct srv_create *c, struct fault *f)
 {
 	const struct cfg_server *cfg = c->s->cfg;
 	struct srv_size_env      env = {.has_engines = cfg->n_engines > 0};
 	Mgmt__PoolCreateReq     *req = c->req;
-	int                      r   = check_label(c->s, req, label, f);
+	int                      r;
 
-	if (r == 0)
-		r = choose_ranks(c->s, req, f);
+	r = check_label(c->op.db, label_of(req), f);
 	if (r < 0)
 		return r;
+	r = srv_set_text(&req->uuid, c->pool.s);
+	if (r < 0)
+		return r;
+	r = add_system_properties(c);
+	if (r < 0)
+		return r;
+	r = choose_ranks(c, f);
+	if (r < 0)
+		return r;
+
+	free(TAKE_PTR(req->fault_domains));
+	req->n_fault_domains = 0;
+	r = sys_domain_compress(sys_db_domains(c->op.db), req->ranks, req->n_ranks,
+				&req->fault_domains, &req->n_fault_domains, f);
+	if (r < 0)
+		return r;
+
 	if (env.has_engines) {
 		env.has_bdevs = cfg_engine_has_bdevs(&cfg->engines[0]);
 		env.md_on_ssd = cfg_engine_md_on_ssd(&cfg->engines[0]);
 		env.targets   = (uint32_t)cfg->engines[0].targets;
 	}
-	free(req->fault_domains);
-	req->fault_domains   = NULL;
-	req->n_fault_domains = 0;
-	r = sys_domain_compress(sys_db_domains(srv_db_get(c->s->database)), req->ranks,
-				req->n_ranks, &req->fault_domains, &req->n_fault_domains, f);
-	return r < 0 ? r : srv_pool_size(&env, req, f);
+	return srv_pool_size(&env, req, f);
 }
 
 static int
-make_record(const struct srv_create *c, const char *label, struct sys_pool *ret)
+make_record(const struct srv_create *c, struct sys_pool *ret)
 {
-	const struct har_instance *engine = srv_ready_engine(c->s);
-	struct rank_set            ranks  = RANK_SET_INIT;
-	int                        r      = 0;
+	_cleanup_(rank_set_fini) struct rank_set ranks  = RANK_SET_INIT;
+	const struct har_instance               *engine = srv_ready_engine(c->s);
+	int                                      r;
 
-	for (size_t i = 0; r == 0 && i < c->req->n_ranks; i++)
-		r = rank_set_add(&ranks, c->req->ranks[i]);
+	r = rank_set_add_array(&ranks, c->req->ranks, c->req->n_ranks);
+	if (r < 0)
+		return r;
 	*ret = (struct sys_pool){.uuid      = c->pool,
 				 .state     = SYS_POOL_CREATING,
 				 .n_tiers   = SYS_POOL_TIERS,
@@ -426,13 +224,10 @@ make_record(const struct srv_create *c, const char *label, struct sys_pool *ret)
 		ret->creator_incarnation = har_instance_incarnation(engine);
 	}
 	memcpy(ret->tier_bytes, c->req->tier_bytes, sizeof(ret->tier_bytes));
-	ret->label = strdup(label);
-	ret->ranks = r == 0 ? rank_set_wire_text(&ranks) : NULL;
-	rank_set_fini(&ranks);
+	ret->label = strdup(label_of(c->req));
+	ret->ranks = rank_set_wire_text(&ranks);
 	return ret->label != NULL && ret->ranks != NULL ? 0 : -ENOMEM;
 }
-
-/* ---- the engines' part ---- */
 
 static uint64_t
 current_term(const struct srv_pools *s)
@@ -451,121 +246,213 @@ owns_record(const struct srv_create *c)
 	return srv_db_is_elected(c->s->database) && current_term(c->s) == c->term;
 }
 
-static void
-undone(const struct rpc_status *failed, void *arg)
-{
-	char text[1200];
+/* ---- the steps: one creation at a time ---- */
 
-	if (failed != NULL)
-		log_error("a pool that was not created is not cleaned up yet: %s",
-			  rpc_status_format(failed, text, sizeof(text)));
-}
-
-/* It is not known what the engines have of the pool: all of them are told to drop it. */
-static void
-undo(struct srv_create *c)
-{
-	struct rpc_status       failed = RPC_STATUS_INIT;
-	struct srv_destroy_opts o      = {.pool      = c->pool,
-					  .force     = true,
-					  .recursive = true,
-					  .time_ms   = SRV_POOL_TIME_MS,
-					  .cb        = undone};
-
-	if (!owns_record(c))
-		return;                  /* the next leader does it */
-	srv_pool_unlock(c->s, &c->pool); /* the clean-up has it from here on */
-	c->locked = false;
-	if (srv_pool_destroy(c->s, &o, &failed) < 0)
-		undone(&failed, NULL);
-	rpc_status_fini(&failed);
-}
-
-static void
-completed(int err, const struct fault *f, void *arg)
+static int
+create_enter_queue(void *arg)
 {
 	struct srv_create *c = arg;
 
-	if (err == 0) {
-		log_info("pool %s created", name_of(c).s);
-		finish(c, NULL, c->resp);
-		return;
-	}
-	undo(c);
-	finish_db_error(c, err, f);
+	if (c->req == NULL)
+		return -ENOMEM;
+	return vec_push(&c->s->creates, c);
 }
 
-/* What is left when nothing was created: the reason, and the record until it is removed. */
-struct refusal {
-	struct srv_create *c;
-	int32_t            status; /* 0: err and f */
-	bool               begun;  /* ranks were asked */
-	int                err;
-	struct fault       f;
-};
-
-static void
-record_removed(int err, const struct fault *f, void *arg)
-{
-	struct refusal *x = arg;
-
-	if (err < 0)
-		finish_db_error(x->c, err, f);
-	else if (x->status != 0)
-		finish_daos(x->c, x->status, x->begun ? x->f.description : NULL);
-	else
-		finish_error(x->c, x->err, &x->f);
-	free(x);
-}
-
-static void
-left_noted(int err, const struct fault *f, void *arg)
-{
-	struct refusal    *x = arg;
-	struct srv_create *c = x->c;
-
-	if (err == 0)
-		err = srv_db_get(c->s->database) == NULL
-			  ? -ECANCELED
-			  : sys_db_pool_remove(srv_db_get(c->s->database), &c->pool, record_removed,
-					       x);
-	if (err < 0) {
-		free(x);
-		finish_db_error(c, err, f);
-	}
-}
-
-/*
- * The engine that was asked has undone what it could; a rank that did not answer it may keep a part. One that refused because it
- * has such a pool keeps that.
- */
 static int
-note_left(const struct srv_create *c, struct refusal *x)
+create_await_turn(void *arg)
 {
-	const struct sys_pool *p = srv_db_get(c->s->database) == NULL
-				       ? NULL
-				       : sys_db_pool(srv_db_get(c->s->database), &c->pool);
+	struct srv_create *c = arg;
 
-	return p == NULL || !x->begun || x->status == -DER_EXIST
-		   ? 0
-		   : srv_pool_note_left(c->s, &c->pool, p->ranks, left_noted, x);
+	return c->s->creates.v[0] == c ? SRV_STEP_NEXT : SRV_STEP_WAIT;
+}
+
+/* The repetition checks the needs again, and lets the loop run between two creations. */
+static int
+create_await_turn_done(void *arg, const struct srv_outcome *outcome)
+{
+	return SRV_STEP_REPEAT;
 }
 
 static void
-remove_record(struct srv_create *c, const struct refusal *why)
+create_leave_queue(void *arg)
 {
-	struct refusal *x = malloc(sizeof(*x));
-	int             r;
+	struct srv_create *c = arg;
+	struct srv_pools  *s = c->s;
 
-	if (x == NULL) {
-		finish_db_error(c, -ENOMEM, NULL);
+	for (size_t i = 0; i < s->creates.n; i++) {
+		if (s->creates.v[i] != c)
+			continue;
+		vec_remove(&s->creates, i);
+		if (i == 0 && s->creates.n > 0)
+			srv_op_on_done(s->creates.v[0]);
 		return;
 	}
-	*x   = *why;
-	x->c = c;
-	r    = note_left(c, x);
-	if (r <= 0)
-		left_noted(r, NULL, x);
+}
+
+static int
+create_lock(void *arg)
+{
+	struct srv_create *c = arg;
+	int                r;
+
+	assert(c->s->creates.v[0] == c);
+	c->term = current_term(c->s);
+
+	r = parse_uuid(c->req->uuid, &c->pool, &c->op.fault);
+	if (r < 0)
+		return r;
+	r = srv_pool_lock(c->s, &c->pool, &c->op.fault);
+	if (r < 0)
+		return r;
+	c->has_lock = true;
+	return SRV_STEP_NEXT;
+}
+
+/* ---- the steps: an earlier attempt with the same UUID ---- */
+
+static int
+create_read_record(void *arg)
+{
+	struct srv_create     *c = arg;
+	const struct sys_pool *p = sys_db_pool(c->op.db, &c->pool);
+
+	if (p == NULL && srv_pool_is_left(c->s, &c->pool)) /* its parts are being removed */
+		return srv_op_fail_daos(&c->op, -DER_AGAIN, NULL);
+	if (p == NULL)
+		return SRV_STEP_NEXT;
+	if (sys_pool_is_held(p))
+		return srv_pool_refuse_held(p, &c->op.fault);
+	c->progress = p->state == SYS_POOL_READY ? POOL_EXISTS : POOL_LEFT_OVER;
+	return SRV_STEP_NEXT;
+}
+
+static bool
+exists(const void *arg)
+{
+	const struct srv_create *c = arg;
+
+	return c->progress == POOL_EXISTS;
+}
+
+static int
+create_query_existing(void *arg)
+{
+	struct srv_create *c   = arg;
+	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
+
+	req.sys = c->req->sys;
+	req.id  = c->pool.s;
+	return srv_pool_step_call(c->s, &c->op, "PoolQuery", &req.base, SRV_POOL_TIME_MS);
+}
+
+static int
+create_query_existing_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct srv_create                       *c     = arg;
+	const Mgmt__PoolQueryResp               *query = outcome->value;
+	Mgmt__PoolCreateResp                     resp  = MGMT__POOL_CREATE_RESP__INIT;
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(freep) uint32_t               *list  = NULL;
+	const struct sys_pool                   *p     = NULL;
+	int                                      r;
+
+	if (outcome->failed != NULL)
+		return srv_op_fail(&c->op, outcome->failed);
+	if (c->op.db != NULL)
+		p = sys_db_pool(c->op.db, &c->pool);
+	if (p == NULL)
+		return srv_op_fail_db(&c->op, -ECANCELED, NULL);
+	r = rank_set_parse(&ranks, p->ranks, NULL);
+	if (r < 0)
+		return r;
+	r = rank_set_array(&ranks, &list, &resp.n_tgt_ranks);
+	if (r < 0)
+		return r;
+
+	resp.svc_ldr      = query->svc_ldr;
+	resp.svc_reps     = p->replicas;
+	resp.n_svc_reps   = p->n_replicas;
+	resp.tgt_ranks    = list;
+	resp.tier_bytes   = (uint64_t *)(uintptr_t)p->tier_bytes;
+	resp.n_tier_bytes = p->n_tiers;
+	(void)srv_op_reply(&c->op, &resp.base); /* it cannot fail */
+	return SRV_STEP_FINISH;
+}
+
+static bool
+is_left_over(const void *arg)
+{
+	const struct srv_create *c = arg;
+
+	return c->progress == POOL_LEFT_OVER;
+}
+
+static int
+create_destroy_leftover(void *arg)
+{
+	struct srv_create      *c = arg;
+	struct srv_destroy_opts o = {.pool      = c->pool,
+				     .force     = true,
+				     .recursive = true,
+				     .locked    = true,
+				     .time_ms   = SRV_POOL_TIME_MS,
+				     .cb        = srv_op_on_status,
+				     .arg       = c};
+
+	return srv_op_wait(srv_pool_destroy(c->s, &o, &c->op.status));
+}
+
+static int
+create_destroy_leftover_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct srv_create *c = arg;
+	char               text[1200];
+
+	if (outcome->failed != NULL)
+		log_notice("what is left of pool %s was not removed: %s", name_of(c).s,
+			   rpc_status_format(outcome->failed, text, sizeof(text)));
+	return srv_op_fail_daos(&c->op, -DER_AGAIN, NULL);
+}
+
+/* ---- the steps: a new pool ---- */
+
+static int
+create_add_record(void *arg)
+{
+	struct srv_create                       *c      = arg;
+	_cleanup_(sys_pool_fini) struct sys_pool record = SYS_POOL_INIT;
+	int                                      r;
+
+	/* The steps for an earlier attempt end the operation. */
+	assert(c->progress == POOL_NEW && c->has_lock);
+
+	r = complete_request(c, &c->op.fault);
+	if (r < 0)
+		return srv_op_fail_db(&c->op, r, &c->op.fault);
+	r = make_record(c, &record);
+	if (r < 0)
+		return r;
+	r = sys_db_pool_add(c->op.db, &record, srv_op_on_commit, c);
+	return srv_op_wait_for_commit(&c->op, r);
+}
+
+static int
+create_call_engine(void *arg)
+{
+	struct srv_create *c = arg;
+	int                r;
+
+	srv_pool_note_creation(c->s, &c->pool, c->req->ranks, c->req->n_ranks);
+	r = srv_engine_call(c->s, DRPC_MGMT_POOL_CREATE, &c->req->base,
+			    &mgmt__pool_create_resp__descriptor, SRV_CREATE_TIME_MS,
+			    srv_op_on_engine, c, NULL);
+	if (r < 0) {
+		c->progress = POOL_NOT_ASKED;
+		srv_error_status(r, &(struct fault)FAULT_INIT, &c->refusal);
+		return SRV_STEP_NEXT;
+	}
+	c->progress = POOL_UNKNOWN;
+	return SRV_STEP_WAIT;
 }
 
 /* The engine's reason, or the rule behind the bare DER_INVAL of an engine that gives none. */
@@ -586,175 +473,222 @@ explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp
 		(void)pool_prop_check_rd_fac(rd_fac->numval, n_domains, f); /* f tells */
 }
 
-static void
-engine_answered(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
+static int
+create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct srv_create     *c    = arg;
-	Mgmt__PoolCreateResp  *resp = (Mgmt__PoolCreateResp *)msg;
-	struct sys_pool_change ready;
+	struct srv_create          *c    = arg;
+	const Mgmt__PoolCreateResp *resp = outcome->value;
+	struct fault                why  = FAULT_INIT;
 
-	if (!owns_record(c)) {
-		finish_db_error(c, -ECANCELED, NULL);
-		return;
+	if (!owns_record(c))
+		return srv_op_fail_db(&c->op, -ECANCELED, NULL);
+	if (outcome->err == -EAGAIN) {
+		c->progress = POOL_NOT_ASKED;
+		if (fault_is_coded(outcome->fault))
+			rpc_status_from_fault(&c->refusal, outcome->fault);
+		else /* an engine is starting */
+			rpc_status_from_daos(&c->refusal, -DER_AGAIN);
+		return SRV_STEP_NEXT;
 	}
-	if (err == -EAGAIN) { /* nobody was there to begin */
-		bool starts = !fault_is_coded(f);
-
-		remove_record(
-		    c, &(struct refusal){.status = starts ? -DER_AGAIN : 0, .err = err, .f = *f});
-		return;
-	}
-	if (err < 0) {
-		undo(c);
-		finish_error(c, err, f);
-		return;
-	}
+	if (outcome->failed != NULL)
+		return srv_op_fail(&c->op, outcome->failed);
 	if (resp->status != 0) {
-		struct refusal why = {.status = resp->status, .begun = true};
-
-		explain_refusal(c->req, resp, &why.f);
-		remove_record(c, &why);
-		return;
+		c->progress = POOL_REFUSED;
+		explain_refusal(c->req, resp, &why);
+		rpc_status_from_daos_reason(&c->refusal, resp->status, why.description);
+		return SRV_STEP_NEXT;
 	}
-	c->resp = rpc_message_copy(msg);
-	ready   = (struct sys_pool_change){.set_state  = true,
-					   .state      = SYS_POOL_READY,
-					   .replicas   = resp->svc_reps,
-					   .n_replicas = resp->n_svc_reps};
-	err     = c->resp == NULL ? -ENOMEM
-		  : srv_db_get(c->s->database) == NULL
-		      ? -ECANCELED
-		      : sys_db_pool_update(srv_db_get(c->s->database), &c->pool, &ready, completed, c);
-	if (err < 0)
-		completed(err, NULL, c);
+	c->progress = POOL_CREATED;
+	c->resp     = rpc_message_copy(&resp->base);
+	return c->resp != NULL ? SRV_STEP_NEXT : -ENOMEM;
 }
 
-static void
-recorded(int err, const struct fault *f, void *arg)
+static bool
+was_not_created(const void *arg)
+{
+	const struct srv_create *c = arg;
+
+	return c->progress == POOL_NOT_ASKED || c->progress == POOL_REFUSED;
+}
+
+/*
+ * The engine that was asked has undone what it could; a rank that did not answer it may keep a part.
+ * One that refused because it has such a pool keeps that.
+ */
+static int
+create_note_left(void *arg)
+{
+	struct srv_create     *c = arg;
+	const struct sys_pool *p = sys_db_pool(c->op.db, &c->pool);
+
+	if (p == NULL || c->progress == POOL_NOT_ASKED || c->refusal.daos_status == -DER_EXIST)
+		return SRV_STEP_NEXT;
+	return srv_pool_step_note_left(c->s, &c->op, &c->pool, p->ranks);
+}
+
+static int
+create_remove_record(void *arg)
+{
+	struct srv_create *c = arg;
+	int                r = sys_db_pool_remove(c->op.db, &c->pool, srv_op_on_commit, c);
+
+	return srv_op_wait_for_commit(&c->op, r);
+}
+
+static int
+create_remove_record_done(void *arg, const struct srv_outcome *outcome)
 {
 	struct srv_create *c = arg;
 
-	if (err < 0) {
-		finish_db_error(c, err, f);
-		return;
-	}
-	srv_pool_note_creation(c->s, &c->pool, c->req->ranks, c->req->n_ranks);
-	err = srv_engine_call(c->s, DRPC_MGMT_POOL_CREATE, &c->req->base,
-			      &mgmt__pool_create_resp__descriptor, SRV_CREATE_TIME_MS,
-			      engine_answered, c, NULL);
-	if (err < 0)
-		remove_record(c, &(struct refusal){.err = err, .f = FAULT_INIT});
+	if (outcome->failed != NULL)
+		return srv_op_fail(&c->op, outcome->failed);
+	return srv_op_fail(&c->op, &c->refusal);
 }
 
-/* ---- one after the other ---- */
-
-static void
-begin(struct srv_create *c)
+static int
+create_mark_ready(void *arg)
 {
-	const struct sys_pool *old;
-	struct sys_pool        p     = SYS_POOL_INIT;
-	const char            *label = NULL;
-	struct fault           f     = FAULT_INIT;
+	struct srv_create     *c     = arg;
+	struct sys_pool_change ready = {.set_state = true, .state = SYS_POOL_READY};
 	int                    r;
 
-	if (!srv_db_is_leading(c->s->database)) {
-		finish_db_error(c, -EAGAIN, NULL);
-		return;
-	}
-	c->term = current_term(c->s);
-	r       = add_system_properties(c);
-	if (r == 0 && uuid_read(c->req->uuid, &c->pool) < 0)
-		r = strlen(c->req->uuid) == UUID_TEXT_LEN
-			? fault_plain(&f, -EINVAL,
-				      "failed to parse pool UUID \"%s\": invalid UUID format",
-				      c->req->uuid)
-			: fault_plain(
-			      &f, -EINVAL,
-			      "failed to parse pool UUID \"%.64s\": invalid UUID length: %zu",
-			      c->req->uuid, strlen(c->req->uuid));
-	if (r == 0)
-		r = srv_pool_lock(c->s, &c->pool, &f);
-	c->locked = r == 0;
-	old       = r == 0 ? sys_db_pool(srv_db_get(c->s->database), &c->pool) : NULL;
-	if (old != NULL && sys_pool_is_held(old)) {
-		r = srv_pool_refuse_held(old, &f);
-	} else if (old != NULL) {
-		meet_existing(c, old);
-		return;
-	}
-	if (r == 0 && srv_pool_is_left(c->s, &c->pool)) {
-		finish_daos(c, -DER_AGAIN, NULL); /* what an earlier try left is being removed */
-		return;
-	}
-	if (r == 0)
-		r = srv_set_text(&c->req->uuid, c->pool.s);
-	if (r == 0)
-		r = complete_request(c, &label, &f);
-	if (r == 0)
-		r = make_record(c, label, &p);
-	if (r == 0)
-		r = sys_db_pool_add(srv_db_get(c->s->database), &p, recorded, c);
-	sys_pool_fini(&p);
-	if (r == -EAGAIN || r == -ESHUTDOWN)
-		finish_db_error(c, r, NULL);
-	else if (r < 0)
-		finish_error(c, r, &f);
+	/* Only a pool that the engines have confirmed goes into service. */
+	assert(c->progress == POOL_CREATED);
+
+	ready.replicas   = c->resp->svc_reps;
+	ready.n_replicas = c->resp->n_svc_reps;
+
+	r = sys_db_pool_update(c->op.db, &c->pool, &ready, srv_op_on_commit, c);
+	return srv_op_wait_for_commit(&c->op, r);
+}
+
+static int
+create_reply(void *arg)
+{
+	struct srv_create *c = arg;
+
+	log_info("pool %s created", name_of(c).s);
+	return srv_op_reply(&c->op, &c->resp->base);
+}
+
+static const struct srv_step create_steps[] = {
+    {"enter the queue", SRV_NEEDS_NOTHING, .start = create_enter_queue},
+    {"get its turn", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_await_turn,
+     .done = create_await_turn_done, .cancel = create_leave_queue},
+    {"lock the UUID", SRV_NEEDS_LEADER, .start = create_lock},
+    {"read the record", SRV_NEEDS_LEADER, .start = create_read_record},
+
+    /* A repeated request ends with one of these. */
+    {"query the existing pool", SRV_NEEDS_LEADER, .start = create_query_existing,
+     .done = create_query_existing_done, .only_if = exists},
+    {"destroy the leftover", SRV_NEEDS_LEADER, .start = create_destroy_leftover,
+     .done = create_destroy_leftover_done, .only_if = is_left_over},
+
+    /* The record names the engine, and the next leader waits for it, so it is always asked. */
+    {"add the record", SRV_NEEDS_LEADER, .start = create_add_record},
+    {"create the storage", SRV_NEEDS_NOTHING, .start = create_call_engine,
+     .done = create_call_engine_done},
+
+    /* A refusal ends with these. */
+    {"record the ranks to clean", SRV_NEEDS_DATABASE, .start = create_note_left,
+     .only_if = was_not_created},
+    {"remove the record", SRV_NEEDS_DATABASE, .start = create_remove_record,
+     .done = create_remove_record_done, .only_if = was_not_created},
+
+    {"mark the record", SRV_NEEDS_DATABASE, .start = create_mark_ready},
+    {"reply", SRV_NEEDS_NOTHING, .start = create_reply},
+};
+
+/* ---- the end ---- */
+
+static void
+create_undo_done(const struct rpc_status *failed, void *arg)
+{
+	char text[1200];
+
+	if (failed != NULL)
+		log_error("a pool that was not created is not cleaned up yet: %s",
+			  rpc_status_format(failed, text, sizeof(text)));
+}
+
+/* Has all engines drop what they may have of the pool. That takes the pool's lock. */
+static void
+create_undo(struct srv_create *c)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status failed = RPC_STATUS_INIT;
+	struct srv_destroy_opts                      o      = {.pool      = c->pool,
+							       .force     = true,
+							       .recursive = true,
+							       .time_ms   = SRV_POOL_TIME_MS,
+							       .cb        = create_undo_done};
+
+	if (!owns_record(c))
+		return; /* the next leader does it */
+	if (srv_pool_destroy(c->s, &o, &failed) < 0)
+		create_undo_done(&failed, NULL);
 }
 
 static void
-begin_posted(void *arg)
+create_finish(void *arg, struct rpc_status *failed)
 {
-	begin(arg);
+	struct srv_create *c = arg;
+	struct srv_pools  *s = c->s;
+	char               text[1200];
+
+	if (failed != NULL && c->req != NULL)
+		log_notice("pool %s was not created: %s", name_of(c).s,
+			   rpc_status_format(failed, text, sizeof(text)));
+	if (c->has_lock)
+		srv_pool_unlock(s, &c->pool);
+	if (failed != NULL && (c->progress == POOL_UNKNOWN || c->progress == POOL_CREATED))
+		create_undo(c);
+	if (c->term != 0 && c->term != current_term(s))
+		srv_pools_check(s, true); /* it has skipped the locked record */
+	srv_pool_check_left(s);
+	create_leave_queue(c);
 }
 
-/* Starts the next one that somebody still waits for. */
 static void
-next_create(struct srv_pools *s)
+create_fini(void *arg)
 {
-	while (!s->creating && s->creates.n > 0) {
-		struct srv_create *c = s->creates.v[0];
-		struct fault       f = FAULT_INIT;
+	struct srv_create *c = arg;
 
-		vec_remove(&s->creates, 0);
-		s->creating = true;
-		if (rpc_call_is_cancelled(c->call))
-			finish_error(c, fault_plain(&f, -ECANCELED, "the caller has given up"), &f);
-		else if (loop_post(s->loop, begin_posted, c) < 0)
-			finish_error(c, -ENOMEM, NULL);
-	}
+	mgmt__pool_create_req__free_unpacked(c->req, NULL);
+	mgmt__pool_create_resp__free_unpacked(c->resp, NULL);
+	rpc_status_fini(&c->refusal);
 }
+
+static const struct srv_op_type create_type = {
+    .name    = "pool create",
+    .size    = sizeof(struct srv_create),
+    .steps   = create_steps,
+    .n_steps = ARRAY_SIZE(create_steps),
+    .finish  = create_finish,
+    .fini    = create_fini,
+};
 
 void
 srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_pools          *s = arg;
-	struct srv_create         *c;
-	struct fault               f      = FAULT_INIT;
-	int                        r      = -ENOMEM;
-	const Mgmt__PoolCreateReq *req    = (const Mgmt__PoolCreateReq *)msg;
-	struct rpc_status          failed = RPC_STATUS_INIT;
+	_cleanup_(rpc_status_fini) struct rpc_status failed = RPC_STATUS_INIT;
+	const Mgmt__PoolCreateReq                   *req    = (const Mgmt__PoolCreateReq *)msg;
+	struct srv_pools                            *s      = arg;
+	struct srv_create                           *c;
 
 	if (srv_pool_check_acl(req->acl, req->n_acl, &failed) < 0) {
 		rpc_call_fail(call, &failed);
-		rpc_status_fini(&failed);
 		return;
 	}
-	c = calloc(1, sizeof(*c));
-	if (c != NULL) {
-		*c = (struct srv_create){
-		    .s = s, .call = call, .req = rpc_message_copy(msg)};
-		if (s->creates.n >= WAITING_MAX)
-			r = fault_plain(&f, -EBUSY, "%d pool creations are waiting already",
-					WAITING_MAX);
-		else if (c->req != NULL)
-			r = vec_push(&s->creates, c);
-	}
-	if (r < 0) {
-		if (c != NULL && c->req != NULL)
-			mgmt__pool_create_req__free_unpacked(c->req, NULL);
-		free(c);
-		srv_call_fail(call, r, &f);
+	if (s->creates.n > WAITING_MAX) {
+		rpc_status_set(&failed, RPC_UNKNOWN, "%d pool creations are waiting already",
+			       WAITING_MAX);
+		rpc_call_fail(call, &failed);
 		return;
 	}
-	next_create(s);
+	c = srv_op_for_call(s->runner, &create_type, call);
+	if (c == NULL)
+		return;
+	c->s   = s;
+	c->req = rpc_message_copy(msg);
+	srv_op_start(&c->op);
 }

@@ -109,6 +109,7 @@ destroy_locate(void *arg)
 	return srv_pool_step_locate(d->s, &d->op, &d->o.pool);
 }
 
+/* Without the leadership the list may be incomplete, so a step of its own judges it. */
 static int
 destroy_locate_done(void *arg, const struct srv_outcome *outcome)
 {

@@ -2,9 +2,9 @@
  * PoolRecordSvc.PoolImport: writes a pool's record from what its service reports. It lists a pool
  * again that a restore or a conflict has dropped, and corrects an outdated label.
  *
- * The steps: find the service, ask a new pool for its sizes, claim the label, store the record, and
- * rename the pool if the request has a label. The leader of a rebuilt database takes the same steps.
+ * The leader of a rebuilt database takes the same steps without a call.
  */
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -20,85 +20,60 @@
 #define QUERY_SPACE_AND_RANKS 0x0dU
 #define STEP_MS               10000 /* of an import that no client waits for */
 
-struct import {
-	struct srv_pools     *s;
-	struct rpc_call      *call; /* NULL: done gets the outcome */
-	srv_import_cb         done;
-	void                 *arg;
-	struct sys_pool       record;
-	bool                  renames;
-	struct srv_pool_watch watch; /* until the service is found */
-	bool                  has_lock;
-	struct uuid           holder; /* the pool whose record has the label */
+/* Whether the pool is asked for its sizes and ranks. */
+enum layout {
+	LAYOUT_SKIPPED,
+	LAYOUT_OPTIONAL,
+	LAYOUT_REQUIRED,
 };
+
+struct import {
+	struct srv_op               op;
+	struct srv_pools           *s;
+	const Admin__PoolImportReq *req;  /* borrowed until the first wait */
+	srv_import_cb               done; /* NULL for a command */
+	void                       *arg;
+	struct sys_pool             record;
+	bool                        renames;
+	struct rank_set       candidates; /* ranks whose hosts report a replica of the service */
+	struct srv_pool_watch watch;      /* until the service is found */
+	bool                  has_lock;
+	enum layout           layout;
+	struct uuid           holder; /* another pool whose record has the label, or empty */
+};
+
+static bool
+is_command(const void *arg)
+{
+	const struct import *x = arg;
+
+	return x->done == NULL;
+}
 
 static uint64_t
 time_ms(const struct import *x)
 {
-	return x->call != NULL ? srv_call_time_ms(x->call) : STEP_MS;
+	return is_command(x) ? srv_op_time_left_ms(&x->op) : STEP_MS;
 }
 
-static void
-finish(struct import *x, const struct rpc_status *failed)
+static bool
+has_answered(const struct srv_outcome *outcome)
 {
-	Admin__PoolImportResp resp = ADMIN__POOL_IMPORT_RESP__INIT;
-
-	srv_pool_watch_end(x->s, &x->watch);
-	if (x->has_lock)
-		srv_pool_unlock(x->s, &x->record.uuid);
-	resp.label = x->record.label;
-	if (failed == NULL && (x->call != NULL || x->record.n_tiers > 0))
-		log_notice("pool %s was imported as %s", x->record.uuid.s, x->record.label);
-	if (x->call == NULL)
-		x->done(&x->record.uuid, failed, x->arg);
-	else if (failed != NULL)
-		rpc_call_fail(x->call, failed);
-	else
-		rpc_call_reply(x->call, &resp.base);
-	sys_pool_fini(&x->record);
-	free(x);
+	return outcome->failed == NULL && srv_pool_status(outcome->value) == 0;
 }
 
-static void
-fail(struct import *x, int err, const struct fault *f)
+static int
+fail_without_answer(struct import *x, const struct srv_outcome *outcome)
 {
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	srv_db_status(x->s->database, err, f, &failed);
-	finish(x, &failed);
-	rpc_status_fini(&failed);
-}
-
-/* Ends the request and returns NULL if the step has failed, or the database is closed. */
-static struct sys_db *
-database_after(struct import *x, int err, const struct fault *f)
-{
-	struct sys_db *db = srv_db_get(x->s->database);
-
-	if (err == 0 && db != NULL)
-		return db;
-	fail(x, err < 0 ? err : -ECANCELED, err < 0 ? f : NULL);
-	return NULL;
-}
-
-/* The same for an engine's answer. */
-static struct sys_db *
-database_after_answer(struct import *x, int err, const struct fault *f, ProtobufCMessage *resp)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	if (err < 0 || srv_pool_status(resp) == 0)
-		return database_after(x, err, f);
-	rpc_status_from_daos_reason(&failed, srv_pool_status(resp),
-				    "the running ranks do not serve this pool; " MARK_FIX
-				    "start all ranks, and compare the "
-				    "UUID with POOL_UNLISTED in: " CMD(
-					"dmg system health") "; " MARK_OR "if the pool's service "
-							     "is lost for good, see \"List a pool "
-							     "again\" in docs/recovery.md");
-	finish(x, &failed);
-	rpc_status_fini(&failed);
-	return NULL;
+	if (outcome->failed != NULL)
+		return srv_op_fail_db(&x->op, outcome->err, outcome->fault);
+	return srv_op_fail_daos(&x->op, srv_pool_status(outcome->value),
+				"the running ranks do not serve this pool; " MARK_FIX
+				"start all ranks, and compare the "
+				"UUID with POOL_UNLISTED in: " CMD(
+				    "dmg system health") "; " MARK_OR "if the pool's service "
+							 "is lost for good, see \"List a pool "
+							 "again\" in docs/recovery.md");
 }
 
 static Mgmt__PoolProperty
@@ -123,121 +98,262 @@ text_property(const ProtobufCMessage *msg, const char *name)
 	return "";
 }
 
-/* cb runs in any case. */
-static void
-call_pool(struct import *x, const char *method, const ProtobufCMessage *req, srv_pool_cb cb)
-{
-	struct rpc_status    failed = RPC_STATUS_INIT;
-	struct srv_pool_opts o      = {
-		 .method = method, .req = req, .time_ms = time_ms(x), .cb = cb, .arg = x};
+/* ---- the request ---- */
 
-	if (srv_pool_call(x->s, &o, &failed) < 0)
-		cb(&failed, NULL, x);
-	rpc_status_fini(&failed);
+static int
+import_read_request(void *arg)
+{
+	struct import              *x   = arg;
+	const Admin__PoolImportReq *req = TAKE_PTR(x->req);
+
+	if (uuid_read(req->id, &x->record.uuid) < 0)
+		return fault_plain(&x->op.fault, -EINVAL,
+				   "\"%.64s\" is not a UUID; " MARK_FIX CMD_NAME(
+				       "dmg system health") " names the pools to import",
+				   req->id);
+	if (str_empty(req->label))
+		return SRV_STEP_NEXT;
+	if (!label_is_valid(req->label))
+		return fault_plain(&x->op.fault, -EINVAL, "invalid label \"%.200s\"", req->label);
+	x->renames      = true;
+	x->record.label = strdup(req->label);
+	return x->record.label != NULL ? SRV_STEP_NEXT : -ENOMEM;
 }
 
-/* ---- the record ---- */
-
-static void
-on_renamed(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+static int
+import_check_record(void *arg)
 {
-	finish(arg, failed);
+	struct import         *x      = arg;
+	const struct uuid     *pool   = &x->record.uuid;
+	const struct sys_pool *listed = sys_db_pool(x->op.db, pool);
+	struct fault          *f      = &x->op.fault;
+
+	if (listed != NULL && listed->state != SYS_POOL_READY)
+		return fault_plain(f, -EEXIST,
+				   "pool %s is listed in state %s; " MARK_FIX
+				   "find the cause: " CMD("dmg system health"),
+				   pool->s, sys_pool_state_name(listed->state));
+	if (srv_pool_is_left(x->s, pool))
+		return fault_plain(f, -EEXIST,
+				   "pool %s was destroyed, and its remains are being removed",
+				   pool->s);
+	if (srv_pool_is_locked(x->s, pool))
+		return srv_pool_lock(x->s, pool, f); /* which says by whom */
+	srv_pool_watch(x->s, pool, &x->watch);
+	return SRV_STEP_NEXT;
 }
 
-static void
-on_stored(int err, const struct fault *f, void *arg)
-{
-	struct import       *x     = arg;
-	Mgmt__PoolSetPropReq req   = MGMT__POOL_SET_PROP_REQ__INIT;
-	Mgmt__PoolProperty   label = property(POOL_PROP_LABEL), *list = &label;
+/* ---- the service ---- */
 
-	if (database_after(x, err, f) == NULL)
-		return;
-	if (!x->renames) {
-		finish(x, NULL);
-		return;
-	}
-	label.value_case = MGMT__POOL_PROPERTY__VALUE_STRVAL;
-	label.strval     = x->record.label;
+static int
+import_locate(void *arg)
+{
+	struct import *x = arg;
+
+	return srv_pool_step_locate(x->s, &x->op, &x->record.uuid);
+}
+
+static int
+import_locate_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct import                  *x     = arg;
+	const struct srv_pool_location *found = outcome->value;
+
+	return rank_set_copy(&x->candidates, &found->service);
+}
+
+static bool
+may_serve(const struct import *x, uint32_t rank)
+{
+	const struct sys_pool *listed = sys_db_pool(x->op.db, &x->record.uuid);
+
+	return rank_set_has(&x->candidates, rank) ||
+	       (listed != NULL && rank_is_among(rank, listed->replicas, listed->n_replicas));
+}
+
+/*
+ * Upstream's engine tries the ranks one by one, with seconds in between. So it gets only those that
+ * may have the service. If none is known, a command tries all: a host may not have told its files.
+ */
+static size_t
+choose_ranks(const struct import *x, uint32_t *ret)
+{
+	struct sys_members members = sys_db_members(x->op.db);
+	size_t             n       = 0;
+
+	for (int all = 0; n == 0 && all <= is_command(x); all++)
+		for (size_t i = 0; i < members.n; i++)
+			if (members.v[i]->state == SYS_MEMBER_JOINED &&
+			    (all || may_serve(x, members.v[i]->rank)))
+				ret[n++] = members.v[i]->rank;
+	return n;
+}
+
+/* A service that is lost never answers, so the pool is not locked meanwhile and can be destroyed. */
+static int
+import_find_service(void *arg)
+{
+	struct import             *x     = arg;
+	size_t                     n     = sys_db_members(x->op.db).n;
+	_cleanup_(freep) uint32_t *ranks = calloc(n + 1, sizeof(*ranks));
+	Mgmt__PoolGetPropReq       req   = MGMT__POOL_GET_PROP_REQ__INIT;
+	Mgmt__PoolProperty  label = property(POOL_PROP_LABEL), service = property("svc_list");
+	Mgmt__PoolProperty *list[] = {&label, &service};
+	int                 r;
+
+	if (ranks == NULL)
+		return -ENOMEM;
 	req.sys          = x->s->cfg->name;
 	req.id           = x->record.uuid.s;
-	req.properties   = &list;
-	req.n_properties = 1;
-	call_pool(x, "PoolSetProp", &req.base, on_renamed);
+	req.svc_ranks    = ranks;
+	req.n_svc_ranks  = choose_ranks(x, ranks);
+	req.properties   = list;
+	req.n_properties = ARRAY_SIZE(list);
+	if (req.n_svc_ranks == 0 && !is_command(x))
+		return -ENOENT;
+	r = srv_engine_call(x->s, DRPC_MGMT_POOL_GET_PROP, &req.base,
+			    &mgmt__pool_get_prop_resp__descriptor, time_ms(x), srv_op_on_engine, x,
+			    NULL);
+	return srv_op_wait(r);
 }
 
-static void
-store(int err, const struct fault *f, void *arg)
+static int
+take_service(struct import *x, const ProtobufCMessage *resp, struct fault *f)
 {
-	struct import         *x  = arg;
-	struct sys_db         *db = database_after(x, err, f);
-	struct sys_pool_change change;
-	int                    r;
+	_cleanup_(rank_set_fini) struct rank_set service = RANK_SET_INIT;
+	const char                              *own     = text_property(resp, POOL_PROP_LABEL);
+	int r = rank_set_parse(&service, text_property(resp, "svc_list"), f);
 
-	if (db == NULL)
-		return;
-	change = (struct sys_pool_change){.label      = x->record.label,
-					  .replicas   = x->record.replicas,
-					  .n_replicas = x->record.n_replicas};
-	r      = sys_db_pool(db, &x->record.uuid) != NULL && x->record.n_tiers == 0
-		     ? sys_db_pool_update(db, &x->record.uuid, &change, on_stored, x)
-		     : sys_db_pool_import(db, &x->record, on_stored, x);
 	if (r < 0)
-		fail(x, r, NULL);
+		return r;
+	if (rank_set_empty(&service))
+		return fault_plain(f, -EPROTO, "pool %s does not name its service ranks",
+				   x->record.uuid.s);
+	if (!x->renames && (!label_is_valid(own) || str_eq(own, POOL_LABEL_UNSET)))
+		return fault_plain(f, -EINVAL,
+				   "pool %s has no label; " MARK_FIX "give it one with --label",
+				   x->record.uuid.s);
+	if (!x->renames)
+		x->record.label = strdup(own);
+	if (x->record.label == NULL)
+		return -ENOMEM;
+	return rank_set_array(&service, &x->record.replicas, &x->record.n_replicas);
 }
 
-/* ---- the label ---- */
-
-/* A record gives up a label that is not its pool's own, so swapped labels can be corrected. */
-static void
-on_holder_label(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+static int
+import_find_service_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct import *x   = arg;
-	struct sys_db *db  = database_after(x, 0, NULL);
-	const char    *own = failed == NULL ? text_property(resp, POOL_PROP_LABEL) : "";
-	struct fault   f   = FAULT_INIT;
+	struct import *x = arg;
 	int            r;
 
-	if (db == NULL)
-		return;
-	if (str_empty(own) || str_eq(own, x->record.label)) {
-		r = fault_plain(
-		    &f, -EEXIST,
-		    "pool %s is listed with the label %s already; " MARK_FIX
-		    "add --label with a new label for this one, and see whether " CMD_NAME(
-			"dmg system health") " reports that pool as missing",
-		    x->holder.s, x->record.label);
-	} else if (srv_pool_is_locked(x->s, &x->holder)) {
-		r = fault_set(&f, FAULT_SYSTEM_POOL_LOCKED, "pool %s is locked by another request",
-			      x->holder.s);
-	} else {
-		r = sys_db_pool_update(db, &x->holder, &(struct sys_pool_change){.label = ""},
-				       store, x);
-	}
+	if (!has_answered(outcome))
+		return fail_without_answer(x, outcome);
+	r = srv_pool_lock_watched(x->s, &x->watch, &x->op.fault);
 	if (r < 0)
-		fail(x, r, &f);
+		return r;
+	x->has_lock = true;
+	return take_service(x, outcome->value, &x->op.fault);
 }
 
-static void
-claim_label(struct import *x, const struct sys_db *db)
+/* ---- the sizes and the ranks ---- */
+
+/* A rank that is no member cannot answer, and only a listed pool can exclude it. */
+static int
+import_plan_layout(void *arg)
 {
-	const struct sys_pool *holder = sys_db_pool_by_label(db, x->record.label);
-	Mgmt__PoolGetPropReq   req    = MGMT__POOL_GET_PROP_REQ__INIT;
-	Mgmt__PoolProperty     label = property(POOL_PROP_LABEL), *list = &label;
+	struct import         *x      = arg;
+	const struct sys_pool *listed = sys_db_pool(x->op.db, &x->record.uuid);
 
-	if (holder == NULL || str_eq(holder->uuid.s, x->record.uuid.s)) {
-		store(0, NULL, x);
-		return;
-	}
-	x->holder        = holder->uuid;
-	req.sys          = x->s->cfg->name;
-	req.id           = x->holder.s;
-	req.properties   = &list;
-	req.n_properties = 1;
-	call_pool(x, "PoolGetProp", &req.base, on_holder_label);
+	if (listed != NULL && listed->n_tiers > 0)
+		x->layout = LAYOUT_SKIPPED;
+	else if (listed != NULL || !is_command(x))
+		x->layout = LAYOUT_OPTIONAL;
+	else
+		x->layout = LAYOUT_REQUIRED;
+	return SRV_STEP_NEXT;
 }
 
-/* ---- what the service knows ---- */
+static bool
+is_layout_optional(const void *arg)
+{
+	const struct import *x = arg;
+
+	return x->layout == LAYOUT_OPTIONAL;
+}
+
+static bool
+wants_layout(const void *arg)
+{
+	const struct import *x = arg;
+
+	return x->layout != LAYOUT_SKIPPED;
+}
+
+static int
+query(struct import *x, uint64_t mask)
+{
+	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
+
+	req.sys         = x->s->cfg->name;
+	req.id          = x->record.uuid.s;
+	req.svc_ranks   = x->record.replicas;
+	req.n_svc_ranks = x->record.n_replicas;
+	req.query_mask  = mask;
+	return srv_engine_call(x->s, DRPC_MGMT_POOL_QUERY, &req.base,
+			       &mgmt__pool_query_resp__descriptor, time_ms(x), srv_op_on_engine, x,
+			       NULL);
+}
+
+static int
+import_query_ranks(void *arg)
+{
+	return srv_op_wait(query(arg, QUERY_RANKS));
+}
+
+/* A disabled rank that the engines do not consider dead has been evicted, unless it has joined. */
+static bool
+have_joined(const struct sys_db *db, const Mgmt__PoolQueryResp *resp)
+{
+	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT, dead = RANK_SET_INIT,
+						 used_dead = RANK_SET_INIT;
+	Health__PoolStatus status                          = health_status_of_query(resp);
+
+	if (health_whole_ranks(&status, &needed) < 0 ||
+	    rank_set_parse(&dead, resp->dead_ranks, NULL) < 0 ||
+	    health_used_among(&status, &dead, &used_dead) < 0 ||
+	    rank_set_merge(&needed, &used_dead) < 0)
+		return false;
+	rank_set_foreach(&needed, rank)
+	{
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m == NULL || m->state != SYS_MEMBER_JOINED)
+			return false;
+	}
+	return true;
+}
+
+/* A query of the space waits for every rank in use, and so would the exclusion of a missing one. */
+static int
+import_query_ranks_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct import *x = arg;
+
+	if (!has_answered(outcome) || x->op.db == NULL || !have_joined(x->op.db, outcome->value))
+		x->layout = LAYOUT_SKIPPED;
+	return SRV_STEP_NEXT;
+}
+
+static int
+import_query_layout(void *arg)
+{
+	struct import *x = arg;
+	int            r = query(x, QUERY_SPACE_AND_RANKS);
+
+	if (r < 0 && is_layout_optional(x))
+		return SRV_STEP_NEXT;
+	return srv_op_wait(r);
+}
 
 /* An extension or a reintegration gives a rank these sizes. All ranks have equally many targets. */
 static int
@@ -267,273 +383,238 @@ take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f
 	return p->ranks != NULL ? 0 : -ENOMEM;
 }
 
-/* A rank that is no member cannot answer, and only a listed pool can exclude it. */
-static bool
-is_layout_optional(const struct import *x)
-{
-	const struct sys_db *db = srv_db_get(x->s->database);
-
-	return db != NULL && (x->call == NULL || sys_db_pool(db, &x->record.uuid) != NULL);
-}
-
-static void
-on_layout(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
-{
-	struct import *x           = arg;
-	struct sys_db *db          = srv_db_get(x->s->database);
-	bool           is_optional = is_layout_optional(x);
-	struct fault   why         = FAULT_INIT;
-	int            r;
-
-	if (is_optional && (err < 0 || srv_pool_status(resp) != 0)) {
-		claim_label(x, db);
-		return;
-	}
-	if (database_after_answer(x, err, f, resp) == NULL)
-		return;
-	r = take_layout(&x->record, (const Mgmt__PoolQueryResp *)resp, &why);
-	if (r < 0 && !(is_optional && r == -ENODATA))
-		fail(x, r, &why);
-	else
-		claim_label(x, db);
-}
-
 static int
-query(struct import *x, uint64_t mask, srv_engine_cb cb)
-{
-	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
-
-	req.sys         = x->s->cfg->name;
-	req.id          = x->record.uuid.s;
-	req.svc_ranks   = x->record.replicas;
-	req.n_svc_ranks = x->record.n_replicas;
-	req.query_mask  = mask;
-	return srv_engine_call(x->s, DRPC_MGMT_POOL_QUERY, &req.base,
-			       &mgmt__pool_query_resp__descriptor, time_ms(x), cb, x, NULL);
-}
-
-/* A disabled rank that the engines do not consider dead has been evicted, unless it has joined. */
-static bool
-have_joined(const struct sys_db *db, const Mgmt__PoolQueryResp *resp)
-{
-	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT, dead = RANK_SET_INIT,
-						 used_dead = RANK_SET_INIT;
-	Health__PoolStatus status                          = health_status_of_query(resp);
-
-	if (health_whole_ranks(&status, &needed) < 0 ||
-	    rank_set_parse(&dead, resp->dead_ranks, NULL) < 0 ||
-	    health_used_among(&status, &dead, &used_dead) < 0 ||
-	    rank_set_merge(&needed, &used_dead) < 0)
-		return false;
-	rank_set_foreach(&needed, rank)
-	{
-		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
-
-		if (m == NULL || m->state != SYS_MEMBER_JOINED)
-			return false;
-	}
-	return true;
-}
-
-/* A query of the space waits for every rank in use, and so would the exclusion of a missing one. */
-static void
-on_ranks(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
-{
-	struct import *x  = arg;
-	struct sys_db *db = database_after(x, 0, NULL);
-
-	if (db != NULL && (err < 0 || srv_pool_status(resp) != 0 ||
-			   !have_joined(db, (const Mgmt__PoolQueryResp *)resp) ||
-			   query(x, QUERY_SPACE_AND_RANKS, on_layout) < 0))
-		claim_label(x, db);
-}
-
-static int
-take_service(struct import *x, const ProtobufCMessage *resp, struct fault *f)
-{
-	_cleanup_(rank_set_fini) struct rank_set service = RANK_SET_INIT;
-	const char                              *own     = text_property(resp, POOL_PROP_LABEL);
-	int r = rank_set_parse(&service, text_property(resp, "svc_list"), f);
-
-	if (r < 0)
-		return r;
-	if (rank_set_empty(&service))
-		return fault_plain(f, -EPROTO, "pool %s does not name its service ranks",
-				   x->record.uuid.s);
-	if (!x->renames && (!label_is_valid(own) || str_eq(own, POOL_LABEL_UNSET)))
-		return fault_plain(f, -EINVAL,
-				   "pool %s has no label; " MARK_FIX "give it one with --label",
-				   x->record.uuid.s);
-	if (!x->renames)
-		x->record.label = strdup(own);
-	if (x->record.label == NULL)
-		return -ENOMEM;
-	return rank_set_array(&service, &x->record.replicas, &x->record.n_replicas);
-}
-
-static void
-on_service(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
-{
-	struct import *x   = arg;
-	struct sys_db *db  = database_after_answer(x, err, f, resp);
-	struct fault   why = FAULT_INIT;
-	int            r;
-
-	if (db == NULL)
-		return;
-	r           = srv_pool_lock_watched(x->s, &x->watch, &why);
-	x->has_lock = r == 0;
-	if (r == 0)
-		r = take_service(x, resp, &why);
-	if (r == 0 && sys_db_pool(db, &x->record.uuid) != NULL &&
-	    sys_db_pool(db, &x->record.uuid)->n_tiers > 0)
-		claim_label(x, db);
-	else if (r == 0)
-		r = is_layout_optional(x) ? query(x, QUERY_RANKS, on_ranks)
-					  : query(x, QUERY_SPACE_AND_RANKS, on_layout);
-	if (r < 0)
-		fail(x, r, &why);
-}
-
-static bool
-may_serve(const struct import *x, const struct srv_pool_location *found, uint32_t rank)
-{
-	const struct sys_pool *listed = sys_db_pool(srv_db_get(x->s->database), &x->record.uuid);
-
-	return rank_set_has(&found->service, rank) ||
-	       (listed != NULL && rank_is_among(rank, listed->replicas, listed->n_replicas));
-}
-
-/*
- * Upstream's engine tries the ranks one by one, with seconds in between. So it gets only those that
- * may have the service. If none is known, a command tries all: a host may not have told its files.
- */
-static size_t
-choose_ranks(const struct import *x, const struct srv_pool_location *found, uint32_t *ret)
-{
-	struct sys_members members = sys_db_members(srv_db_get(x->s->database));
-	size_t             n       = 0;
-
-	for (int all = 0; n == 0 && all <= (x->call != NULL); all++)
-		for (size_t i = 0; i < members.n; i++)
-			if (members.v[i]->state == SYS_MEMBER_JOINED &&
-			    (all || may_serve(x, found, members.v[i]->rank)))
-				ret[n++] = members.v[i]->rank;
-	return n;
-}
-
-/* A service that is lost never answers, so the pool is not locked meanwhile and can be destroyed. */
-static int
-find_service(struct import *x, const struct srv_pool_location *found)
-{
-	size_t                     n     = sys_db_members(srv_db_get(x->s->database)).n;
-	_cleanup_(freep) uint32_t *ranks = calloc(n + 1, sizeof(*ranks));
-	Mgmt__PoolGetPropReq       req   = MGMT__POOL_GET_PROP_REQ__INIT;
-	Mgmt__PoolProperty  label = property(POOL_PROP_LABEL), service = property("svc_list");
-	Mgmt__PoolProperty *list[] = {&label, &service};
-
-	if (ranks == NULL)
-		return -ENOMEM;
-	req.sys          = x->s->cfg->name;
-	req.id           = x->record.uuid.s;
-	req.svc_ranks    = ranks;
-	req.n_svc_ranks  = choose_ranks(x, found, ranks);
-	req.properties   = list;
-	req.n_properties = ARRAY_SIZE(list);
-	if (req.n_svc_ranks == 0 && x->call == NULL)
-		return -ENOENT;
-	return srv_engine_call(x->s, DRPC_MGMT_POOL_GET_PROP, &req.base,
-			       &mgmt__pool_get_prop_resp__descriptor, time_ms(x), on_service, x,
-			       NULL);
-}
-
-static void
-on_located(const struct srv_pool_location *found, void *arg)
+import_query_layout_done(void *arg, const struct srv_outcome *outcome)
 {
 	struct import *x = arg;
-	int            r = database_after(x, 0, NULL) != NULL ? find_service(x, found) : 0;
+	int            r;
 
-	if (r < 0)
-		fail(x, r, NULL);
+	if (!has_answered(outcome) && is_layout_optional(x))
+		return SRV_STEP_NEXT;
+	if (!has_answered(outcome))
+		return fail_without_answer(x, outcome);
+	if (!is_layout_optional(x))
+		return take_layout(&x->record, outcome->value, &x->op.fault);
+	r = take_layout(&x->record, outcome->value, NULL);
+	return r == -ENODATA ? SRV_STEP_NEXT : r;
 }
 
-/* ---- the request ---- */
+/* ---- the label ---- */
 
 static int
-check_request(const struct srv_pools *s, const Admin__PoolImportReq *req, struct uuid *ret,
-	      struct fault *f)
+refuse_label(struct import *x)
 {
-	const struct sys_pool *listed;
-
-	if (uuid_read(req->id, ret) < 0)
-		return fault_plain(f, -EINVAL,
-				   "\"%.64s\" is not a UUID; " MARK_FIX CMD_NAME(
-				       "dmg system health") " names the pools to import",
-				   req->id);
-	if (!str_empty(req->label) && !label_is_valid(req->label))
-		return fault_plain(f, -EINVAL, "invalid label \"%.200s\"", req->label);
-	listed = sys_db_pool(srv_db_get(s->database), ret);
-	if (listed != NULL && listed->state != SYS_POOL_READY)
-		return fault_plain(f, -EEXIST,
-				   "pool %s is listed in state %s; " MARK_FIX
-				   "find the cause: " CMD("dmg system health"),
-				   ret->s, sys_pool_state_name(listed->state));
-	if (srv_pool_is_left(s, ret))
-		return fault_plain(
-		    f, -EEXIST, "pool %s was destroyed, and its remains are being removed", ret->s);
-	return 0;
+	return fault_plain(&x->op.fault, -EEXIST,
+			   "pool %s is listed with the label %s already; " MARK_FIX
+			   "add --label with a new label for this one, and see whether " CMD_NAME(
+			       "dmg system health") " reports that pool as missing",
+			   x->holder.s, x->record.label);
 }
 
-/* found is NULL if the hosts are to be asked. If this fails, nobody has been answered. */
 static int
-begin(struct import x, const Admin__PoolImportReq *req, const struct srv_pool_location *found,
-      struct fault *f)
+import_ask_holder(void *arg)
 {
-	struct import *copy = malloc(sizeof(*copy));
-	int            r    = copy != NULL ? check_request(x.s, req, &x.record.uuid, f) : -ENOMEM;
+	struct import         *x      = arg;
+	const struct sys_pool *holder = sys_db_pool_by_label(x->op.db, x->record.label);
+	Mgmt__PoolGetPropReq   req    = MGMT__POOL_GET_PROP_REQ__INIT;
+	Mgmt__PoolProperty     label = property(POOL_PROP_LABEL), *list = &label;
 
-	if (r == 0 && srv_pool_is_locked(x.s, &x.record.uuid))
-		r = srv_pool_lock(x.s, &x.record.uuid, f); /* which says by whom */
-	if (r < 0) {
-		free(copy);
-		return r;
+	if (holder == NULL || str_eq(holder->uuid.s, x->record.uuid.s))
+		return SRV_STEP_NEXT;
+	x->holder        = holder->uuid;
+	req.sys          = x->s->cfg->name;
+	req.id           = x->holder.s;
+	req.properties   = &list;
+	req.n_properties = 1;
+	if (srv_pool_step_call(x->s, &x->op, "PoolGetProp", &req.base, time_ms(x)) < 0) {
+		rpc_status_fini(&x->op.status);
+		return refuse_label(x);
 	}
-	x.renames      = !str_empty(req->label);
-	x.record.state = SYS_POOL_READY;
-	x.record.label = x.renames ? strdup(req->label) : NULL;
-	*copy          = x;
-	srv_pool_watch(x.s, &x.record.uuid, &copy->watch);
-	r = found != NULL ? find_service(copy, found)
-			  : x.s->locate(&x.record.uuid, on_located, copy, x.s->locate_arg);
-	if (r < 0) {
-		srv_pool_watch_end(x.s, &copy->watch);
-		sys_pool_fini(&copy->record);
-		free(copy);
-	}
-	return r;
+	return SRV_STEP_WAIT;
 }
+
+/* A record gives up a label that is not its pool's own, so swapped labels can be corrected. */
+static int
+import_ask_holder_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct import *x = arg;
+	const char    *own;
+
+	if (x->op.db == NULL)
+		return srv_op_fail_db(&x->op, -ECANCELED, NULL);
+	if (outcome->failed != NULL)
+		return refuse_label(x);
+	own = text_property(outcome->value, POOL_PROP_LABEL);
+	if (str_empty(own) || str_eq(own, x->record.label))
+		return refuse_label(x);
+	return SRV_STEP_NEXT;
+}
+
+static bool
+has_holder(const void *arg)
+{
+	const struct import *x = arg;
+
+	return x->holder.s[0] != '\0';
+}
+
+static int
+import_release_label(void *arg)
+{
+	struct import         *x      = arg;
+	struct sys_pool_change change = {.label = ""};
+	int                    r;
+
+	if (srv_pool_is_locked(x->s, &x->holder))
+		return fault_set(&x->op.fault, FAULT_SYSTEM_POOL_LOCKED,
+				 "pool %s is locked by another request", x->holder.s);
+	r = sys_db_pool_update(x->op.db, &x->holder, &change, srv_op_on_commit, x);
+	return srv_op_wait_for_commit(&x->op, r);
+}
+
+/* ---- the record ---- */
+
+static int
+import_store(void *arg)
+{
+	struct import         *x      = arg;
+	struct sys_pool_change change = {.label      = x->record.label,
+					 .replicas   = x->record.replicas,
+					 .n_replicas = x->record.n_replicas};
+	int                    r;
+
+	/* The service has answered, and nobody has destroyed the pool since. */
+	assert(x->has_lock && x->record.n_replicas > 0);
+
+	x->record.state = SYS_POOL_READY;
+	if (sys_db_pool(x->op.db, &x->record.uuid) != NULL && x->record.n_tiers == 0)
+		r = sys_db_pool_update(x->op.db, &x->record.uuid, &change, srv_op_on_commit, x);
+	else
+		r = sys_db_pool_import(x->op.db, &x->record, srv_op_on_commit, x);
+	return srv_op_wait_for_commit(&x->op, r);
+}
+
+static bool
+renames(const void *arg)
+{
+	const struct import *x = arg;
+
+	return x->renames;
+}
+
+static int
+import_rename(void *arg)
+{
+	struct import       *x     = arg;
+	Mgmt__PoolSetPropReq req   = MGMT__POOL_SET_PROP_REQ__INIT;
+	Mgmt__PoolProperty   label = property(POOL_PROP_LABEL), *list = &label;
+
+	label.value_case = MGMT__POOL_PROPERTY__VALUE_STRVAL;
+	label.strval     = x->record.label;
+	req.sys          = x->s->cfg->name;
+	req.id           = x->record.uuid.s;
+	req.properties   = &list;
+	req.n_properties = 1;
+	return srv_pool_step_call(x->s, &x->op, "PoolSetProp", &req.base, time_ms(x));
+}
+
+static int
+import_reply(void *arg)
+{
+	struct import        *x    = arg;
+	Admin__PoolImportResp resp = ADMIN__POOL_IMPORT_RESP__INIT;
+
+	resp.label = x->record.label;
+	return srv_op_reply(&x->op, &resp.base);
+}
+
+static const struct srv_step import_steps[] = {
+    {"read the request", SRV_NEEDS_NOTHING, .start = import_read_request, .only_if = is_command},
+    {"check the record", SRV_NEEDS_LEADER, .start = import_check_record},
+    {"locate the files", SRV_NEEDS_LEADER, .start = import_locate, .done = import_locate_done,
+     .only_if = is_command},
+    {"find the service", SRV_NEEDS_LEADER, .start = import_find_service,
+     .done = import_find_service_done},
+    {"plan the queries", SRV_NEEDS_LEADER, .start = import_plan_layout},
+    {"query the ranks", SRV_NEEDS_LEADER, .start = import_query_ranks,
+     .done = import_query_ranks_done, .only_if = is_layout_optional},
+    {"query the sizes", SRV_NEEDS_LEADER, .start = import_query_layout,
+     .done = import_query_layout_done, .only_if = wants_layout},
+    {"ask the label's holder", SRV_NEEDS_LEADER, .start = import_ask_holder,
+     .done = import_ask_holder_done},
+    {"release the label", SRV_NEEDS_LEADER, .start = import_release_label, .only_if = has_holder},
+    {"store the record", SRV_NEEDS_DATABASE, .start = import_store},
+    {"rename the pool", SRV_NEEDS_DATABASE, .start = import_rename, .only_if = renames},
+    {"reply", SRV_NEEDS_NOTHING, .start = import_reply, .only_if = is_command},
+};
+
+static void
+import_finish(void *arg, struct rpc_status *failed)
+{
+	struct import *x = arg;
+
+	srv_pool_watch_end(x->s, &x->watch);
+	if (x->has_lock)
+		srv_pool_unlock(x->s, &x->record.uuid);
+	if (failed == NULL && (is_command(x) || x->record.n_tiers > 0))
+		log_notice("pool %s was imported as %s", x->record.uuid.s, x->record.label);
+	if (!is_command(x))
+		x->done(&x->record.uuid, failed, x->arg);
+}
+
+static void
+import_fini(void *arg)
+{
+	struct import *x = arg;
+
+	sys_pool_fini(&x->record);
+	rank_set_fini(&x->candidates);
+}
+
+static const struct srv_op_type import_type = {
+    .name    = "pool import",
+    .size    = sizeof(struct import),
+    .steps   = import_steps,
+    .n_steps = ARRAY_SIZE(import_steps),
+    .finish  = import_finish,
+    .fini    = import_fini,
+};
 
 void
 srv_pool_import(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_pools *s = arg;
-	struct fault      f = FAULT_INIT;
-	int r = begin((struct import){.s = s, .call = call}, (const Admin__PoolImportReq *)msg,
-		      NULL, &f);
+	struct import    *x = srv_op_for_call(s->runner, &import_type, call);
 
-	if (r < 0)
-		srv_call_fail_db(s->database, call, r, &f);
+	if (x == NULL)
+		return;
+	x->s   = s;
+	x->req = (const Admin__PoolImportReq *)msg;
+	srv_op_start(&x->op);
 }
 
 int
 srv_pool_relist(struct srv_pools *s, struct uuid pool, const struct srv_pool_location *found,
 		srv_import_cb cb, void *arg)
 {
-	Admin__PoolImportReq req = ADMIN__POOL_IMPORT_REQ__INIT;
+	struct import *x;
+	int            r;
 
 	/* A call without an engine would transfer the leadership. */
 	if (srv_ready_engine(s) == NULL || srv_group_update_pending(s->group))
 		return -EAGAIN;
-	req.id = pool.s;
-	return begin((struct import){.s = s, .done = cb, .arg = arg}, &req, found, NULL);
+	x = srv_op_new(s->runner, &import_type, SRV_POOL_TIME_MS);
+	if (x == NULL)
+		return -ENOMEM;
+	x->s           = s;
+	x->done        = cb;
+	x->arg         = arg;
+	x->record.uuid = pool;
+
+	r = rank_set_copy(&x->candidates, &found->service);
+	if (r < 0) {
+		srv_op_discard(&x->op);
+		return r;
+	}
+	return srv_op_post(&x->op);
 }

@@ -5,6 +5,7 @@
  * The same UUID may get a pool after that, as creations are repeated. It has none of these ranks: neither creation nor extension
  * takes one that still has to be told.
  */
+#include <assert.h>
 #include <string.h>
 
 #include "common/log.h"
@@ -135,7 +136,7 @@ srv_pool_note_left(struct srv_pools *s, const struct uuid *pool, const char *ran
 	return r < 0 ? r : 1;
 }
 
-/* ---- telling them ---- */
+/* ---- finding those that are back ---- */
 
 struct srv_left {
 	struct srv_pools *s;
@@ -145,52 +146,10 @@ struct srv_left {
 };
 
 static void
-left_free(struct srv_left *l)
+left_fini(struct srv_left *l)
 {
 	rank_set_fini(&l->told);
 	rank_set_fini(&l->others);
-	free(l);
-}
-
-static void
-finish(struct srv_left *l, int err)
-{
-	struct srv_pools *s = l->s;
-
-	srv_pool_unlock(s, &l->pool);
-	s->left = NULL;
-	left_free(l);
-	if (err == 0)
-		srv_pool_check_left(s);
-	else if (!s->host->stopping)
-		loop_timer_start(s->left_timer, AGAIN_MS, 0);
-}
-
-static void
-noted(int err, const struct fault *f, void *arg)
-{
-	finish(arg, err);
-}
-
-static void
-told(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
-{
-	struct srv_left       *l     = arg;
-	_cleanup_(freep) char *ranks = rank_set_wire_text(&l->told),
-			      *rest  = rank_set_wire_text(&l->others);
-	int r                        = -EIO;
-
-	if (err == 0 && srv_pool_status(resp) == 0 && srv_db_get(l->s->database) != NULL &&
-	    rest != NULL)
-		r = set_left(l->s, &l->pool, rest, noted, l);
-	if (r == 0) {
-		log_debug("pool %s: ranks %s hold no parts of it any more", l->pool.s,
-			  ranks != NULL ? ranks : "");
-		return;
-	}
-	log_debug("pool %s: ranks %s are told later to remove their parts", l->pool.s,
-		  ranks != NULL ? ranks : "");
-	finish(l, r);
 }
 
 /* Splits the ranks of an entry; those that are no members any more are forgotten. */
@@ -226,8 +185,7 @@ srv_pool_is_left(const struct srv_pools *s, const struct uuid *pool)
 	bool            is_left;
 
 	is_left = ranks != NULL && sort_ranks(s, ranks, &l) == 0 && !rank_set_empty(&l.told);
-	rank_set_fini(&l.told);
-	rank_set_fini(&l.others);
+	left_fini(&l);
 	return is_left;
 }
 
@@ -283,60 +241,128 @@ pick(const char *key, const char *value, void *arg)
 		*l = next;
 		return;
 	}
-	rank_set_fini(&next.told);
-	rank_set_fini(&next.others);
+	left_fini(&next);
 }
 
+/* ---- telling them ---- */
+
+struct cleanup {
+	struct srv_op     op;
+	struct srv_pools *s;
+	struct srv_left   left;
+	bool              has_lock;
+};
+
 static int
-tell(struct srv_left *l)
+cleanup_free_storage(void *arg)
 {
+	struct cleanup            *c     = arg;
 	Mgmt__PoolDestroyReq       req   = MGMT__POOL_DESTROY_REQ__INIT;
 	_cleanup_(freep) uint32_t *ranks = NULL;
-	int                        r     = rank_set_array(&l->told, &ranks, &req.n_svc_ranks);
+	int                        r;
 
+	/* Other ranks may have a new pool with the same UUID, so the request must name its ranks. */
+	assert(!rank_set_empty(&c->left.told));
+
+	r = rank_set_array(&c->left.told, &ranks, &req.n_svc_ranks);
 	if (r < 0)
 		return r;
-	req.sys       = l->s->cfg->name;
-	req.id        = l->pool.s;
+	r = srv_pool_lock(c->s, &c->left.pool, NULL);
+	if (r < 0)
+		return r;
+	c->has_lock = true;
+
+	req.sys       = c->s->cfg->name;
+	req.id        = c->left.pool.s;
 	req.svc_ranks = ranks;
 	req.force     = true;
 	req.recursive = true;
-	r             = srv_pool_lock(l->s, &l->pool, NULL);
-	if (r < 0)
-		return r;
-	r = srv_engine_call(l->s, DRPC_MGMT_POOL_DESTROY, &req.base,
-			    &mgmt__pool_destroy_resp__descriptor, SRV_POOL_TIME_MS, told, l, NULL);
-	if (r < 0)
-		srv_pool_unlock(l->s, &l->pool);
-	return r;
+
+	r = srv_engine_call(c->s, DRPC_MGMT_POOL_DESTROY, &req.base,
+			    &mgmt__pool_destroy_resp__descriptor, srv_op_time_left_ms(&c->op),
+			    srv_op_on_engine, c, NULL);
+	return srv_op_wait(r);
 }
+
+static int
+cleanup_update_record(void *arg)
+{
+	struct cleanup        *c    = arg;
+	_cleanup_(freep) char *rest = rank_set_wire_text(&c->left.others);
+	int                    r;
+
+	if (rest == NULL)
+		return -ENOMEM;
+	r = set_left(c->s, &c->left.pool, rest, srv_op_on_commit, c);
+	return srv_op_wait_for_commit(&c->op, r);
+}
+
+static const struct srv_step cleanup_steps[] = {
+    {"free the storage", SRV_NEEDS_LEADER, .start = cleanup_free_storage,
+     .done = srv_pool_step_check_status},
+    {"update the record", SRV_NEEDS_DATABASE, .start = cleanup_update_record},
+};
+
+static void
+cleanup_finish(void *arg, struct rpc_status *failed)
+{
+	struct cleanup        *c     = arg;
+	struct srv_pools      *s     = c->s;
+	_cleanup_(freep) char *ranks = rank_set_wire_text(&c->left.told);
+
+	log_debug("pool %s: ranks %s %s", c->left.pool.s, ranks ?: "",
+		  failed == NULL ? "hold no parts of it any more"
+				 : "are told later to remove their parts");
+	if (c->has_lock)
+		srv_pool_unlock(s, &c->left.pool);
+	s->is_cleaning = false;
+	if (failed == NULL)
+		srv_pool_check_left(s);
+	else if (!s->host->stopping)
+		loop_timer_start(s->left_timer, AGAIN_MS, 0);
+}
+
+static void
+cleanup_fini(void *arg)
+{
+	struct cleanup *c = arg;
+
+	left_fini(&c->left);
+}
+
+static const struct srv_op_type cleanup_type = {
+    .name    = "cleanup of returned ranks",
+    .size    = sizeof(struct cleanup),
+    .steps   = cleanup_steps,
+    .n_steps = ARRAY_SIZE(cleanup_steps),
+    .finish  = cleanup_finish,
+    .fini    = cleanup_fini,
+};
 
 void
 srv_pool_check_left(struct srv_pools *s)
 {
-	struct search    x = {0};
-	struct srv_left *l;
+	struct srv_left left = {.s = s};
+	struct search   x    = {.found = &left};
+	struct cleanup *c;
 
 	srv_pool_prune_left(s);
 	/* Engines have to know the ranks first: the end of a group update asks again. */
-	if (srv_db_if_leading(s->database) == NULL || s->left != NULL ||
+	if (srv_db_if_leading(s->database) == NULL || s->is_cleaning ||
 	    srv_group_update_pending(s->group) || srv_ready_engine(s) == NULL)
 		return;
-	l = calloc(1, sizeof(*l));
-	if (l == NULL)
-		return;
-	l->s    = s;
-	x.found = l;
 	sys_db_attrs(srv_db_get(s->database), SYS_ATTR_POOL_LEFT, pick, &x);
 	rank_set_fini(&x.group);
-	if (rank_set_empty(&l->told)) {
-		left_free(l);
+	if (rank_set_empty(&left.told))
+		return;
+
+	c = srv_op_new(s->runner, &cleanup_type, SRV_POOL_TIME_MS);
+	if (c == NULL) {
+		left_fini(&left);
 		return;
 	}
-	s->left = l;
-	if (tell(l) < 0) {
-		s->left = NULL;
-		left_free(l);
-		loop_timer_start(s->left_timer, AGAIN_MS, 0);
-	}
+	c->s           = s;
+	c->left        = left;
+	s->is_cleaning = true;
+	srv_op_start(&c->op);
 }

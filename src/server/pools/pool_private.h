@@ -56,15 +56,14 @@ struct srv_pools {
 
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch *watches;
-	VEC(struct srv_create *) creates; /* waiting */
-	bool creating;
+	VEC(struct srv_create *) creates; /* the first one runs, the others wait */
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
 	struct loop_timer *check_timer;
 	bool               orphans;        /* creations another leader began may be under way */
 	VEC(struct srv_search *) searches; /* see pool_leader.c */
-	struct srv_left   *left;           /* see pool_left.c */
+	bool               is_cleaning;    /* see pool_left.c */
 	struct loop_timer *left_timer;
 	bool               is_pruning;
 	VEC(struct srv_props_call *) props_calls; /* oldest first; see upcall_props.c */
@@ -137,7 +136,6 @@ typedef void (*srv_pool_cb)(const struct rpc_status *failed, ProtobufCMessage *r
 struct srv_pool_opts {
 	const char             *method; /* "PoolQuery" */
 	const ProtobufCMessage *req;    /* copied */
-	bool                    locked; /* the pool's lock is the caller's already */
 	uint64_t                time_ms;
 	struct rpc_call *caller; /* that cb answers: gone, it ends what only reads. May be NULL */
 	srv_pool_cb      cb;
@@ -197,15 +195,20 @@ int srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o);
 /* Logs and records that the rank may skip objects, and warns in resp, which may be NULL. */
 void srv_pool_warn_of_skips(struct srv_pools *s, const struct uuid *pool, uint32_t rank,
 			    ProtobufCMessage *resp);
-/* srv_pool_call() for an administrator. It warns if the request moves data that is at risk. */
+/*
+ * srv_pool_call() for an administrator. It warns if the request moves data that is at risk. cb may run
+ * inside this call.
+ */
 int srv_pool_command(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
 
 /* ---- pool_map.c ---- */
 
-/* status is borrowed, and NULL if the pool gave no answer. If the start fails cb never runs. */
-typedef void (*srv_pool_map_cb)(const Health__PoolStatus *status, void *arg);
-int srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms, srv_pool_map_cb cb,
-		      void *arg);
+/*
+ * Resumes parent with a Health__PoolStatus, or with no value if the pool gave no answer. If this
+ * fails, parent is not resumed.
+ */
+int srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms,
+		      struct srv_op *parent);
 
 /* ---- pool_destroy.c ---- */
 
@@ -291,6 +294,9 @@ void srv_pool_evict(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 /* ---- pool_create.c, pool_size.c ---- */
 
 void srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
+/* Checks the ranks that a request names, or fills them in from those that are up. */
+int srv_pool_choose_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f);
 
 /* What the size of a pool depends on besides the request: the first engine of this host. */
 struct srv_size_env {

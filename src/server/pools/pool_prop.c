@@ -40,175 +40,14 @@ srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolPr
 /* ---- PoolSetProp ---- */
 
 struct set_prop {
+	struct srv_op         op;
 	struct srv_pools     *s;
-	struct rpc_call      *call;
 	Mgmt__PoolSetPropReq *req;
+	Mgmt__PoolProperty   *label; /* taken out of the request; NULL: it has none */
 	struct uuid           pool;
-	size_t                at; /* the label among the properties */
+	bool                  has_lock;
 	Mgmt__PoolSetPropResp resp; /* with the engine's warnings */
 };
-
-static void
-finish(struct set_prop *x, const struct rpc_status *failed)
-{
-	srv_pool_unlock(x->s, &x->pool);
-	if (failed != NULL)
-		rpc_call_fail(x->call, failed);
-	else
-		rpc_call_reply(x->call, &x->resp.base);
-	pool_ext_clear(&x->resp.base);
-	mgmt__pool_set_prop_req__free_unpacked(x->req, NULL);
-	free(x);
-}
-
-static void
-finish_error(struct set_prop *x, int err, const struct fault *f)
-{
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	srv_db_status(x->s->database, err, f, &failed);
-	finish(x, &failed);
-	rpc_status_fini(&failed);
-}
-
-static uint64_t
-time_left(const struct set_prop *x)
-{
-	return srv_call_time_ms(x->call);
-}
-
-/* ---- the others ---- */
-
-static void
-others_set(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
-{
-	struct set_prop *x = arg;
-
-	if (failed == NULL && pool_ext_copy(&x->resp.base, resp) < 0)
-		finish_error(x, -ENOMEM, NULL);
-	else
-		finish(x, failed);
-}
-
-/* Takes the labels out of the request. */
-static void
-drop_labels(Mgmt__PoolSetPropReq *req)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < req->n_properties; i++) {
-		if (req->properties[i]->number == PROP_LABEL)
-			mgmt__pool_property__free_unpacked(req->properties[i], NULL);
-		else
-			req->properties[kept++] = req->properties[i];
-	}
-	req->n_properties = kept;
-}
-
-static void
-set_others(struct set_prop *x)
-{
-	struct rpc_status    failed = RPC_STATUS_INIT;
-	struct srv_pool_opts o      = {.method  = "PoolSetProp",
-				       .locked  = true,
-				       .time_ms = time_left(x),
-				       .cb      = others_set,
-				       .arg     = x};
-
-	drop_labels(x->req);
-	o.req = &x->req->base;
-	if (x->req->n_properties == 0)
-		finish(x, NULL);
-	else if (srv_pool_call(x->s, &o, &failed) < 0)
-		finish(x, &failed);
-	rpc_status_fini(&failed);
-}
-
-/* ---- a label ---- */
-
-static void
-label_stored(int err, const struct fault *f, void *arg)
-{
-	struct set_prop *x = arg;
-
-	if (err < 0 || srv_db_get(x->s->database) == NULL) {
-		finish_error(x, err < 0 ? err : -ECANCELED, f);
-		return;
-	}
-	set_others(x);
-}
-
-static void
-label_set(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
-{
-	struct set_prop       *x  = arg;
-	struct rpc_status      st = RPC_STATUS_INIT;
-	struct sys_pool_change c  = {.label = x->req->properties[x->at]->strval};
-	int                    r;
-
-	if (failed != NULL && failed->detail == RPC_DETAIL_DAOS_STATUS) {
-		rpc_status_set(&st, RPC_UNKNOWN, "label update failed: %d", failed->daos_status);
-		finish(x, &st);
-		rpc_status_fini(&st);
-	} else if (failed != NULL) {
-		finish(x, failed);
-	} else {
-		r = srv_db_get(x->s->database) == NULL
-			? -ECANCELED
-			: sys_db_pool_update(srv_db_get(x->s->database), &x->pool, &c, label_stored,
-					     x);
-		if (r < 0)
-			finish_error(x, r, NULL);
-	}
-}
-
-static int
-set_label(struct set_prop *x, Mgmt__PoolProperty *prop, struct rpc_status *ret)
-{
-	Mgmt__PoolSetPropReq req = MGMT__POOL_SET_PROP_REQ__INIT;
-	const char          *label =
-            prop->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL ? prop->strval : "";
-	const struct sys_pool *other = sys_db_pool_by_label(srv_db_get(x->s->database), label);
-	struct srv_pool_opts   o     = {.method  = "PoolSetProp",
-					.req     = &req.base,
-					.locked  = true,
-					.time_ms = time_left(x),
-					.cb      = label_set,
-					.arg     = x};
-	struct fault           f     = FAULT_INIT;
-
-	if (other != NULL && !str_eq(other->uuid.s, x->pool.s)) {
-		int r = fault_set(&f, FAULT_SERVER_POOL_DUPLICATE_LABEL,
-				  "pool label \"%s\" already exists in the system", label);
-
-		rpc_status_from_fault(ret, &f);
-		return r;
-	}
-	req.sys          = x->req->sys;
-	req.id           = x->pool.s;
-	req.properties   = &prop;
-	req.n_properties = 1;
-	return srv_pool_call(x->s, &o, ret);
-}
-
-static void
-set_last_label(struct set_prop *x)
-{
-	const Mgmt__PoolSetPropReq *req    = x->req;
-	struct rpc_status           failed = RPC_STATUS_INIT;
-
-	x->at = req->n_properties;
-	for (size_t i = 0; i < req->n_properties; i++)
-		if (req->properties[i]->number == PROP_LABEL)
-			x->at = i;
-	if (x->at == req->n_properties)
-		set_others(x);
-	else if (set_label(x, req->properties[x->at], &failed) < 0)
-		finish(x, &failed);
-	rpc_status_fini(&failed);
-}
-
-/* ---- the request ---- */
 
 static int
 check_self_heal(const struct set_prop *x, struct fault *f)
@@ -221,52 +60,187 @@ check_self_heal(const struct set_prop *x, struct fault *f)
 	return 0;
 }
 
-static int
-begin(struct set_prop *x, struct rpc_status *ret)
+static void
+take_last_label(struct set_prop *x)
 {
-	struct fault f = FAULT_INIT;
-	int          r = srv_pool_resolve(x->s, x->req->id, &x->pool, ret);
+	Mgmt__PoolSetPropReq *req  = x->req;
+	size_t                kept = 0;
 
+	for (size_t i = 0; i < req->n_properties; i++) {
+		if (req->properties[i]->number == PROP_LABEL) {
+			mgmt__pool_property__free_unpacked(x->label, NULL);
+			x->label = req->properties[i];
+		} else {
+			req->properties[kept++] = req->properties[i];
+		}
+	}
+	req->n_properties = kept;
+}
+
+static const char *
+label_text(const struct set_prop *x)
+{
+	return x->label->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL ? x->label->strval : "";
+}
+
+static int
+set_prop_lock(void *arg)
+{
+	struct set_prop *x = arg;
+	int              r;
+
+	if (x->req == NULL)
+		return -ENOMEM;
+	r = srv_pool_resolve(x->s, x->req->id, &x->pool, &x->op.status);
 	if (r < 0)
 		return r;
-	if (x->req->n_properties > 0 && sys_db_pool(srv_db_get(x->s->database), &x->pool) == NULL) {
-		rpc_status_pool_not_found(ret, x->pool.s, NULL, NULL);
+	if (x->req->n_properties == 0)
+		return fault_plain(&x->op.fault, -EINVAL,
+				   "PoolSetProp() request with 0 properties");
+	if (sys_db_pool(x->op.db, &x->pool) == NULL) {
+		rpc_status_pool_not_found(&x->op.status, x->pool.s, NULL, NULL);
 		return -ENOENT;
 	}
 	r = srv_set_text(&x->req->id, x->pool.s); /* the label it came with may go */
-	if (r == 0)
-		r = check_self_heal(x, &f);
-	if (r == 0)
-		r = x->req->n_properties > 0
-			? srv_pool_lock(x->s, &x->pool, &f)
-			: fault_plain(&f, -EINVAL, "PoolSetProp() request with 0 properties");
 	if (r < 0)
-		srv_error_status(r, &f, ret);
-	return r;
+		return r;
+	r = check_self_heal(x, &x->op.fault);
+	if (r < 0)
+		return r;
+	r = srv_pool_lock(x->s, &x->pool, &x->op.fault);
+	if (r < 0)
+		return r;
+	x->has_lock = true;
+	take_last_label(x);
+	return SRV_STEP_NEXT;
 }
+
+static bool
+has_label(const void *arg)
+{
+	const struct set_prop *x = arg;
+
+	return x->label != NULL;
+}
+
+static int
+set_prop_send_label(void *arg)
+{
+	struct set_prop       *x     = arg;
+	Mgmt__PoolSetPropReq   req   = MGMT__POOL_SET_PROP_REQ__INIT;
+	const struct sys_pool *other = sys_db_pool_by_label(x->op.db, label_text(x));
+
+	if (other != NULL && !str_eq(other->uuid.s, x->pool.s))
+		return fault_set(&x->op.fault, FAULT_SERVER_POOL_DUPLICATE_LABEL,
+				 "pool label \"%s\" already exists in the system", label_text(x));
+	req.sys          = x->req->sys;
+	req.id           = x->pool.s;
+	req.properties   = &x->label;
+	req.n_properties = 1;
+	return srv_pool_step_call(x->s, &x->op, "PoolSetProp", &req.base,
+				  srv_op_time_left_ms(&x->op));
+}
+
+static int
+set_prop_send_label_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct set_prop *x = arg;
+
+	if (outcome->failed == NULL)
+		return SRV_STEP_NEXT;
+	if (outcome->failed->detail == RPC_DETAIL_DAOS_STATUS)
+		return fault_plain(&x->op.fault, -EREMOTEIO, "label update failed: %d",
+				   outcome->failed->daos_status);
+	return srv_op_fail(&x->op, outcome->failed);
+}
+
+static int
+set_prop_store_label(void *arg)
+{
+	struct set_prop       *x      = arg;
+	struct sys_pool_change change = {.label = label_text(x)};
+	int                    r;
+
+	r = sys_db_pool_update(x->op.db, &x->pool, &change, srv_op_on_commit, x);
+	return srv_op_wait_for_commit(&x->op, r);
+}
+
+static bool
+has_others(const void *arg)
+{
+	const struct set_prop *x = arg;
+
+	return x->req->n_properties > 0;
+}
+
+static int
+set_prop_send_others(void *arg)
+{
+	struct set_prop *x = arg;
+
+	return srv_pool_step_call(x->s, &x->op, "PoolSetProp", &x->req->base,
+				  srv_op_time_left_ms(&x->op));
+}
+
+static int
+set_prop_send_others_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct set_prop *x = arg;
+
+	if (outcome->failed != NULL)
+		return srv_op_fail(&x->op, outcome->failed);
+	return pool_ext_copy(&x->resp.base, outcome->value);
+}
+
+static int
+set_prop_reply(void *arg)
+{
+	struct set_prop *x = arg;
+
+	return srv_op_reply(&x->op, &x->resp.base);
+}
+
+/* Once the pool has its new label, a repeated request may not find it, so the rest goes on if it can. */
+static const struct srv_step set_prop_steps[] = {
+    {"lock the pool", SRV_NEEDS_LEADER, .start = set_prop_lock},
+    {"set the label", SRV_NEEDS_LEADER, .start = set_prop_send_label,
+     .done = set_prop_send_label_done, .only_if = has_label},
+    {"store the label", SRV_NEEDS_DATABASE, .start = set_prop_store_label, .only_if = has_label},
+    {"set the properties", SRV_NEEDS_DATABASE, .start = set_prop_send_others,
+     .done = set_prop_send_others_done, .only_if = has_others},
+    {"reply", SRV_NEEDS_NOTHING, .start = set_prop_reply},
+};
+
+static void
+set_prop_fini(void *arg)
+{
+	struct set_prop *x = arg;
+
+	if (x->has_lock)
+		srv_pool_unlock(x->s, &x->pool);
+	pool_ext_clear(&x->resp.base);
+	mgmt__pool_property__free_unpacked(x->label, NULL);
+	mgmt__pool_set_prop_req__free_unpacked(x->req, NULL);
+}
+
+static const struct srv_op_type set_prop_type = {
+    .name    = "pool set-prop",
+    .size    = sizeof(struct set_prop),
+    .steps   = set_prop_steps,
+    .n_steps = ARRAY_SIZE(set_prop_steps),
+    .fini    = set_prop_fini,
+};
 
 void
 srv_pool_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct set_prop  *x      = calloc(1, sizeof(*x));
-	struct rpc_status failed = RPC_STATUS_INIT;
-	struct fault      f      = FAULT_INIT;
+	struct srv_pools *s = arg;
+	struct set_prop  *x = srv_op_for_call(s->runner, &set_prop_type, call);
 
-	if (x != NULL)
-		*x = (struct set_prop){
-		    .s = arg, .call = call, .req = rpc_message_copy(msg)};
-	if (x == NULL || x->req == NULL) {
-		free(x);
-		srv_call_fail(call, -ENOMEM, &f);
+	if (x == NULL)
 		return;
-	}
+	x->s   = s;
+	x->req = rpc_message_copy(msg);
 	mgmt__pool_set_prop_resp__init(&x->resp);
-	if (begin(x, &failed) == 0) {
-		set_last_label(x);
-		return;
-	}
-	rpc_call_fail(call, &failed);
-	rpc_status_fini(&failed);
-	mgmt__pool_set_prop_req__free_unpacked(x->req, NULL);
-	free(x);
+	srv_op_start(&x->op);
 }

@@ -23,8 +23,10 @@ struct doubt {
 };
 
 struct search {
+	struct srv_op     op;
 	struct srv_pools *s;
-	uint64_t          time_ms;
+	struct srv_walk  *walk;    /* until it is started */
+	uint64_t          time_ms; /* of the walk, and of each map */
 	VEC(struct doubt) doubts;
 	struct rank_set        wanted;
 	bool                   enabled;
@@ -35,119 +37,59 @@ struct search {
 	void                  *arg;
 };
 
-static void
-search_free(struct search *x)
-{
-	vec_foreach (&x->found.list, p) {
-		free(p->pool);
-		free(p->ranks);
-	}
-	vec_fini(&x->found.list);
-	vec_foreach (&x->found.unknown, p) {
-		free(p->pool);
-		free(p->ranks);
-	}
-	vec_fini(&x->found.unknown);
-	vec_foreach (&x->doubts, doubt)
-		rank_set_fini(&doubt->ranks);
-	vec_fini(&x->doubts);
-	rank_set_fini(&x->wanted);
-	free(x);
-}
-
-static void
-finish(const struct rpc_status *failed, void *arg)
-{
-	struct search    *x      = arg;
-	struct rpc_status excess = RPC_STATUS_INIT;
-	struct fault      f      = FAULT_INIT;
-
-	if (x->n_pairs > PAIRS_MAX) {
-		(void)fault_set(&f, FAULT_SERVER_POOL_INVALID_RANKS,
-				"the request concerns more than %d pairs of a pool and a rank",
-				PAIRS_MAX);
-		fault_resolve(&f, "repeat the command for fewer ranks at a time");
-		rpc_status_from_fault(&excess, &f);
-		failed = &excess;
-	}
-	x->cb(failed, &x->found, x->arg);
-	rpc_status_fini(&excess);
-	search_free(x);
-}
-
-static void done(const struct rpc_status *failed, void *arg);
-
-/* Without an answer the ranks stay in the row. Rows are examined from the last one. */
-static void
-on_map(const Health__PoolStatus *status, void *arg)
-{
-	_cleanup_(rank_set_fini) struct rank_set out   = RANK_SET_INIT;
-	struct search                           *x     = arg;
-	struct doubt                            *doubt = &x->doubts.v[--x->doubts.n];
-	struct srv_pool_ranks                   *row   = &x->found.list.v[doubt->row];
-	size_t                                   n     = 0;
-
-	if (status != NULL && health_out_among(status, &doubt->ranks, &out) < 0)
-		rank_set_fini(&out);
-	rank_set_fini(&doubt->ranks);
-	for (size_t i = 0; i < row->n; i++)
-		if (!rank_set_has(&out, row->ranks[i]))
-			row->ranks[n++] = row->ranks[i];
-	row->n = n;
-	if (n == 0) {
-		free(row->pool);
-		free(row->ranks);
-		vec_remove(&x->found.list, doubt->row);
-	}
-	done(NULL, x);
-}
-
-static void
-done(const struct rpc_status *failed, void *arg)
-{
-	struct search *x = arg;
-
-	if (failed != NULL || x->doubts.n == 0 ||
-	    srv_pool_read_map(x->s, x->found.list.v[x->doubts.v[x->doubts.n - 1].row].pool,
-			      x->time_ms, on_map, x) < 0)
-		finish(failed, x);
-}
+/* ---- the answer of one pool ---- */
 
 /* Call it before the row is added. `certain` are ranks that the pool uses in any case. */
 static int
 note_doubt(struct search *x, const Health__PoolStatus *status, const struct rank_set *hit,
 	   const struct rank_set *certain)
 {
-	_cleanup_(rank_set_fini) struct rank_set whole = RANK_SET_INIT;
-	struct doubt                             doubt = {.row = x->found.list.n};
-	int r = health_whole_ranks(status, &whole) ?: rank_set_copy(&doubt.ranks, hit)
-		    ?: health_ranks_remove(&doubt.ranks, &whole)
-		    ?: health_ranks_remove(&doubt.ranks, certain);
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT, open = RANK_SET_INIT;
+	int                                      r;
 
-	if (r == 0 && !rank_set_empty(&doubt.ranks))
-		r = vec_push(&x->doubts, doubt);
-	if (r < 0 || rank_set_empty(&doubt.ranks))
-		rank_set_fini(&doubt.ranks);
+	r = health_whole_ranks(status, &used);
+	if (r < 0)
+		return r;
+	r = rank_set_merge(&used, certain);
+	if (r < 0)
+		return r;
+	r = rank_set_copy(&open, hit);
+	if (r < 0)
+		return r;
+	r = health_ranks_remove(&open, &used);
+	if (r < 0 || rank_set_empty(&open))
+		return r;
+	r = vec_push(&x->doubts, ((struct doubt){.row = x->found.list.n, .ranks = open}));
+	if (r == 0)
+		open = (struct rank_set)RANK_SET_INIT;
 	return r;
 }
 
 static int
-count_pairs(struct search *x, const struct rank_set *ranks)
+add_row(struct search *x, const char *pool, const struct rank_set *ranks, bool is_known)
 {
+	_cleanup_(freep) char *name = strdup(pool);
+	struct srv_pool_ranks  row  = {.pool = name};
+	int                    r;
+
 	x->n_pairs += rank_set_count(ranks);
-	return x->n_pairs > PAIRS_MAX ? -E2BIG : 0;
-}
-
-static int
-add_unknown(struct search *x, const char *pool)
-{
-	struct srv_pool_ranks *row;
-
-	if (vec_push(&x->found.unknown, (struct srv_pool_ranks){0}) < 0)
+	if (x->n_pairs > PAIRS_MAX)
+		return -E2BIG;
+	if (name == NULL)
 		return -ENOMEM;
-	row       = &x->found.unknown.v[x->found.unknown.n - 1];
-	row->pool = strdup(pool);
-	return row->pool == NULL ? -ENOMEM : rank_set_array(&x->wanted, &row->ranks, &row->n);
+	r = rank_set_array(ranks, &row.ranks, &row.n);
+	if (r < 0)
+		return r;
+	if (is_known)
+		r = vec_push(&x->found.list, row);
+	else
+		r = vec_push(&x->found.unknown, row);
+	if (r < 0) {
+		free(row.ranks);
+		return r;
+	}
+	name = NULL; /* the row has it */
+	return 0;
 }
 
 /* On the embedded engine a disabled rank may hold values, and an enabled one may be draining. */
@@ -162,53 +104,57 @@ add_embedded_ranks(const struct search *x, const ProtobufCMessage *resp, struct 
 		return r;
 	r = rank_set_parse(
 	    &more, x->enabled ? ext->values->used_ranks : ext->values->draining_ranks, NULL);
-	return r < 0 ? r : rank_set_merge(ranks, &more);
+	if (r < 0)
+		return r;
+	return rank_set_merge(ranks, &more);
 }
 
 static int
-queried(const struct srv_walk_step *step, const struct rpc_status *failed,
-	const ProtobufCMessage *msg, void *arg)
+take_answer(struct search *x, const char *pool, const Mgmt__PoolQueryResp *resp)
 {
-	struct search             *x    = arg;
-	const Mgmt__PoolQueryResp *resp = (const Mgmt__PoolQueryResp *)msg;
-	struct rank_set            has = RANK_SET_INIT, hit = RANK_SET_INIT;
-	struct rank_set            embedded = RANK_SET_INIT;
-	struct srv_pool_ranks      row = {0};
-	Health__PoolStatus         status;
-	int                        r;
+	_cleanup_(rank_set_fini) struct rank_set has = RANK_SET_INIT, hit = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set embedded = RANK_SET_INIT;
+	Health__PoolStatus                       status   = health_status_of_query(resp);
+	int                                      r;
 
-	if (failed != NULL) {
-		(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
-		if (failed->detail != RPC_DETAIL_DAOS_STATUS)
-			return -EIO;
-		/* The others are asked all the same. */
-		return count_pairs(x, &x->wanted) ?: add_unknown(x, step->pool);
+	if (x->enabled)
+		r = health_used_ranks(&status, &has);
+	else
+		r = rank_set_parse(&has, resp->disabled_ranks, NULL);
+	if (r < 0)
+		return r;
+	if (x->for_drain) {
+		r = add_embedded_ranks(x, &resp->base, &embedded);
+		if (r < 0)
+			return r;
 	}
-	status = health_status_of_query(resp);
-	r      = x->enabled ? health_used_ranks(&status, &has)
-			    : rank_set_parse(&has, resp->disabled_ranks, NULL);
-	if (r == 0 && x->for_drain)
-		r = add_embedded_ranks(x, msg, &embedded) ?: rank_set_merge(&has, &embedded);
-	if (r == 0)
-		r = rank_set_intersect(&x->wanted, &has, &hit);
-	if (r == 0)
-		r = count_pairs(x, &hit);
-	if (r == 0 && x->enabled)
+	r = rank_set_merge(&has, &embedded);
+	if (r < 0)
+		return r;
+	r = rank_set_intersect(&x->wanted, &has, &hit);
+	if (r < 0 || rank_set_empty(&hit))
+		return r;
+	if (x->enabled) {
 		r = note_doubt(x, &status, &hit, &embedded);
-	if (r == 0 && !rank_set_empty(&hit)) {
-		row.pool = strdup(step->pool);
-		r        = row.pool == NULL ? -ENOMEM : rank_set_array(&hit, &row.ranks, &row.n);
-		if (r == 0)
-			r = vec_push(&x->found.list, row);
-		if (r < 0) {
-			free(row.pool);
-			free(row.ranks);
-		}
+		if (r < 0)
+			return r;
 	}
-	rank_set_fini(&has);
-	rank_set_fini(&hit);
-	rank_set_fini(&embedded);
-	return r;
+	return add_row(x, pool, &hit, true);
+}
+
+static int
+search_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
+	       const ProtobufCMessage *resp, void *arg)
+{
+	struct search *x = arg;
+
+	if (failed == NULL)
+		return take_answer(x, step->pool, (const Mgmt__PoolQueryResp *)resp);
+	(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
+	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
+		return -EIO;
+	/* The others are asked all the same. */
+	return add_row(x, step->pool, &x->wanted, false);
 }
 
 static int
@@ -231,14 +177,147 @@ add_queries(struct srv_pools *s, struct srv_walk *w, bool enabled)
 	return r;
 }
 
+/* ---- the steps ---- */
+
+static int
+search_query_pools(void *arg)
+{
+	struct search *x = arg;
+
+	return srv_op_wait(srv_walk_start_take(TAKE_PTR(x->walk)));
+}
+
+static int
+search_query_pools_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct search *x = arg;
+
+	if (x->n_pairs > PAIRS_MAX) {
+		int r = fault_set(&x->op.fault, FAULT_SERVER_POOL_INVALID_RANKS,
+				  "the request concerns more than %d pairs of a pool and a rank",
+				  PAIRS_MAX);
+
+		fault_resolve(&x->op.fault, "repeat the command for fewer ranks at a time");
+		return r;
+	}
+	if (outcome->failed != NULL)
+		return srv_op_fail(&x->op, outcome->failed);
+	return SRV_STEP_NEXT;
+}
+
+static bool
+has_doubts(const void *arg)
+{
+	const struct search *x = arg;
+
+	return x->doubts.n > 0;
+}
+
+/* Without an answer the ranks stay in the row. Rows are examined from the last one. */
+static int
+search_read_map(void *arg)
+{
+	struct search      *x     = arg;
+	const struct doubt *doubt = &x->doubts.v[x->doubts.n - 1];
+
+	if (srv_pool_read_map(x->s, x->found.list.v[doubt->row].pool, x->time_ms, &x->op) < 0)
+		return SRV_STEP_NEXT;
+	return SRV_STEP_WAIT;
+}
+
+static int
+search_read_map_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct search                           *x      = arg;
+	const Health__PoolStatus                *status = outcome->value;
+	_cleanup_(rank_set_fini) struct rank_set out    = RANK_SET_INIT;
+	struct doubt                            *doubt  = &x->doubts.v[--x->doubts.n];
+	struct srv_pool_ranks                   *row    = &x->found.list.v[doubt->row];
+	size_t                                   n      = 0;
+
+	if (status != NULL && health_out_among(status, &doubt->ranks, &out) < 0)
+		rank_set_fini(&out);
+	rank_set_fini(&doubt->ranks);
+	for (size_t i = 0; i < row->n; i++)
+		if (!rank_set_has(&out, row->ranks[i]))
+			row->ranks[n++] = row->ranks[i];
+	row->n = n;
+	if (n == 0) {
+		free(row->pool);
+		free(row->ranks);
+		vec_remove(&x->found.list, doubt->row);
+	}
+	return SRV_STEP_REPEAT;
+}
+
+/* The walk and the map's query check what they need. */
+static const struct srv_step search_steps[] = {
+    {"query the pools", SRV_NEEDS_NOTHING, .start = search_query_pools,
+     .done = search_query_pools_done},
+    {"read a pool's map", SRV_NEEDS_NOTHING, .start = search_read_map, .done = search_read_map_done,
+     .only_if = has_doubts},
+};
+
+static void
+search_finish(void *arg, struct rpc_status *failed)
+{
+	struct search *x = arg;
+
+	x->cb(failed, &x->found, x->arg);
+}
+
+static void
+search_fini(void *arg)
+{
+	struct search *x = arg;
+
+	vec_foreach (&x->found.list, p) {
+		free(p->pool);
+		free(p->ranks);
+	}
+	vec_fini(&x->found.list);
+	vec_foreach (&x->found.unknown, p) {
+		free(p->pool);
+		free(p->ranks);
+	}
+	vec_fini(&x->found.unknown);
+	vec_foreach (&x->doubts, doubt)
+		rank_set_fini(&doubt->ranks);
+	vec_fini(&x->doubts);
+	rank_set_fini(&x->wanted);
+	x->walk = srv_walk_free(x->walk);
+}
+
+static const struct srv_op_type search_type = {
+    .name    = "search for ranks",
+    .size    = sizeof(struct search),
+    .steps   = search_steps,
+    .n_steps = ARRAY_SIZE(search_steps),
+    .finish  = search_finish,
+    .fini    = search_fini,
+};
+
+static int
+search_prepare(struct search *x, const uint32_t *ranks, size_t n)
+{
+	struct srv_walk_opts o = {
+	    .time_ms = x->time_ms, .each = search_on_pool, .done = srv_op_on_status, .arg = x};
+	int r = rank_set_add_array(&x->wanted, ranks, n);
+
+	if (r < 0)
+		return r;
+	x->walk = srv_walk_new(x->s, &o);
+	if (x->walk == NULL)
+		return -ENOMEM;
+	return add_queries(x->s, x->walk, x->enabled);
+}
+
 static int
 find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled, bool for_drain,
 	   uint64_t time_ms, srv_ranks_cb cb, void *arg)
 {
-	struct search       *x = calloc(1, sizeof(*x));
-	struct srv_walk_opts o = {.time_ms = time_ms, .each = queried, .done = done, .arg = x};
-	struct srv_walk     *w;
-	int                  r;
+	struct search *x = srv_op_new(s->runner, &search_type, time_ms);
+	int            r;
 
 	if (x == NULL)
 		return -ENOMEM;
@@ -248,19 +327,13 @@ find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled, b
 	x->enabled   = enabled;
 	x->cb        = cb;
 	x->arg       = arg;
-	r = rank_set_add_array(&x->wanted, ranks, n);
-	w = srv_walk_new(s, &o);
-	if (w == NULL)
-		r = -ENOMEM;
-	if (r == 0)
-		r = add_queries(s, w, enabled);
-	if (r == 0)
-		r = srv_walk_start_take(w);
-	else
-		(void)srv_walk_free(w); /* always NULL */
-	if (r < 0)
-		search_free(x);
-	return r;
+
+	r = search_prepare(x, ranks, n);
+	if (r < 0) {
+		srv_op_discard(&x->op);
+		return r;
+	}
+	return srv_op_post(&x->op);
 }
 
 int

@@ -13,12 +13,12 @@
 #include "system/evidence.h"
 
 struct movement {
-	struct srv_pools *s;
-	struct uuid       pool;
-	ProtobufCMessage *resp;
-	bool              is_no_op;
-	srv_pool_cb       cb;
-	void             *arg;
+	struct srv_op        op;
+	struct srv_pools    *s;
+	struct srv_pool_opts o; /* its request is borrowed until the first wait */
+	struct uuid          pool;
+	ProtobufCMessage    *resp;
+	bool                 is_no_op;
 };
 
 void
@@ -83,6 +83,31 @@ srv_pools_warn_of_wrong_blocks(struct srv_pools *s, const struct uuid *pool)
 	warn(s, pool, ENGINE_FAULT_WRONG_BLOCKS, &(struct rank_set)RANK_SET_INIT, NULL);
 }
 
+/* ---- a command that moves data ---- */
+
+static int
+movement_send(void *arg)
+{
+	struct movement     *m = arg;
+	struct srv_pool_opts o = m->o;
+
+	o.cb       = srv_pool_step_on_answer;
+	o.arg      = m;
+	o.is_no_op = &m->is_no_op;
+	return srv_op_wait(srv_pool_call(m->s, &o, &m->op.status));
+}
+
+static int
+movement_send_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct movement *m = arg;
+
+	if (outcome->failed != NULL)
+		return srv_op_fail(&m->op, outcome->failed);
+	m->resp = rpc_message_copy(outcome->value);
+	return m->resp != NULL ? SRV_STEP_NEXT : -ENOMEM;
+}
+
 /* One poll shows neither when the updates were made nor which ranks the pool has, so all count. */
 static void
 add_host(struct health_gate_input *in, const struct sys_host_view *host, const struct uuid *pool)
@@ -98,15 +123,7 @@ add_host(struct health_gate_input *in, const struct sys_host_view *host, const s
 }
 
 static void
-finish(struct movement *m, const struct rpc_status *failed, ProtobufCMessage *resp)
-{
-	m->cb(failed, resp, m->arg);
-	protobuf_c_message_free_unpacked(m->resp, NULL);
-	free(m);
-}
-
-static void
-on_writes(const struct sys_host_view *hosts, size_t n, void *arg)
+movement_on_writes(const struct sys_host_view *hosts, size_t n, void *arg)
 {
 	struct movement         *m  = arg;
 	struct health_gate_input in = {.work = HEALTH_WORK_MOVE, .is_forced = true};
@@ -116,20 +133,52 @@ on_writes(const struct sys_host_view *hosts, size_t n, void *arg)
 	if (health_gate_decide(in).verdict == HEALTH_GATE_WARN)
 		warn(m->s, &m->pool, ENGINE_FAULT_WRONG_BLOCKS, &(struct rank_set)RANK_SET_INIT,
 		     m->resp);
-	finish(m, NULL, m->resp);
+	srv_op_on_done(m);
 }
 
-/* The poll comes last, so that a silent host does not delay its own exclusion. */
-static void
-on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+/* The map has changed, so the command succeeds also without the poll. */
+static int
+movement_poll_hosts(void *arg)
 {
 	struct movement *m = arg;
 
-	if (failed == NULL && !m->is_no_op && !m->s->host->stopping)
-		m->resp = rpc_message_copy(resp);
-	if (m->resp == NULL || srv_pools_poll_hosts(m->s, on_writes, m) < 0)
-		finish(m, failed, resp);
+	if (m->is_no_op || m->s->host->stopping)
+		return SRV_STEP_NEXT;
+	if (srv_pools_poll_hosts(m->s, movement_on_writes, m) < 0)
+		return SRV_STEP_NEXT;
+	return SRV_STEP_WAIT;
 }
+
+/* The poll comes last, so that a silent host does not delay its own exclusion. */
+static const struct srv_step movement_steps[] = {
+    {"change the pool's map", SRV_NEEDS_LEADER, .start = movement_send, .done = movement_send_done},
+    {"poll the hosts", SRV_NEEDS_NOTHING, .start = movement_poll_hosts},
+};
+
+static void
+movement_finish(void *arg, struct rpc_status *failed)
+{
+	struct movement *m = arg;
+
+	m->o.cb(failed, m->resp, m->o.arg);
+}
+
+static void
+movement_fini(void *arg)
+{
+	struct movement *m = arg;
+
+	protobuf_c_message_free_unpacked(m->resp, NULL);
+}
+
+static const struct srv_op_type movement_type = {
+    .name    = "pool map change",
+    .size    = sizeof(struct movement),
+    .steps   = movement_steps,
+    .n_steps = ARRAY_SIZE(movement_steps),
+    .finish  = movement_finish,
+    .fini    = movement_fini,
+};
 
 static bool
 moves_data(const struct srv_pools *s, const ProtobufCMessage *req)
@@ -145,26 +194,22 @@ int
 srv_pool_command(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
 {
 	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
-	struct srv_pool_opts                         watched = *o;
 	struct movement                             *m;
 	struct uuid                                  pool;
-	int                                          r;
 
 	if (!moves_data(s, o->req) ||
 	    srv_pool_resolve(s, *ctl_message_pool_id((ProtobufCMessage *)(uintptr_t)o->req), &pool,
 			     &unknown) < 0)
 		return srv_pool_call(s, o, ret);
-	m = malloc(sizeof(*m));
+	m = srv_op_new(s->runner, &movement_type, o->time_ms);
 	if (m == NULL) {
 		srv_error_status(-ENOMEM, &(struct fault)FAULT_INIT, ret);
 		return -ENOMEM;
 	}
-	*m               = (struct movement){.s = s, .pool = pool, .cb = o->cb, .arg = o->arg};
-	watched.cb       = on_answer;
-	watched.arg      = m;
-	watched.is_no_op = &m->is_no_op;
-	r                = srv_pool_call(s, &watched, ret);
-	if (r < 0)
-		free(m);
-	return r;
+	m->op.caller = o->caller;
+	m->s         = s;
+	m->o         = *o;
+	m->pool      = pool;
+	srv_op_start(&m->op);
+	return 0;
 }

@@ -1,6 +1,10 @@
 /*
- * How much a new pool takes of each rank (ms-pools.md §4). Pure.
+ * The extent of a new pool: the bytes that it takes on each rank (ms-pools.md §4), and its ranks.
  */
+#include <string.h>
+#include <sys/random.h>
+
+#include "common/foreign_phrases.h"
 #include "common/size.h"
 #include "server/pools/pool_private.h"
 
@@ -100,5 +104,133 @@ srv_pool_size(const struct srv_size_env *env, Mgmt__PoolCreateReq *req, struct f
 	req->total_bytes  = 0;
 	req->n_tier_ratio = 0;
 	req->num_ranks    = 0;
+	return 0;
+}
+
+/* ---- ranks ---- */
+
+#define SVC_REPLICAS_MAX 9
+
+static int
+compare_ranks(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return x < y ? -1 : x > y;
+}
+
+static int
+compare_texts(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Names them in the order of their texts, as other servers do. */
+static int
+refuse_ranks(const struct rank_set *invalid, struct fault *f)
+{
+	size_t n = 0, count = rank_set_count(invalid);
+	char(*texts)[RANK_TEXT_MAX] = calloc(count + 1, sizeof(*texts));
+	struct strbuf list          = STRBUF_INIT;
+	int           r;
+
+	if (texts == NULL)
+		return -ENOMEM;
+	rank_set_foreach(invalid, rank)(void) rank_format((uint32_t)rank, texts[n++]);
+	qsort(texts, n, sizeof(*texts), compare_texts);
+	for (size_t i = 0; i < n; i++)
+		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", texts[i]);
+	r = fault_set(f, FAULT_SERVER_POOL_INVALID_RANKS, "pool request contains invalid %s: %s",
+		      count == 1 ? "rank" : "ranks", strbuf_str(&list));
+	strbuf_fini(&list);
+	free(texts);
+	return r;
+}
+
+/* The ranks asked for, sorted, each once, all of them up. */
+static int
+take_named(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
+{
+	struct rank_set wanted = RANK_SET_INIT, invalid = RANK_SET_INIT;
+	uint32_t       *list = NULL;
+	size_t          n;
+	int             r = rank_set_add_array(&wanted, req->ranks, req->n_ranks);
+
+	rank_set_foreach(&wanted, rank)
+	{
+		if (r == 0 && !rank_set_has(up, (uint32_t)rank))
+			r = rank_set_add(&invalid, (uint32_t)rank);
+	}
+	if (r == 0 && !rank_set_empty(&invalid))
+		r = refuse_ranks(&invalid, f);
+	if (r == 0)
+		r = rank_set_array(&wanted, &list, &n);
+	if (r == 0) {
+		free(req->ranks);
+		req->ranks   = list;
+		req->n_ranks = n;
+	}
+	rank_set_fini(&wanted);
+	rank_set_fini(&invalid);
+	return r;
+}
+
+/* All that are up, or so many of them at random. */
+static int
+take_any(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
+{
+	uint32_t *list = NULL;
+	size_t    n, want;
+	int       r = rank_set_array(up, &list, &n);
+
+	if (r < 0)
+		return r;
+	want = req->num_ranks > 0 ? req->num_ranks : n;
+	if (want > n) {
+		free(list);
+		return fault_set(f, FAULT_SERVER_POOL_INVALID_NUM_RANKS,
+				 "pool request contains invalid number of ranks (requested: %u, "
+				 "available: %zu)",
+				 req->num_ranks, n);
+	}
+	for (size_t i = 0; want < n && i < want; i++) {
+		uint64_t draw;
+		size_t   other;
+		uint32_t rank = list[i];
+
+		if (getrandom(&draw, sizeof(draw), 0) != (ssize_t)sizeof(draw))
+			break; /* the first ones are as good */
+		other       = i + draw % (n - i);
+		list[i]     = list[other];
+		list[other] = rank;
+	}
+	if (list != NULL)
+		qsort(list, want, sizeof(*list), compare_ranks);
+	free(req->ranks);
+	req->ranks   = list;
+	req->n_ranks = want;
+	return 0;
+}
+
+int
+srv_pool_choose_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
+{
+	size_t replicas_max;
+	int    r;
+
+	if (req->n_ranks > 0)
+		r = take_named(req, up, f);
+	else
+		r = take_any(req, up, f);
+	if (r < 0)
+		return r;
+	if (req->n_ranks == 0)
+		return fault_plain(f, -ENOENT, FOREIGN_NO_TARGET_RANKS);
+	replicas_max = MIN(req->n_ranks, (size_t)SVC_REPLICAS_MAX);
+	if (req->num_svc_reps > replicas_max)
+		return fault_set(
+		    f, FAULT_SERVER_POOL_INVALID_SERVICE_REPS,
+		    "pool service replicas number should be an odd number between 1 and %zu",
+		    replicas_max);
 	return 0;
 }

@@ -7,6 +7,13 @@ srv_pool_step_on_answer(const struct rpc_status *failed, ProtobufCMessage *resp,
 	srv_op_resume(arg, &(struct srv_outcome){.failed = failed, .value = resp});
 }
 
+void
+srv_pool_step_on_ranks(const struct rpc_status *failed, const struct srv_found_ranks *found,
+		       void *arg)
+{
+	srv_op_resume(arg, &(struct srv_outcome){.failed = failed, .value = found});
+}
+
 int
 srv_pool_step_call(struct srv_pools *s, struct srv_op *op, const char *method,
 		   const ProtobufCMessage *req, uint64_t time_ms)

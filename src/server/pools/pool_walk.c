@@ -13,99 +13,12 @@
 #define REPLY_MS 1000 /* of the caller's time, kept for the reply */
 
 struct srv_walk {
+	struct srv_op        op;
 	struct srv_pools    *s;
 	struct srv_walk_opts o;
-	uint64_t             deadline_ms; /* loop time */
 	VEC(struct srv_walk_step) steps;
 	size_t at;
 };
-
-static void next_step(void *arg);
-
-struct srv_walk *
-srv_walk_new(struct srv_pools *s, const struct srv_walk_opts *o)
-{
-	struct srv_walk *w   = calloc(1, sizeof(*w));
-	uint64_t         now = loop_now_ms(s->loop);
-
-	if (w != NULL)
-		*w = (struct srv_walk){.s           = s,
-				       .o           = *o,
-				       .deadline_ms = now + o->time_ms -
-						      MIN(o->time_ms / 10, (uint64_t)REPLY_MS)};
-	return w;
-}
-
-struct srv_walk *
-srv_walk_free(struct srv_walk *w)
-{
-	if (w == NULL)
-		return NULL;
-	vec_foreach (&w->steps, step) {
-		free(step->pool);
-		protobuf_c_message_free_unpacked(step->req, NULL);
-	}
-	vec_fini(&w->steps);
-	free(w);
-	return NULL;
-}
-
-int
-srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t rank,
-	     const ProtobufCMessage *req)
-{
-	struct srv_walk_step step = {
-	    .method = method, .pool = strdup(pool), .rank = rank, .req = rpc_message_copy(req)};
-
-	if (step.pool != NULL && step.req != NULL && srv_pool_name_by_uuid(w->s, step.req) == 0 &&
-	    vec_push(&w->steps, step) == 0)
-		return 0;
-	free(step.pool);
-	if (step.req != NULL)
-		protobuf_c_message_free_unpacked(step.req, NULL);
-	return -ENOMEM;
-}
-
-static void
-finish(struct srv_walk *w, const struct rpc_status *failed)
-{
-	w->o.done(failed, w->o.arg);
-	(void)srv_walk_free(w); /* always NULL */
-}
-
-static void
-step_ended(struct srv_walk *w, const struct rpc_status *failed, const ProtobufCMessage *resp)
-{
-	const struct srv_walk_step *step = &w->steps.v[w->at++];
-	struct rpc_status           st   = RPC_STATUS_INIT;
-	int                         r    = w->o.each(step, failed, resp, w->o.arg);
-
-	if (r == 0)
-		r = loop_post(w->s->loop, next_step, w);
-	if (r == 0)
-		return;
-	if (failed != NULL) {
-		finish(w, failed);
-	} else {
-		struct fault f = FAULT_INIT;
-
-		srv_error_status(r, &f, &st);
-		finish(w, &st);
-		rpc_status_fini(&st);
-	}
-}
-
-static void
-answered(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
-{
-	step_ended(arg, failed, resp);
-}
-
-static void
-relayed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
-{
-	step_ended(arg, status->code != RPC_OK ? status : NULL, resp);
-}
 
 /* Through the management service, which repeats what is busy, and goes on when the leader changes. */
 static int
@@ -115,7 +28,7 @@ relay(struct srv_walk *w, const struct srv_walk_step *step, uint64_t time_ms)
 				.req      = step->req,
 				.total_ms = MIN(time_ms, SRV_POOL_TIME_MS),
 				.retry    = CTL_RETRY_POOL,
-				.cb       = relayed,
+				.cb       = srv_op_on_reply,
 				.arg      = w};
 
 	return ctl_ms_call(w->s->client, &o, NULL);
@@ -146,12 +59,12 @@ check_step(const struct srv_walk *w, const struct srv_walk_step *step, struct rp
 	struct uuid            uuid;
 	int                    r = 0;
 
-	if (loop_now_ms(w->s->loop) >= w->deadline_ms) {
+	if (loop_now_ms(w->s->loop) >= w->op.deadline_ms) {
 		rpc_status_set(ret, RPC_UNKNOWN, "no time was left for pool %s", step->pool);
 		return -ETIMEDOUT;
 	}
 	if (srv_pool_resolve(w->s, step->pool, &uuid, ret) == 0)
-		p = sys_db_pool(srv_db_get(w->s->database), &uuid);
+		p = sys_db_pool(w->op.db, &uuid);
 	rpc_status_fini(ret); /* the call reports a pool that has gone */
 	if (srv_pool_method_needs_running_rank(step->method))
 		r = check_rank_runs(w->s, step->rank, ret);
@@ -160,51 +73,128 @@ check_step(const struct srv_walk *w, const struct srv_walk_step *step, struct rp
 	return r;
 }
 
-static void
-start_step(struct srv_walk *w, const struct srv_walk_step *step)
+/* Passes the outcome to the owner, who decides whether the walk goes on. */
+static int
+report(struct srv_walk *w, const struct rpc_status *failed, const ProtobufCMessage *resp)
 {
-	uint64_t             left   = w->deadline_ms - loop_now_ms(w->s->loop);
-	struct rpc_status    failed = RPC_STATUS_INIT;
-	struct srv_pool_opts o      = {
-		 .method = step->method, .req = step->req, .time_ms = left, .cb = answered, .arg = w};
-	int r = w->o.relayed ? relay(w, step, left) : srv_pool_call(w->s, &o, &failed);
+	int r = w->o.each(&w->steps.v[w->at++], failed, resp, w->o.arg);
 
-	if (r < 0 && w->o.relayed)
-		srv_error_status(r, &(struct fault)FAULT_INIT, &failed);
-	if (r < 0)
-		finish(w, &failed);
-	rpc_status_fini(&failed);
+	if (r == 0)
+		return SRV_STEP_REPEAT;
+	if (failed != NULL)
+		return srv_op_fail(&w->op, failed);
+	return r;
+}
+
+static bool
+has_pools_left(const void *arg)
+{
+	const struct srv_walk *w = arg;
+
+	return w->at < w->steps.n;
+}
+
+static int
+walk_ask_pool(void *arg)
+{
+	struct srv_walk                             *w       = arg;
+	const struct srv_walk_step                  *step    = &w->steps.v[w->at];
+	uint64_t                                     time_ms = srv_op_time_left_ms(&w->op);
+	_cleanup_(rpc_status_fini) struct rpc_status failed  = RPC_STATUS_INIT;
+
+	if (check_step(w, step, &failed) < 0)
+		return report(w, &failed, NULL);
+	if (w->o.relayed)
+		return srv_op_wait(relay(w, step, time_ms));
+	return srv_pool_step_call(w->s, &w->op, step->method, step->req, time_ms);
+}
+
+static int
+walk_ask_pool_done(void *arg, const struct srv_outcome *outcome)
+{
+	return report(arg, outcome->failed, outcome->value);
+}
+
+static const struct srv_step walk_steps[] = {
+    {"hear from a pool", SRV_NEEDS_SERVER | SRV_NEEDS_DATABASE, .start = walk_ask_pool,
+     .done = walk_ask_pool_done, .only_if = has_pools_left},
+};
+
+/* Some pools may have been changed, so the error must not make a client repeat the request. */
+static void
+walk_finish(void *arg, struct rpc_status *failed)
+{
+	struct srv_walk *w = arg;
+
+	if (w->op.unmet == SRV_NEEDS_DATABASE)
+		rpc_status_set(failed, RPC_UNKNOWN, "%s",
+			       w->s->host->stopping ? "the server is shutting down"
+						    : "the system database was closed");
+	w->o.done(failed, w->o.arg);
 }
 
 static void
-next_step(void *arg)
+walk_fini(void *arg)
 {
-	struct srv_walk  *w      = arg;
-	struct rpc_status failed = RPC_STATUS_INIT;
-	struct fault      f      = FAULT_INIT;
+	struct srv_walk *w = arg;
 
-	if (w->at == w->steps.n) {
-		finish(w, NULL);
-	} else if (w->s->host->stopping || srv_db_get(w->s->database) == NULL) {
-		srv_error_status(fault_plain(&f, -ECANCELED, "the server is shutting down"), &f,
-				 &failed);
-		finish(w, &failed);
-	} else if (check_step(w, &w->steps.v[w->at], &failed) < 0) {
-		step_ended(w, &failed, NULL);
-	} else {
-		start_step(w, &w->steps.v[w->at]);
+	vec_foreach (&w->steps, step) {
+		free(step->pool);
+		protobuf_c_message_free_unpacked(step->req, NULL);
 	}
-	rpc_status_fini(&failed);
+	vec_fini(&w->steps);
+}
+
+static const struct srv_op_type walk_type = {
+    .name    = "walk over pools",
+    .size    = sizeof(struct srv_walk),
+    .steps   = walk_steps,
+    .n_steps = ARRAY_SIZE(walk_steps),
+    .finish  = walk_finish,
+    .fini    = walk_fini,
+};
+
+struct srv_walk *
+srv_walk_new(struct srv_pools *s, const struct srv_walk_opts *o)
+{
+	uint64_t         kept_ms = MIN(o->time_ms / 10, (uint64_t)REPLY_MS);
+	struct srv_walk *w       = srv_op_new(s->runner, &walk_type, o->time_ms - kept_ms);
+
+	if (w == NULL)
+		return NULL;
+	w->s = s;
+	w->o = *o;
+	return w;
+}
+
+struct srv_walk *
+srv_walk_free(struct srv_walk *w)
+{
+	if (w != NULL)
+		srv_op_discard(&w->op);
+	return NULL;
+}
+
+int
+srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t rank,
+	     const ProtobufCMessage *req)
+{
+	struct srv_walk_step step = {
+	    .method = method, .pool = strdup(pool), .rank = rank, .req = rpc_message_copy(req)};
+
+	if (step.pool != NULL && step.req != NULL && srv_pool_name_by_uuid(w->s, step.req) == 0 &&
+	    vec_push(&w->steps, step) == 0)
+		return 0;
+	free(step.pool);
+	if (step.req != NULL)
+		protobuf_c_message_free_unpacked(step.req, NULL);
+	return -ENOMEM;
 }
 
 int
 srv_walk_start_take(struct srv_walk *w)
 {
-	int r = loop_post(w->s->loop, next_step, w);
-
-	if (r < 0)
-		(void)srv_walk_free(w); /* always NULL */
-	return r;
+	return srv_op_post(&w->op);
 }
 
 /* ---- the pools that can be asked ---- */

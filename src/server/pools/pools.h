@@ -181,6 +181,10 @@ struct srv_found_ranks {
 /* After a failure, found has only the pools that were asked until then. */
 typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_found_ranks *found,
 			     void *arg);
+/* A srv_ranks_cb that resumes an operation, with `found` as the value. */
+void srv_pool_step_on_ranks(const struct rpc_status *failed, const struct srv_found_ranks *found,
+			    void *arg);
+
 int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
 			uint64_t time_ms, srv_ranks_cb cb, void *arg);
 
