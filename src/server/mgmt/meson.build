@@ -1,6 +1,7 @@
 room_sources = files(
   'erase_check.c',
   'join_key.c',
+  'join_replace.c',
   'join_storage.c',
   'mgmt_address.c',
   'mgmt_attr.c',

@@ -14,214 +14,227 @@
 #include "server/pools/pools.h"
 
 struct heal_op {
-	struct srv_mgmt *s;
-	struct rpc_call *call;
-	struct strbuf    failures; /* pools that were not told, "a, b" */
-	unsigned         n_failures;
-	int              err;
-	int32_t          status; /* the engine's, when err is due to it */
-	bool             by_db;  /* err is the system database's */
-	struct fault     fault;
+	struct srv_op             op;
+	struct srv_mgmt          *s;
+	Mgmt__GetGroupStatusResp *group;    /* NULL: no rank is to be excluded */
+	struct srv_walk          *walk;     /* until it is started */
+	struct strbuf             failures; /* pools that were not told, "a, b" */
+	unsigned                  n_failures;
 };
 
-static void
-op_end(struct heal_op *op)
+static bool
+policy_has(const struct heal_op *x, const char *flag)
 {
-	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
+	return sysprop_policy_has(srv_self_heal_policy(x->s->database), flag);
+}
 
-	resp.status = op->status;
-	if (op->err == 0 || op->status != 0)
-		rpc_call_reply(op->call, &resp.base);
-	else if (op->by_db)
-		srv_call_fail_db(op->s->database, op->call, op->err, &op->fault);
-	else
-		srv_call_fail(op->call, op->err, &op->fault);
-	strbuf_fini(&op->failures);
-	free(op);
+/* ---- ranks ---- */
+
+/* f may be NULL. */
+static void
+set_exclusion_fault(struct heal_op *x, const struct fault *f)
+{
+	if (f == NULL || !f->set)
+		return;
+	x->op.fault = *f;
+	if (!fault_is_coded(f))
+		fault_wrap(&x->op.fault, "excluding ranks based on self_heal.exclude");
+}
+
+static void
+heal_on_group(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct heal_op *x          = arg;
+	struct fault    unreadable = FAULT_INIT;
+
+	if (err == 0)
+		x->group = mgmt__get_group_status_resp__unpack(NULL, len, body);
+	if (err == 0 && x->group == NULL) {
+		err = fault_plain(&unreadable, -EPROTO, "the engine's answer cannot be read");
+		f   = &unreadable;
+	}
+	srv_op_on_engine(err, f, NULL, x);
+}
+
+static int
+heal_read_group(void *arg)
+{
+	struct heal_op         *x   = arg;
+	Mgmt__GetGroupStatusReq req = MGMT__GET_GROUP_STATUS_REQ__INIT;
+	int                     r;
+
+	if (!policy_has(x, "exclude"))
+		return SRV_STEP_NEXT;
+	r = har_harness_call(x->s->harness, DRPC_MGMT_GROUP_STATUS_GET, &req.base,
+			     srv_op_time_left_ms(&x->op), heal_on_group, x, NULL);
+	return srv_op_wait(r);
+}
+
+static int
+heal_read_group_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct heal_op *x = arg;
+	char            text[256];
+
+	if (outcome->failed != NULL) {
+		set_exclusion_fault(x, outcome->fault);
+		return outcome->err;
+	}
+	if (x->group->status != 0) {
+		log_error("the engine gave no group status: %s",
+			  der_format(x->group->status, text, sizeof(text)));
+		return srv_op_fail_daos(&x->op, x->group->status, NULL);
+	}
+	return SRV_STEP_NEXT;
+}
+
+static bool
+has_group(const void *arg)
+{
+	const struct heal_op *x = arg;
+
+	return x->group != NULL;
+}
+
+static int
+heal_exclude(void *arg)
+{
+	struct heal_op *x = arg;
+	int             r;
+
+	r = x->s->policy.examine(x->group->dead_ranks, x->group->n_dead_ranks, srv_op_on_commit, x,
+				 x->s->policy.arg);
+	return srv_op_wait_for_commit(&x->op, r);
+}
+
+static int
+heal_exclude_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct heal_op *x = arg;
+
+	if (outcome->failed == NULL)
+		return SRV_STEP_NEXT;
+	set_exclusion_fault(x, outcome->fault);
+	return srv_op_fail_db(&x->op, outcome->err, &x->op.fault);
 }
 
 /* ---- pools ---- */
 
 static int
-pool_told(const struct srv_walk_step *step, const struct rpc_status *failed,
-	  const ProtobufCMessage *resp, void *arg)
+heal_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
+	     const ProtobufCMessage *resp, void *arg)
 {
-	struct heal_op *op = arg;
+	struct heal_op *x = arg;
 	char            text[1200];
 
 	if (failed == NULL)
 		return 0;
 	log_error("pool %s did not evaluate self_heal: %s", step->pool,
 		  rpc_status_format(failed, text, sizeof(text)));
-	strbuf_addf(&op->failures, "%s%s", op->n_failures++ > 0 ? ", " : "", step->pool);
+	strbuf_addf(&x->failures, "%s%s", x->n_failures++ > 0 ? ", " : "", step->pool);
 	return 0;
 }
 
-static void
-pools_told(const struct rpc_status *failed, void *arg)
+static int
+heal_notify_pools(void *arg)
 {
-	struct heal_op *op = arg;
-	char            text[1200];
+	struct heal_op               *x     = arg;
+	Mgmt__PoolSelfHealEvalReq     req   = MGMT__POOL_SELF_HEAL_EVAL_REQ__INIT;
+	struct srv_walk_opts          o     = {.relayed = true,
+					       .time_ms = srv_op_time_left_ms(&x->op),
+					       .each    = heal_on_pool,
+					       .done    = srv_op_on_status,
+					       .arg     = x};
+	_cleanup_(freep) const char **names = NULL;
+	size_t                        n;
+	int                           r;
 
-	if (failed != NULL)
-		op->err = fault_plain(&op->fault, -EIO, "%s",
-				      rpc_status_format(failed, text, sizeof(text)));
-	else if (op->n_failures > 0)
-		op->err = fault_plain(
-		    &op->fault, -EIO,
-		    "pool self-heal evaluate drpc failed for %u pool%s (%s), check server log",
-		    op->n_failures, op->n_failures == 1 ? "" : "s", strbuf_str(&op->failures));
-	if (op->err < 0)
-		fault_wrap(&op->fault, "notify pool services of self_heal=\"%s\"",
-			   srv_db_get(op->s->database) == NULL
-			       ? ""
-			       : srv_self_heal_policy(op->s->database));
-	op_end(op);
+	if (!policy_has(x, "pool_exclude") && !policy_has(x, "pool_rebuild"))
+		return SRV_STEP_NEXT;
+	x->walk = srv_walk_new(x->s->pools, &o);
+	if (x->walk == NULL)
+		return -ENOMEM;
+	r = srv_pool_names(x->s->pools, &names, &n);
+	if (r < 0)
+		return r;
+	req.sys_prop_val = TEXT(srv_self_heal_for_pools(x->s));
+	for (size_t i = 0; i < n; i++) {
+		req.id = TEXT(names[i]);
+		r = srv_walk_add(x->walk, "PoolSelfHealEval", names[i], DAOS_RANK_NIL, &req.base);
+		if (r < 0)
+			return r;
+	}
+	return srv_op_wait(srv_walk_start_take(TAKE_PTR(x->walk)));
 }
 
 static int
-tell_pools(struct heal_op *op)
+heal_notify_pools_done(void *arg, const struct srv_outcome *outcome)
 {
-	Mgmt__PoolSelfHealEvalReq req   = MGMT__POOL_SELF_HEAL_EVAL_REQ__INIT;
-	struct srv_walk_opts      o     = {.relayed = true,
-					   .time_ms = srv_call_time_ms(op->call),
-					   .each    = pool_told,
-					   .done    = pools_told,
-					   .arg     = op};
-	struct srv_walk          *w     = srv_walk_new(op->s->pools, &o);
-	const char              **names = NULL;
-	size_t                    n     = 0;
-	int r = w == NULL ? -ENOMEM : srv_pool_names(op->s->pools, &names, &n);
+	struct heal_op *x      = arg;
+	const char     *policy = "";
+	char            text[1200];
+	int             r;
 
-	req.sys_prop_val = (char *)(uintptr_t)srv_self_heal_for_pools(op->s);
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		req.id = (char *)(uintptr_t)names[i];
-		r      = srv_walk_add(w, "PoolSelfHealEval", names[i], DAOS_RANK_NIL, &req.base);
-	}
-	free(names);
-	if (r == 0)
-		return srv_walk_start_take(w);
-	(void)srv_walk_free(w); /* always NULL */
+	if (outcome->failed == NULL && x->n_failures == 0)
+		return SRV_STEP_NEXT;
+	if (outcome->failed != NULL)
+		r = fault_plain(&x->op.fault, -EIO, "%s",
+				rpc_status_format(outcome->failed, text, sizeof(text)));
+	else
+		r = fault_plain(
+		    &x->op.fault, -EIO,
+		    "pool self-heal evaluate drpc failed for %u pool%s (%s), check server log",
+		    x->n_failures, x->n_failures == 1 ? "" : "s", strbuf_str(&x->failures));
+	if (x->op.db != NULL)
+		policy = srv_self_heal_policy(x->s->database);
+	fault_wrap(&x->op.fault, "notify pool services of self_heal=\"%s\"", policy);
 	return r;
 }
 
-/* The ranks are done. */
-static void
-op_finish(struct heal_op *op)
+static int
+heal_reply(void *arg)
 {
-	const char *policy;
+	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
 
-	if (op->err < 0 && op->fault.set && !fault_is_coded(&op->fault))
-		fault_wrap(&op->fault, "excluding ranks based on self_heal.exclude");
-	if (op->err == 0 && srv_db_get(op->s->database) == NULL) {
-		op->err   = -ECANCELED;
-		op->by_db = true;
-	}
-	if (op->err == 0) {
-		policy = srv_self_heal_policy(op->s->database);
-		if (sysprop_policy_has(policy, "pool_exclude") ||
-		    sysprop_policy_has(policy, "pool_rebuild")) {
-			op->err = tell_pools(op);
-			if (op->err == 0)
-				return;
-		}
-	}
-	op_end(op);
+	return srv_op_reply(arg, &resp.base);
 }
 
-/* ---- ranks ---- */
+static const struct srv_step heal_steps[] = {
+    {"read the engine's group", SRV_NEEDS_LEADER, .start = heal_read_group,
+     .done = heal_read_group_done},
+    {"exclude the dead ranks", SRV_NEEDS_LEADER, .start = heal_exclude, .done = heal_exclude_done,
+     .only_if = has_group},
+    {"notify the pools", SRV_NEEDS_LEADER, .start = heal_notify_pools,
+     .done = heal_notify_pools_done},
+    {"reply", SRV_NEEDS_NOTHING, .start = heal_reply},
+};
 
 static void
-op_error(struct heal_op *op, int err, const struct fault *f)
+heal_fini(void *arg)
 {
-	if (op->err != 0)
-		return;
-	op->err = err;
-	if (f != NULL)
-		op->fault = *f;
+	struct heal_op *x = arg;
+
+	mgmt__get_group_status_resp__free_unpacked(x->group, NULL);
+	x->walk = srv_walk_free(x->walk);
+	strbuf_fini(&x->failures);
 }
 
-static void
-op_error_db(struct heal_op *op, int err, const struct fault *f)
-{
-	op->by_db = op->by_db || op->err == 0;
-	op_error(op, err, f);
-}
-
-static void
-examined(int err, const struct fault *f, void *arg)
-{
-	struct heal_op *op = arg;
-
-	if (err < 0)
-		op_error_db(op, err, f);
-	op_finish(op);
-}
-
-static void
-exclude_dead(struct heal_op *op, const uint32_t *ranks, size_t n)
-{
-	int r = op->s->policy.examine(ranks, n, examined, op, op->s->policy.arg);
-
-	if (r < 0)
-		examined(r, NULL, op);
-}
-
-static void
-status_known(int err, const struct fault *f, const void *body, size_t len, void *arg)
-{
-	struct heal_op           *op   = arg;
-	Mgmt__GetGroupStatusResp *resp = NULL;
-	struct fault              told = FAULT_INIT;
-	char                      text[256];
-
-	if (err == 0 && srv_db_get(op->s->database) == NULL)
-		err = -ECANCELED;
-	if (err == 0) {
-		resp = mgmt__get_group_status_resp__unpack(NULL, len, body);
-		if (resp == NULL) {
-			err = fault_plain(&told, -EPROTO, "the engine's answer cannot be read");
-		} else if (resp->status != 0) {
-			log_error("the engine gave no group status: %s",
-				  der_format(resp->status, text, sizeof(text)));
-			op->status = resp->status;
-			err        = -EIO;
-		}
-		if (err < 0)
-			f = &told;
-	}
-	if (err < 0) {
-		op_error(op, err, f);
-		op_finish(op);
-	} else {
-		exclude_dead(op, resp->dead_ranks, resp->n_dead_ranks);
-	}
-	if (resp != NULL)
-		mgmt__get_group_status_resp__free_unpacked(resp, NULL);
-}
+static const struct srv_op_type heal_type = {
+    .name    = "system self-heal eval",
+    .size    = sizeof(struct heal_op),
+    .steps   = heal_steps,
+    .n_steps = ARRAY_SIZE(heal_steps),
+    .fini    = heal_fini,
+};
 
 void
 srv_system_self_heal_eval(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_mgmt        *s   = arg;
-	Mgmt__GetGroupStatusReq req = MGMT__GET_GROUP_STATUS_REQ__INIT;
-	struct heal_op         *op  = calloc(1, sizeof(*op));
-	struct fault            f   = FAULT_INIT;
-	int                     r;
+	struct srv_mgmt *s = arg;
+	struct heal_op  *x = srv_op_for_call(s->runner, &heal_type, call);
 
-	if (op == NULL) {
-		srv_call_fail(call, -ENOMEM, &f);
+	if (x == NULL)
 		return;
-	}
-	*op = (struct heal_op){.s = s, .call = call};
-	if (!sysprop_policy_has(srv_self_heal_policy(s->database), "exclude")) {
-		op_finish(op);
-		return;
-	}
-	r = har_harness_call(s->harness, DRPC_MGMT_GROUP_STATUS_GET, &req.base,
-			     srv_call_time_ms(call), status_known, op, NULL);
-	if (r < 0) {
-		op_error(op, r, NULL);
-		op_finish(op);
-	}
+	x->s = s;
+	srv_op_start(&x->op);
 }

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/advice.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "drpc/last_start.h"
@@ -19,13 +18,11 @@
 #include "server/discovery/discovery.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
+#include "server/mgmt/join_replace.h"
 #include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
-#include "server/mgmt/silent_pool.h"
-#include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
-#include "system/reservation.h"
 
 /* Between batches that follow each other: grows by a step each, and this many joins end it. */
 #define PAUSE_STEP_MS 10
@@ -34,8 +31,6 @@
 #define IDLE_MS       500
 /* More than these do not wait; they are told to try again, which they do after a pause that grows. */
 #define WAITING_MAX 16384
-/* For the leader's own engine to start, or the leadership to move to a replica that has one. */
-#define ENGINE_WAIT_MS (2 * 60 * 1000ULL)
 
 struct srv_join {
 	struct srv_mgmt *s;
@@ -420,210 +415,17 @@ take_turn(struct srv_join *j)
 }
 
 static void
-refuse_replacement(struct srv_join *j, const struct srv_found_ranks *found)
-{
-	struct strbuf names = STRBUF_INIT;
-	struct fault  f     = FAULT_INIT;
-	char          rank[16];
-
-	vec_foreach (&found->list, p)
-		strbuf_addf(&names, "%s%s", names.len > 0 ? "," : "", p->pool);
-	fault_set(&f, FAULT_SERVER_JOIN_REPLACE_ENABLED_POOL_RANK,
-		  "rank %u is enabled on %s %s and cannot be replaced until excluded on all pools",
-		  found->list.v[0].ranks[0], found->list.n == 1 ? "pool" : "pools",
-		  strbuf_str(&names));
-	strbuf_fini(&names);
-	(void)snprintf(rank, sizeof(rank), "%u", found->list.v[0].ranks[0]);
-	fault_advise(&f, ADVICE(MOUNT_STORAGE, .hosts = j->addr),
-		     "check that the rank's storage is mounted");
-	fault_advise(
-	    &f, ADVICE(EXCLUDE_RANKS, .ranks = rank),
-	    "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, "
-	    "where " CMD_NAME("dmg system exclude") " first excludes the rank from its pools");
-	join_fail(j, -EPERM, &f);
-}
-
-/*
- * Upstream's pool service would keep counting on a replica that the new storage does not have. Only
- * the pool's eviction of the dead rank takes it out of the service; an exclusion by command does not.
- */
-static int
-check_no_service(const struct srv_join *j, struct fault *f)
-{
-	const struct sys_db *db = srv_db_get(j->s->database);
-	struct sys_pools     pools;
-
-	if (db == NULL || rank_key_extract(&j->req->base, &(struct rank_key){0}) != -ENOENT)
-		return 0;
-	pools = sys_db_pools(db);
-	for (size_t i = 0; i < pools.n; i++) {
-		const struct sys_pool *p = pools.v[i];
-
-		if (p->state == SYS_POOL_READY &&
-		    rank_is_among(j->rank, p->replicas, p->n_replicas))
-			return fault_plain(
-			    f, -EPERM,
-			    "rank %u is still a service replica of pool %s and cannot be replaced "
-			    "until the pool has evicted it, which needs exclude in "
-			    "self_heal. " MARK_FIX "Repeat the format when " CMD_NAME(
-				"dmg pool list -v") " no longer names the rank",
-			    j->rank, str_empty(p->label) ? p->uuid.s : p->label);
-	}
-	return 0;
-}
-
-/* The other ranks that a reservation keeps down. */
-static int
-find_reserved_ranks(const struct srv_join *j, struct rank_set *ret)
-{
-	const struct sys_db *db      = srv_db_get(j->s->database);
-	struct sys_members   members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = db != NULL ? sys_reservations_read(db, &table) : 0;
-
-	for (size_t i = 0; i < members.n; i++) {
-		const struct sys_member *m = members.v[i];
-
-		if (m->rank == j->rank || m->state != SYS_MEMBER_STOPPED)
-			continue;
-		vec_foreach (&table.list, reserved)
-			if (r == 0 && rank_set_has(&reserved->ranks, m->rank))
-				r = rank_set_add(ret, m->rank);
-	}
-	return r;
-}
-
-struct silence {
-	struct srv_join *j;
-	struct uuid      pool;
-	struct fault     f;
-};
-
-static void
-refuse_with_advice(const struct sys_host_view *hosts, size_t n, void *arg)
-{
-	_cleanup_(freep) struct silence *x  = arg;
-	const struct sys_db             *db = hosts != NULL ? srv_db_get(x->j->s->database) : NULL;
-
-	srv_advise_on_silent_pool(&x->f, db != NULL ? sys_db_pool(db, &x->pool) : NULL, hosts, n,
-				  x->j->rank);
-	join_fail(x->j, -EIO, &x->f);
-}
-
-/* id is a label or a UUID. */
-static void
-refuse_after_poll(struct srv_join *j, const char *id, const struct fault *f)
-{
-	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
-	struct silence                              *x       = malloc(sizeof(*x));
-
-	if (x == NULL) {
-		join_fail(j, -EIO, f);
-		return;
-	}
-	*x = (struct silence){.j = j, .f = *f};
-	if (j->s->host->stopping || srv_db_if_leading(j->s->database) == NULL ||
-	    srv_pool_resolve(j->s->pools, id, &x->pool, &unknown) < 0 ||
-	    srv_pools_poll_hosts(j->s->pools, refuse_with_advice, x) < 0)
-		refuse_with_advice(NULL, 0, x);
-}
-
-/* While ranks are down on purpose, silence is no sign that a pool is lost. */
-static void
-refuse_for_silence(struct srv_join *j, const char *pool, const char *cause)
-{
-	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
-	int                                      r        = find_reserved_ranks(j, &reserved);
-	_cleanup_(freep) char                   *ranks    = rank_set_text(&reserved);
-	struct fault                             f        = FAULT_INIT;
-
-	fault_plain(&f, -EIO, "query on pool failed: %s", cause);
-	if (r >= 0 && ranks != NULL && rank_set_empty(&reserved)) {
-		refuse_after_poll(j, pool, &f);
-		return;
-	}
-	if (r >= 0 && ranks != NULL) {
-		fault_advise(&f, ADVICE(START_RANKS, .ranks = ranks),
-			     "ranks %s are stopped for maintenance: run " CMD(
-				 "dmg system start --ranks " OPT_ARG
-				 " --wait") ", then repeat the format",
-			     ranks, ranks);
-	}
-	join_fail(j, -EIO, &f);
-}
-
-/* The leader asks the pools through an engine of its own, and there is no replica to take over. */
-static bool
-has_nobody_to_ask(const struct srv_join *j)
-{
-	const struct srv_net *net = &j->s->host->net;
-
-	return net->replicas.n == 1 && har_harness_count(j->s->harness) == 1 &&
-	       str_eq(j->addr, net->control_addr);
-}
-
-/* Its server repeats the join. The wait is limited, because a format cannot change an engine that joins. */
-static void
-wait_for_engine(struct srv_join *j)
-{
-	struct srv_joins *joins = &j->s->joins;
-	uint64_t          now   = loop_now_ms(j->s->loop);
-	struct fault      f     = FAULT_INIT;
-
-	if (joins->wait_end_ms == 0 || now > joins->wait_end_ms + ENGINE_WAIT_MS)
-		joins->wait_end_ms = now + ENGINE_WAIT_MS;
-	if (now < joins->wait_end_ms) {
-		(void)fault_set(&f, FAULT_SERVER_DATA_PLANE_NOT_STARTED, SRV_TEXT_NO_ENGINE_TO_ASK);
-		srv_call_fail(j->call, -EIO, &f);
-		if (str_eq(j->addr, j->s->host->net.control_addr))
-			srv_leader_needs_other_engine(j->s->group);
-		join_free(j);
-		return;
-	}
-	joins->wait_end_ms = 0;
-	(void)fault_plain(&f, -EIO, "rank %u cannot be replaced: " SRV_TEXT_NO_ENGINE_TO_ASK,
-			  j->rank);
-	fault_advise(&f, ADVICE(START_RANKS),
-		     "start the engines of the replicas: " CMD(
-			 "dmg system start") "; then repeat the format");
-	fault_advise(&f, ADVICE(FORMAT_HOSTS, .hosts = j->addr),
-		     "Only if all of them have lost their storage, repeat it without --replace, "
-		     "which gives the engine a new rank");
-	join_fail(j, -EIO, &f);
-}
-
-static void
-pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
+replacement_checked(const struct fault *refusal, void *arg)
 {
 	struct srv_join *j = arg;
 	struct fault     f = FAULT_INIT;
-	char             text[1200];
 
-	if (failed != NULL)
-		(void)rpc_status_format(failed, text, sizeof(text));
-	if (failed != NULL && has_nobody_to_ask(j)) {
-		fault_plain(&f, -EPERM,
-			    "rank %u cannot be replaced: the only replica has no other engine to "
-			    "ask the pools; " MARK_FIX
-			    "only if its storage is lost for good, repeat the format without "
-			    "--replace, which gives the engine a new rank",
-			    j->rank);
-		join_fail(j, -EPERM, &f);
-	} else if (failed != NULL && failed->cause == RPC_CAUSE_SILENT_POOL) {
-		refuse_for_silence(j, found->unasked, text);
-	} else if (failed != NULL && !srv_pools_can_be_asked(j->s->pools)) {
-		wait_for_engine(j);
-	} else if (failed != NULL) {
-		fault_plain(&f, -EIO, "query on pool failed: %s", text);
-		join_fail(j, -EIO, &f);
-	} else if (found->list.n > 0) {
-		refuse_replacement(j, found);
-	} else if (found->unasked[0] != '\0') {
-		(void)snprintf(text, sizeof(text), "the service of pool %s does not answer",
-			       found->unasked);
-		refuse_for_silence(j, found->unasked, text);
-	} else if (check_no_service(j, &f) < 0) {
-		join_fail(j, -EPERM, &f);
+	if (refusal != NULL && refusal->code == FAULT_SERVER_DATA_PLANE_NOT_STARTED) {
+		f = *refusal;
+		srv_call_fail(j->call, -EIO, &f); /* it is repeated, so it is not logged */
+		join_free(j);
+	} else if (refusal != NULL) {
+		join_fail(j, -EPERM, refusal);
 	} else if (take_turn(j) < 0) {
 		fault_plain(&f, -ENOMEM, "%s", strerror(ENOMEM));
 		join_fail(j, -EIO, &f);
@@ -636,12 +438,13 @@ check_replacement(struct srv_join *j)
 {
 	struct sys_members  ms = sys_db_members(srv_db_get(j->s->database));
 	struct sys_join_req req;
+	struct srv_replacement_opts o = {
+	    .call = j->call, .req = j->req, .addr = j->addr, .cb = replacement_checked, .arg = j};
 
 	fill_request(j, &req);
-	if (!req.replace || sys_join_find_replaced(&ms, &req, &j->rank, NULL) < 0)
+	if (!req.replace || sys_join_find_replaced(&ms, &req, &o.rank, NULL) < 0)
 		return take_turn(j);
-	return srv_pool_find_ranks(j->s->pools, &j->rank, 1, true, srv_call_time_ms(j->call),
-				   pools_asked, j);
+	return srv_join_check_replacement(j->s, &o);
 }
 
 void

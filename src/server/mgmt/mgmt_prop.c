@@ -43,109 +43,6 @@ make_attr(const char *key, const char *value, struct sys_attr *ret, struct fault
 	return 0;
 }
 
-/* What pools are to have as well, once the system has it. */
-struct set_op {
-	struct srv_mgmt      *s;
-	struct rpc_call      *call;
-	Mgmt__PoolSetPropReq *req;    /* NULL: nothing */
-	Mgmt__DaosResp        resp;   /* collects the warnings of pools */
-	struct strbuf         missed; /* the pools that did not take it */
-	int32_t               status; /* of the first of them */
-};
-
-static void
-set_finish(struct set_op *op, const struct rpc_status *failed)
-{
-	if (failed != NULL)
-		rpc_call_fail(op->call, failed);
-	else
-		rpc_call_reply(op->call, &op->resp.base);
-	pool_ext_clear(&op->resp.base);
-	strbuf_fini(&op->missed);
-	if (op->req != NULL)
-		mgmt__pool_set_prop_req__free_unpacked(op->req, NULL);
-	free(op);
-}
-
-static void
-pools_set(const struct rpc_status *failed, void *arg)
-{
-	struct set_op    *op = arg;
-	struct rpc_status st = RPC_STATUS_INIT;
-
-	if (failed == NULL && op->status != 0) {
-		rpc_status_set(
-		    &st, RPC_UNKNOWN,
-		    "SystemSetProp: %d: these pools did not take it, all others did: %.400s",
-		    op->status, strbuf_str(&op->missed));
-		failed = &st;
-	}
-	set_finish(op, failed);
-	rpc_status_fini(&st);
-}
-
-/* What a pool answers is a result; that nobody could be asked ends the request. */
-static int
-pool_set(const struct srv_walk_step *step, const struct rpc_status *failed,
-	 const ProtobufCMessage *resp, void *arg)
-{
-	struct set_op *op = arg;
-
-	if (failed == NULL)
-		return pool_ext_copy(&op->resp.base, resp);
-	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
-		return -EIO;
-	strbuf_addf(&op->missed, "%s%s", op->status != 0 ? ", " : "", step->pool);
-	op->status = op->status ?: failed->daos_status;
-	return 0;
-}
-
-static int
-set_pools(struct set_op *op)
-{
-	struct srv_walk_opts o = {
-	    .time_ms = srv_call_time_ms(op->call), .each = pool_set, .done = pools_set, .arg = op};
-	struct srv_walk *w = srv_walk_new(op->s->pools, &o);
-	struct sys_pools all;
-	int              r = w == NULL ? -ENOMEM : 0;
-
-	all = sys_db_pools(srv_db_get(op->s->database));
-	for (size_t i = 0; r == 0 && i < all.n; i++) {
-		const struct sys_pool *p = all.v[i];
-
-		if (p->state != SYS_POOL_READY)
-			continue;
-		r = srv_set_text(&op->req->id, p->uuid.s);
-		if (r == 0)
-			r = srv_set_ranks(&op->req->svc_ranks, &op->req->n_svc_ranks, p->replicas,
-					  p->n_replicas);
-		if (r == 0)
-			r = srv_walk_add(w, "PoolSetProp", p->uuid.s, DAOS_RANK_NIL,
-					 &op->req->base);
-	}
-	if (r == 0)
-		return srv_walk_start_take(w);
-	(void)srv_walk_free(w); /* always NULL */
-	return r;
-}
-
-static void
-props_stored(int err, const struct fault *f, void *arg)
-{
-	struct set_op    *op     = arg;
-	struct rpc_status failed = RPC_STATUS_INIT;
-
-	if (err == 0 && op->req != NULL && srv_db_get(op->s->database) != NULL) {
-		err = set_pools(op);
-		if (err == 0)
-			return;
-	}
-	if (err < 0)
-		srv_db_status(op->s->database, err, f, &failed);
-	set_finish(op, err < 0 ? &failed : NULL);
-	rpc_status_fini(&failed);
-}
-
 /* The properties pools share, as a request to a pool; NULL when there are none. */
 static int
 pool_request(char *sys, const struct sys_attr *attrs, size_t n, Mgmt__PoolSetPropReq **ret)
@@ -187,41 +84,177 @@ add_attr_take(struct sys_attr *attrs, size_t *n, struct sys_attr attr)
 	attrs[i] = attr;
 }
 
+struct set_op {
+	struct srv_op                 op;
+	struct srv_mgmt              *s;
+	const Mgmt__SystemSetPropReq *req; /* borrowed until the first wait */
+	struct sys_attr              *attrs;
+	size_t                        n_attrs;
+	Mgmt__PoolSetPropReq         *pool_req; /* what pools are to have as well; NULL: nothing */
+	struct srv_walk              *walk;     /* until it is started */
+	Mgmt__DaosResp                resp;     /* collects the warnings of pools */
+	struct strbuf                 missed;   /* the pools that did not take it */
+	int32_t                       status;   /* of the first of them */
+};
+
+static int
+set_read_request(void *arg)
+{
+	struct set_op                *x   = arg;
+	const Mgmt__SystemSetPropReq *req = TAKE_PTR(x->req);
+
+	x->attrs = calloc(req->n_properties + 1, sizeof(*x->attrs));
+	if (x->attrs == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < req->n_properties; i++) {
+		struct sys_attr attr = {0};
+		int             r;
+
+		r = make_attr(req->properties[i]->key, req->properties[i]->value, &attr,
+			      &x->op.fault);
+		if (r < 0)
+			return r;
+		add_attr_take(x->attrs, &x->n_attrs, attr);
+	}
+	return pool_request(req->sys, x->attrs, x->n_attrs, &x->pool_req);
+}
+
+static int
+set_store(void *arg)
+{
+	struct set_op *x = arg;
+	int            r = sys_db_set_attrs(x->op.db, x->attrs, x->n_attrs, srv_op_on_commit, x);
+
+	return srv_op_wait_for_commit(&x->op, r);
+}
+
+static bool
+concerns_pools(const void *arg)
+{
+	const struct set_op *x = arg;
+
+	return x->pool_req != NULL;
+}
+
+/* What a pool answers is a result; that nobody could be asked ends the request. */
+static int
+set_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
+	    const ProtobufCMessage *resp, void *arg)
+{
+	struct set_op *x = arg;
+
+	if (failed == NULL)
+		return pool_ext_copy(&x->resp.base, resp);
+	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
+		return -EIO;
+	strbuf_addf(&x->missed, "%s%s", x->status != 0 ? ", " : "", step->pool);
+	x->status = x->status ?: failed->daos_status;
+	return 0;
+}
+
+static int
+add_pool(struct set_op *x, const struct sys_pool *p)
+{
+	Mgmt__PoolSetPropReq req = *x->pool_req;
+
+	req.id          = TEXT(p->uuid.s);
+	req.svc_ranks   = p->replicas;
+	req.n_svc_ranks = p->n_replicas;
+	return srv_walk_add(x->walk, "PoolSetProp", p->uuid.s, DAOS_RANK_NIL, &req.base);
+}
+
+static int
+set_update_pools(void *arg)
+{
+	struct set_op       *x   = arg;
+	struct sys_pools     all = sys_db_pools(x->op.db);
+	struct srv_walk_opts o   = {.time_ms = srv_op_time_left_ms(&x->op),
+				    .each    = set_on_pool,
+				    .done    = srv_op_on_status,
+				    .arg     = x};
+
+	x->walk = srv_walk_new(x->s->pools, &o);
+	if (x->walk == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < all.n; i++) {
+		int r;
+
+		if (all.v[i]->state != SYS_POOL_READY)
+			continue;
+		r = add_pool(x, all.v[i]);
+		if (r < 0)
+			return r;
+	}
+	return srv_op_wait(srv_walk_start_take(TAKE_PTR(x->walk)));
+}
+
+static int
+set_update_pools_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct set_op *x = arg;
+
+	if (outcome->failed != NULL)
+		return srv_op_fail(&x->op, outcome->failed);
+	if (x->status != 0)
+		return fault_plain(
+		    &x->op.fault, -EREMOTEIO,
+		    "SystemSetProp: %d: these pools did not take it, all others did: %.400s",
+		    x->status, strbuf_str(&x->missed));
+	return SRV_STEP_NEXT;
+}
+
+static int
+set_reply(void *arg)
+{
+	struct set_op *x = arg;
+
+	return srv_op_reply(&x->op, &x->resp.base);
+}
+
+static const struct srv_step set_steps[] = {
+    {"read the request", SRV_NEEDS_NOTHING, .start = set_read_request},
+    {"store the properties", SRV_NEEDS_LEADER, .start = set_store},
+    {"update the pools", SRV_NEEDS_DATABASE, .start = set_update_pools,
+     .done = set_update_pools_done, .only_if = concerns_pools},
+    {"reply", SRV_NEEDS_NOTHING, .start = set_reply},
+};
+
+static void
+set_fini(void *arg)
+{
+	struct set_op *x = arg;
+
+	for (size_t i = 0; i < x->n_attrs; i++) {
+		free(TEXT(x->attrs[i].key));
+		free(TEXT(x->attrs[i].value));
+	}
+	free(x->attrs);
+	mgmt__pool_set_prop_req__free_unpacked(x->pool_req, NULL);
+	x->walk = srv_walk_free(x->walk);
+	pool_ext_clear(&x->resp.base);
+	strbuf_fini(&x->missed);
+}
+
+static const struct srv_op_type set_type = {
+    .name    = "system set-prop",
+    .size    = sizeof(struct set_op),
+    .steps   = set_steps,
+    .n_steps = ARRAY_SIZE(set_steps),
+    .fini    = set_fini,
+};
+
 void
 srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Mgmt__SystemSetPropReq *req   = (const Mgmt__SystemSetPropReq *)msg;
-	struct srv_mgmt              *s     = arg;
-	struct sys_attr              *attrs = calloc(req->n_properties + 1, sizeof(*attrs));
-	struct set_op                *op    = calloc(1, sizeof(*op));
-	struct fault                  f     = FAULT_INIT;
-	size_t                        n     = 0;
-	int                           r     = attrs == NULL || op == NULL ? -ENOMEM : 0;
+	struct srv_mgmt *s = arg;
+	struct set_op   *x = srv_op_for_call(s->runner, &set_type, call);
 
-	for (size_t i = 0; r == 0 && i < req->n_properties; i++) {
-		struct sys_attr attr = {0};
-
-		r = make_attr(req->properties[i]->key, req->properties[i]->value, &attr, &f);
-		if (r == 0)
-			add_attr_take(attrs, &n, attr);
-	}
-	if (r == 0) {
-		*op = (struct set_op){.s = s, .call = call, .resp = MGMT__DAOS_RESP__INIT};
-		r   = pool_request(req->sys, attrs, n, &op->req);
-	}
-	if (r == 0)
-		r = sys_db_set_attrs(srv_db_get(s->database), attrs, n, props_stored, op);
-	if (r < 0) {
-		if (op != NULL && op->req != NULL)
-			mgmt__pool_set_prop_req__free_unpacked(op->req, NULL);
-		free(op);
-		srv_call_fail(call, r, &f);
-	}
-	for (size_t i = 0; i < n; i++) {
-		free((char *)(uintptr_t)attrs[i].key);
-		free((char *)(uintptr_t)attrs[i].value);
-	}
-	free(attrs);
+	if (x == NULL)
+		return;
+	x->s   = s;
+	x->req = (const Mgmt__SystemSetPropReq *)msg;
+	mgmt__daos_resp__init(&x->resp);
+	srv_op_start(&x->op);
 }
 
 /* ---- get ---- */

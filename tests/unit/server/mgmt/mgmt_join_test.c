@@ -15,6 +15,7 @@
 static struct fixture {
 	struct srv_mgmt        s;
 	struct srv_host        host;
+	struct srv_runner      runner;
 	Mgmt__JoinReq          req;
 	struct rpc_call        call;
 	struct sys_pool        pool;
@@ -178,6 +179,8 @@ setup(void **state)
 		      .replicas   = &f.service_rank,
 		      .n_replicas = 1},
 	    .pools = {&f.pool}};
+	f.runner.host        = &f.host;
+	f.s.runner           = &f.runner;
 	f.req.rank           = DAOS_RANK_NIL;
 	f.req.uuid           = TEXT("11111111-0000-4000-8000-000000000009");
 	f.req.addr           = mock.members[RANK].addr;
