@@ -50,6 +50,8 @@ struct scenario {
 	bool (*is_success)(void);
 	/* Part of an error by which it reports a lost leadership or database, besides NOT_LEADER. */
 	const char *leader_error;
+	/* Nobody waits for its result, so only `end` can check an interrupted run. */
+	bool has_no_reply;
 };
 
 static struct world {
@@ -342,7 +344,10 @@ run_scenario(const struct scenario *s, enum interruption how, size_t at, bool fa
 		check(n < EVENTS_MAX);
 	}
 	check(world.runner.ops == NULL);
-	check_reply(s);
+	if (!s->has_no_reply)
+		check_reply(s);
+	else if (how == UNDISTURBED)
+		check(str_eq(mock.steps, s->effects));
 	s->end();
 	for (size_t i = 0; i < mock.n_timers; i++)
 		check(mock.timers[i].cb == NULL);
