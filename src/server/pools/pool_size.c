@@ -1,5 +1,5 @@
 /*
- * The extent of a new pool: the bytes that it takes on each rank (ms-pools.md §4), and its ranks.
+ * How much a new pool takes of each rank (ms-pools.md §4), and which ranks it gets.
  */
 #include <string.h>
 #include <sys/random.h>
