@@ -3,6 +3,7 @@
 
 #include "common/fault.h"
 #include "health/health.pb-c.h"
+#include "server/ctl/boot.h"
 
 struct ctl_client;
 struct har_harness;
@@ -43,7 +44,30 @@ struct srv_ctl *srv_ctl_free(struct srv_ctl *s);
 void srv_start_engines(struct srv_ctl *s);
 /* In place of srv_start_engines() after a reexec. The drives are prepared and may be in use. */
 void srv_ctl_resume(struct srv_ctl *s);
+/* The server has begun to stop. */
+void srv_ctl_shut_down(struct srv_ctl *s);
 bool srv_ctl_is_formatting(const struct srv_ctl *s);
+
+/* Sends one of the SRV_BOOT_*_CLAIMS. Returns 0 if the caller now owns the storage, else -EBUSY. */
+int  srv_ctl_claim_storage(struct srv_ctl *s, enum srv_boot_event claim);
+void srv_ctl_release_storage(struct srv_ctl *s);
+
+/* A request that waits for a transition. Its operation provides the memory. */
+struct srv_ctl_waiter {
+	enum srv_boot_request  request;
+	loop_fn                cb;
+	void                  *arg;
+	struct srv_ctl_waiter *next;
+};
+
+/*
+ * Returns the verdict on the request. After SRV_BOOT_WAIT, cb runs once, as soon as the verdict is
+ * another. That may be inside an engine's transition, where no engine may be started.
+ */
+enum srv_boot_verdict srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w,
+				    enum srv_boot_request request, loop_fn cb, void *arg);
+/* Accepts a waiter that does not wait. */
+void srv_ctl_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w);
 
 typedef void (*srv_host_status_fn)(const Health__HostStatusResp *status, void *arg);
 /* Calls fn with the state of the engines and the database, which is valid during that call. */

@@ -29,38 +29,24 @@ struct srv_format {
 	struct stor_format_resp resp;
 	int                     err;
 	struct fault            f;
-	struct har_watch       *watch;
-	bool                    running;
+	struct srv_ctl_waiter   waiter;
+	bool                    owns_storage;
 	bool                    db_closed;   /* for this format */
 	bool                    kept_engine; /* --auto-format has found one formatted */
-	bool                    holds_start; /* the first start of the engines waits for it */
 	struct srv_release_answer answer;
 	char                   *saved; /* what became of the database; may be NULL */
 	const char             *volatile_notice; /* may be NULL */
 	char                   *memory_notice;   /* may be NULL */
 };
 
-void
-srv_start_after_format(struct srv_ctl *s)
-{
-	if (s->format != NULL)
-		s->format->holds_start = true;
-	else if (!s->host->stopping && !har_harness_is_started(s->harness))
-		har_harness_start(s->harness);
-}
-
 static void
 format_free(struct srv_format *op)
 {
-	op->watch = har_watch_remove(op->watch);
 	stor_format_resp_fini(&op->resp);
 	free(op->saved);
 	free(op->memory_notice);
-	if (op->s->format == op)
-		op->s->format = NULL;
-	if (op->holds_start)
-		srv_start_after_format(op->s);
-	srv_startup_continue(op->s);
+	if (op->owns_storage)
+		srv_ctl_release_storage(op->s);
 	free(op);
 }
 
@@ -91,9 +77,8 @@ format_fail(struct srv_format *op, int err)
 	if (!auto_format)
 		rpc_call_fail_fault(op->call, &f);
 	format_free(op);
-	/* Once engines run, the others wait for a format by command. */
-	if (auto_format && !har_harness_is_started(s->harness))
-		s->on_fatal(err, &f, s->arg);
+	if (auto_format)
+		srv_startup_fail(s, err, &f);
 }
 
 static void
@@ -250,6 +235,7 @@ format_done(void *arg)
 {
 	struct srv_format *op = arg;
 	struct srv_ctl    *s  = op->s;
+	bool               is_automatic = op->call == NULL;
 
 	/* The rows have no place for the actions of a refusal. */
 	if (op->err == 0 && op->call != NULL && !str_empty(op->resp.refusal.advice)) {
@@ -281,28 +267,14 @@ format_done(void *arg)
 		har_instance_storage_ready(i, op->req.replace);
 		/* One that was ended for the format starts again, and one that no other command starts: without a rank, or on a
 		 * replica without its database. A rank that was stopped stays so. */
-		if (har_harness_is_started(s->harness) &&
+		if (!srv_boot_is_booting(&s->boot) &&
 		    (op->req.reformat || har_instance_rank(i) == DAOS_RANK_NIL ||
 		     (s->host->net.is_replica && srv_db_get(s->database) == NULL)))
 			har_instance_request_start(i, false);
 	}
-	if (op->call == NULL && !har_harness_is_started(s->harness))
-		har_harness_start(s->harness);
 	format_free(op);
-}
-
-/* Whether every instance is at rest: no worker may be at the storage that is to be formatted. */
-static bool
-all_at_rest(const struct srv_format *op)
-{
-	for (size_t k = 0; k < har_harness_count(op->s->harness); k++) {
-		enum har_state st = har_instance_state(har_harness_get(op->s->harness, k));
-
-		if (st == HAR_STATE_CHECKING || st == HAR_STATE_PREPARING ||
-		    st == HAR_STATE_STOPPING || (op->req.reformat && har_state_has_process(st)))
-			return false;
-	}
-	return true;
+	if (is_automatic)
+		srv_startup_send(s, SRV_BOOT_AUTO_FORMAT_DONE);
 }
 
 static void
@@ -342,12 +314,15 @@ note_running(struct srv_format *op)
 }
 
 static void
-try_format(struct srv_format *op)
+try_format(void *arg)
 {
-	if (op->running || !all_at_rest(op))
+	struct srv_format    *op = arg;
+	enum srv_boot_request request =
+	    op->req.reformat ? SRV_BOOT_DESTROY_STORAGE : SRV_BOOT_FORMAT_UNUSED;
+	enum srv_boot_verdict verdict = srv_ctl_await(op->s, &op->waiter, request, try_format, op);
+
+	if (verdict == SRV_BOOT_WAIT)
 		return;
-	op->running = true;
-	op->watch   = har_watch_remove(op->watch);
 	(void)note_running(op);
 	if (op->s->on_format != NULL)
 		op->s->on_format(op->s->arg);
@@ -356,12 +331,6 @@ try_format(struct srv_format *op)
 		srv_db_close(op->s->database, submit, op);
 	else
 		submit(op);
-}
-
-static void
-state_changed(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
-{
-	try_format(arg);
 }
 
 static void
@@ -378,30 +347,24 @@ proceed(void *arg)
 {
 	struct srv_format *op = arg;
 	struct srv_ctl    *s  = op->s;
-	int                r  = op->err;
+	enum srv_boot_verdict verdict;
 
-	if (r == 0 && s->host->stopping)
-		r = fault_plain(&op->f, -ESHUTDOWN, "nothing was changed: the server is stopping");
-	if (r == 0 && s->startup == SRV_STARTUP_PREPARING)
+	if (op->err < 0) {
+		format_fail(op, op->err);
 		return;
-	if (r == 0)
-		r = har_watch_add(s->harness, state_changed, op, &op->watch);
-	if (r < 0) {
-		format_fail(op, r);
+	}
+	verdict = srv_ctl_await(s, &op->waiter, SRV_BOOT_BEGIN_FORMAT, proceed, op);
+	if (verdict == SRV_BOOT_WAIT)
+		return;
+	if (verdict == SRV_BOOT_TOO_LATE) {
+		fault_plain(&op->f, -ESHUTDOWN, "nothing was changed: the server is stopping");
+		format_fail(op, -ESHUTDOWN);
 		return;
 	}
 	for (size_t k = 0, n = op->req.reformat ? har_harness_count(s->harness) : 0; k < n; k++)
 		(void)har_instance_stop(har_harness_get(s->harness, k),
 					SIGKILL); /* it may have exited */
-	if (s->format == op)                      /* the last stop may have started it */
-		try_format(op);
-}
-
-void
-srv_format_continue(struct srv_ctl *s)
-{
-	if (s->format != NULL)
-		proceed(s->format);
+	try_format(op);
 }
 
 /* ---- what is checked before anything is changed ---- */
@@ -410,15 +373,14 @@ srv_format_continue(struct srv_ctl *s)
 static int
 claim(struct srv_format *op)
 {
-	int r;
+	int r = srv_ctl_claim_storage(op->s, SRV_BOOT_FORMAT_CLAIMS);
 
-	if (op->s->format != NULL)
-		return fault_plain(&op->f, -EBUSY,
-				   "a storage format is already running on this host");
-	r = srv_check_orphaned_helpers(&op->f);
-	if (r == 0)
-		op->s->format = op;
-	return r;
+	if (r < 0 && op->s->boot.owner == SRV_OWNER_ERASE)
+		return fault_plain(&op->f, r, SRV_TEXT_ERASING);
+	if (r < 0)
+		return fault_plain(&op->f, r, "a storage format is already running on this host");
+	op->owns_storage = true;
+	return srv_check_orphaned_helpers(&op->f);
 }
 
 /* The wait for the replicas holds up no other command, so the format begins only now. */
@@ -429,7 +391,8 @@ released(const struct srv_release_answer *answer, void *arg)
 
 	op->answer = *answer;
 	srv_release_apply(&op->answer, &op->req);
-	op->err = op->s->format == op ? 0 : claim(op);
+	if (!op->owns_storage)
+		op->err = claim(op);
 	proceed(op);
 }
 
@@ -458,7 +421,7 @@ format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool repla
 	op->req.reformat = reformat;
 	op->req.replace  = replace;
 	running          = note_running(op);
-	r                = reformat || s->format != NULL ? claim(op) : 0;
+	r                = reformat || s->boot.owner != SRV_OWNER_NONE ? claim(op) : 0;
 	if (r == 0 && !reformat) /* the replicas of a rank that is replaced run already */
 		r = srv_release_ask(s, &op->req,
 				    replace ? SRV_RELEASE_BRIEFLY : SRV_RELEASE_WITH_CALLER, call,
@@ -506,23 +469,21 @@ auto_format_released(const struct srv_release_answer *answer, void *arg)
 	struct fault       f = FAULT_INIT;
 	int                r;
 
-	if (s->host->stopping || s->format != NULL) {
-		srv_start_after_format(s);
-		return;
-	}
 	op = format_new(s, NULL);
-	r  = op != NULL ? claim(op) : fault_plain(&f, -ENOMEM, "%s", strerror(ENOMEM));
-	if (r == 0) {
-		released(answer, op);
+	if (op == NULL) {
+		fault_plain(&f, -ENOMEM, "%s", strerror(ENOMEM));
+		srv_startup_fail(s, -ENOMEM, &f);
 		return;
 	}
-	if (op != NULL) {
-		f = op->f;
+	r = srv_ctl_claim_storage(s, SRV_BOOT_AUTO_FORMAT_CLAIMS);
+	if (r < 0) {
 		format_free(op);
+		srv_startup_send(s, SRV_BOOT_AUTO_FORMAT_DONE);
+		return;
 	}
-	if (!f.set)
-		fault_plain(&f, r, "%s", strerror(-r));
-	s->on_fatal(r, &f, s->arg);
+	op->owns_storage = true;
+	op->err          = srv_check_orphaned_helpers(&op->f);
+	released(answer, op);
 }
 
 void
@@ -532,10 +493,4 @@ srv_auto_format(struct srv_ctl *s)
 
 	if (srv_release_ask(s, &req, SRV_RELEASE_FOR_EVER, NULL, auto_format_released, s) < 0)
 		auto_format_released(&(struct srv_release_answer){STOR_RELEASE_SILENT}, s);
-}
-
-bool
-srv_auto_format_is_running(const struct srv_ctl *s)
-{
-	return s->format != NULL && s->format->call == NULL;
 }

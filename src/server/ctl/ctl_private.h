@@ -9,13 +9,6 @@
 #include "server/request/call.h"
 #include "storage/storage.h"
 
-/* What the first start of the engines waits for. */
-enum srv_startup {
-	SRV_STARTUP_IDLE,
-	SRV_STARTUP_PREPARING, /* the helper is at the drives, so a format waits too */
-	SRV_STARTUP_FORMATTING,
-};
-
 struct srv_ctl {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -28,27 +21,30 @@ struct srv_ctl {
 	struct har_harness      *harness;
 	struct srv_db           *database;
 	struct srv_runner       *runner;
-	bool                     auto_format;
 	srv_fatal_cb             on_fatal;
 	loop_fn                  on_format;
 	void                    *arg;
 
-	enum srv_startup   startup;
-	struct srv_format *format;           /* the running one, or NULL */
+	struct srv_boot        boot;
+	struct srv_ctl_waiter *waiters; /* the oldest first */
+	struct har_watch      *engine_watch;
 	VEC(struct srv_inquiry *) inquiries; /* of release.c */
 	struct srv_links links;              /* of the drives, as last seen */
 };
 
-/* Formats what needs it, without a caller (--auto-format); then starts the engines. */
+/* ---- startup.c ---- */
+int  srv_startup_init(struct srv_ctl *s, bool auto_format);
+void srv_startup_fini(struct srv_ctl *s);
+/* Sends an event to the state machine, and carries out its action. */
+void srv_startup_send(struct srv_ctl *s, enum srv_boot_event event);
+/* Sends SRV_BOOT_AUTO_FORMAT_FAILED, which may stop the server with this error. */
+void                  srv_startup_fail(struct srv_ctl *s, int err, const struct fault *f);
+enum srv_boot_verdict srv_startup_admit(const struct srv_ctl *s, enum srv_boot_request request);
+
+#define SRV_TEXT_ERASING "the system is being erased"
+
+/* Formats what needs it, without a caller, and reports its end to the state machine. */
 void srv_auto_format(struct srv_ctl *s);
-/* Whether the running format is that one. */
-bool srv_auto_format_is_running(const struct srv_ctl *s);
-/* The first start of the engines: now, or when the format that is under way has ended. */
-void srv_start_after_format(struct srv_ctl *s);
-/* Continues a format that has waited for the preparation of the drives. */
-void srv_format_continue(struct srv_ctl *s);
-/* Continues a first start that has waited for a format. */
-void srv_startup_continue(struct srv_ctl *s);
 
 /* ---- handlers ---- */
 void srv_collect_log(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

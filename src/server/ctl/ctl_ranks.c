@@ -20,8 +20,6 @@
 #include "server/db/db.h"
 #include "server/engines/engines.h"
 
-#define EARLY_START_MS 100
-
 enum kind { PREP_SHUTDOWN, STOP, START, RESET_FORMAT };
 
 static const struct {
@@ -253,6 +251,16 @@ find_rows(struct ranks_op *op, const char *ranks, struct fault *f)
 	return 0;
 }
 
+static int
+ranks_admit(const struct srv_ctl *s, enum srv_boot_request request, struct fault *f)
+{
+	if (srv_startup_admit(s, request) == SRV_BOOT_GO)
+		return 0;
+	if (s->boot.owner == SRV_OWNER_ERASE)
+		return fault_plain(f, -EBUSY, SRV_TEXT_ERASING);
+	return fault_plain(f, -EBUSY, "a storage format is running on this host");
+}
+
 static struct ranks_op *
 op_new(struct srv_ctl *s, struct rpc_call *call, const Ctl__RanksReq *req, enum kind kind)
 {
@@ -266,8 +274,8 @@ op_new(struct srv_ctl *s, struct rpc_call *call, const Ctl__RanksReq *req, enum 
 		op->kind     = kind;
 		op->starting = true;
 		r            = find_rows(op, req->ranks, &f);
-		if (r == 0 && s->format != NULL && (kind == START || kind == RESET_FORMAT))
-			r = fault_plain(&f, -EBUSY, "a storage format is running on this host");
+		if (r == 0 && (kind == START || kind == RESET_FORMAT))
+			r = ranks_admit(s, SRV_BOOT_START_RANKS, &f);
 		if (r == 0 && kind != PREP_SHUTDOWN)
 			r = har_watch_add(s->harness, state_changed, op, &op->watch);
 		if (r == 0)
@@ -401,42 +409,43 @@ start_ranks(struct srv_ctl *s, struct rpc_call *call, const Ctl__RanksReq *req)
 	op_begun(op);
 }
 
-/* After a boot the server listens before it has prepared the drives, run --auto-format and read the superblocks. */
-static bool
-knows_ranks(const struct srv_ctl *s)
-{
-	if (srv_auto_format_is_running(s))
-		return false;
-	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
-		const struct har_instance *i = har_harness_get(s->harness, k);
-
-		if (har_instance_rank(i) == DAOS_RANK_NIL &&
-		    (!har_harness_is_started(s->harness) ||
-		     har_instance_state(i) == HAR_STATE_CHECKING ||
-		     har_instance_state(i) == HAR_STATE_PREPARING))
-			return false;
-	}
-	return true;
-}
-
+/* After a boot the server listens before it knows its ranks. */
 struct early_start {
-	struct srv_ctl  *s;
-	struct rpc_call *call;
-	Ctl__RanksReq   *req;
-	uint64_t         end_ms;
+	struct srv_ctl       *s;
+	struct rpc_call      *call;
+	Ctl__RanksReq        *req;
+	uint64_t              end_ms;
+	struct srv_ctl_waiter waiter;
+	struct loop_timer    *timer;
 };
 
+/* Leaves the engine's transition before any engine is started. */
 static void
-retry_start(struct loop_timer *timer, void *arg)
+early_start_wake(void *arg)
 {
 	struct early_start *x = arg;
 
-	if (x->s->host->stopping)
-		srv_call_fail(x->call, -ESHUTDOWN, &(struct fault)FAULT_INIT);
-	else if (knows_ranks(x->s) || loop_now_ms(x->s->loop) >= x->end_ms)
-		start_ranks(x->s, x->call, x->req);
-	else
+	loop_timer_start(x->timer, 0, 0);
+}
+
+static void
+early_start_continue(struct loop_timer *timer, void *arg)
+{
+	struct early_start   *x       = arg;
+	uint64_t              now_ms  = loop_now_ms(x->s->loop);
+	enum srv_boot_verdict verdict = SRV_BOOT_GO;
+
+	srv_ctl_cancel_wait(x->s, &x->waiter);
+	if (now_ms < x->end_ms)
+		verdict = srv_ctl_await(x->s, &x->waiter, SRV_BOOT_FIND_RANKS, early_start_wake, x);
+	if (verdict == SRV_BOOT_WAIT) {
+		loop_timer_start(timer, x->end_ms - now_ms, 0);
 		return;
+	}
+	if (verdict == SRV_BOOT_TOO_LATE)
+		srv_call_fail(x->call, -ESHUTDOWN, &(struct fault)FAULT_INIT);
+	else
+		start_ranks(x->s, x->call, x->req);
 	(void)loop_timer_free(timer);
 	ctl__ranks_req__free_unpacked(x->req, NULL);
 	free(x);
@@ -446,15 +455,19 @@ void
 srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_ctl     *s = arg;
-	bool                is_refused = s->format != NULL && !srv_auto_format_is_running(s);
-	struct early_start *x = knows_ranks(s) || is_refused ? NULL : malloc(sizeof(*x));
-	struct loop_timer  *timer;
+	struct early_start *x = NULL;
 
+	if (srv_startup_admit(s, SRV_BOOT_QUEUE_START) == SRV_BOOT_GO &&
+	    srv_startup_admit(s, SRV_BOOT_FIND_RANKS) == SRV_BOOT_WAIT)
+		x = calloc(1, sizeof(*x));
 	if (x != NULL) {
-		*x = (struct early_start){s, call, rpc_message_copy(msg),
-					  loop_now_ms(s->loop) + srv_call_time_ms(call) / 2};
-		if (x->req != NULL && loop_timer_new(s->loop, retry_start, x, &timer) == 0) {
-			loop_timer_start(timer, EARLY_START_MS, EARLY_START_MS);
+		x->s      = s;
+		x->call   = call;
+		x->req    = rpc_message_copy(msg);
+		x->end_ms = loop_now_ms(s->loop) + srv_call_time_ms(call) / 2;
+		if (x->req != NULL &&
+		    loop_timer_new(s->loop, early_start_continue, x, &x->timer) == 0) {
+			early_start_continue(x->timer, x);
 			return;
 		}
 		ctl__ranks_req__free_unpacked(x->req, NULL);

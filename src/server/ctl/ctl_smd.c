@@ -29,7 +29,7 @@ srv_smd_ready_engines(struct srv_ctl *s, uint32_t rank, bool engines[HAR_INSTANC
 {
 	bool any = false;
 
-	if (!har_harness_is_started(s->harness))
+	if (srv_boot_is_booting(&s->boot))
 		return fault_set(f, FAULT_SERVER_HARNESS_NOT_STARTED,
 				 "DAOS I/O Engine harness not started");
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {

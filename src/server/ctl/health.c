@@ -21,11 +21,11 @@ engine_state(const struct srv_ctl *s, unsigned index)
 	case HAR_STATE_JOINING:
 		return HEALTH__ENGINE__STATE__JOINING;
 	case HAR_STATE_AWAIT_FORMAT:
-		return s->format != NULL ? HEALTH__ENGINE__STATE__STARTING
-					 : HEALTH__ENGINE__STATE__UNFORMATTED;
+		return srv_ctl_is_formatting(s) ? HEALTH__ENGINE__STATE__STARTING
+						: HEALTH__ENGINE__STATE__UNFORMATTED;
 	case HAR_STATE_STOPPING:
 	case HAR_STATE_STOPPED:
-		if (!har_harness_is_started(s->harness) || s->format != NULL ||
+		if (srv_boot_is_booting(&s->boot) || srv_ctl_is_formatting(s) ||
 		    har_instance_starts_again(instance) ||
 		    srv_engines_restart_pending(s->engines, index))
 			return HEALTH__ENGINE__STATE__STARTING;

@@ -1,5 +1,6 @@
 room_sources = files(
   'bdev_scan.c',
+  'boot.c',
   'ctl_drive.c',
   'ctl_engine.c',
   'ctl_firmware.c',

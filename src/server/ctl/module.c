@@ -37,6 +37,7 @@ int
 srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret)
 {
 	struct srv_ctl *s = calloc(1, sizeof(*s));
+	int             r;
 
 	if (s == NULL)
 		return -ENOMEM;
@@ -50,11 +51,15 @@ srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret)
 	s->harness     = deps->harness;
 	s->database    = deps->database;
 	s->runner      = deps->runner;
-	s->auto_format = deps->auto_format;
 	s->on_fatal    = deps->on_fatal;
 	s->on_format   = deps->on_format;
 	s->arg         = deps->arg;
 
+	r = srv_startup_init(s, deps->auto_format);
+	if (r < 0) {
+		free(s);
+		return r;
+	}
 	*ret = s;
 	return 0;
 }
@@ -77,8 +82,10 @@ srv_ctl_register(struct srv_ctl *s, struct rpc_server *rpc)
 void
 srv_ctl_detach(struct srv_ctl *s)
 {
-	if (s != NULL)
-		srv_release_end_all(s);
+	if (s == NULL)
+		return;
+	srv_release_end_all(s);
+	srv_startup_fini(s);
 }
 
 struct srv_ctl *
@@ -95,5 +102,5 @@ srv_ctl_free(struct srv_ctl *s)
 bool
 srv_ctl_is_formatting(const struct srv_ctl *s)
 {
-	return s->format != NULL;
+	return srv_boot_is_formatting(&s->boot);
 }

@@ -265,7 +265,7 @@ examined(void *arg)
 		return;
 	}
 	if (q->wait == SRV_RELEASE_FOR_EVER)
-		srv_start_after_format(s);
+		srv_startup_send(s, SRV_BOOT_AUTO_FORMAT_WAITS);
 	q->end_ms = loop_now_ms(s->loop) + PATIENCE_MS;
 	loop_timer_start(q->timer, 0, 0);
 }

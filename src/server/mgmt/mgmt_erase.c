@@ -34,7 +34,7 @@ struct erase_op {
 	bool                    all_ranks; /* are being reset, not only those that seem to run */
 	struct fault            missed;    /* a voter that was not reached */
 	struct rep_info         group;
-	struct har_watch       *watch;
+	struct srv_ctl_waiter   waiter;
 	Mgmt__SystemEraseReq    to_peers;
 	struct fault            fault; /* of a peer or of the removal */
 	VEC(char *) notes;             /* for the administrator; each starts with its host */
@@ -136,6 +136,7 @@ database_removed(void *arg)
 			  "server again",
 			  op->fault.description);
 		op_fail(op, -EIO);
+		srv_ctl_release_storage(s->ctl);
 		return;
 	}
 	log_notice("the system is erased");
@@ -145,6 +146,7 @@ database_removed(void *arg)
 	else
 		op_reply(op);
 	s->on_erased(s->arg);
+	srv_ctl_release_storage(s->ctl);
 }
 
 static void
@@ -154,31 +156,22 @@ database_closed(void *arg)
 	int              r;
 
 	r = loop_work_submit(op->s->loop, remove_database, database_removed, op);
-	if (r < 0)
+	if (r < 0) {
+		srv_ctl_release_storage(op->s->ctl);
 		op_fail(op, r);
-}
-
-static bool
-engines_at_rest(const struct srv_mgmt *s)
-{
-	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
-		enum har_state state = har_instance_state(har_harness_get(s->harness, i));
-
-		if (state != HAR_STATE_STOPPED && state != HAR_STATE_AWAIT_FORMAT)
-			return false;
 	}
-	return true;
 }
 
 /* An engine that is still starting would write its superblock again. */
 static void
-engine_changed(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
+close_database(void *arg)
 {
-	struct erase_op *op = arg;
+	struct erase_op      *op = arg;
+	enum srv_boot_verdict verdict =
+	    srv_ctl_await(op->s->ctl, &op->waiter, SRV_BOOT_DESTROY_STORAGE, close_database, op);
 
-	if (!engines_at_rest(op->s))
+	if (verdict == SRV_BOOT_WAIT)
 		return;
-	op->watch = har_watch_remove(op->watch);
 	srv_db_close(op->s->database, database_closed, op);
 }
 
@@ -207,8 +200,11 @@ static void
 erase_database(struct erase_op *op)
 {
 	struct srv_mgmt *s = op->s;
+	int              r = -EALREADY;
 
-	if (srv_db_is_erasing(s->database) || srv_ctl_is_formatting(s->ctl)) {
+	if (!srv_db_is_erasing(s->database))
+		r = srv_ctl_claim_storage(s->ctl, SRV_BOOT_ERASE_CLAIMS);
+	if (r < 0) {
 		op_fail(op, fault_plain(&op->fault, -EALREADY,
 					"%s is being erased or formatted already",
 					s->host->net.replica_addr));
@@ -217,14 +213,10 @@ erase_database(struct erase_op *op)
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
 		(void)har_instance_stop(har_harness_get(s->harness, i),
 					SIGKILL); /* it may have exited */
-	if (har_watch_add(s->harness, engine_changed, op, &op->watch) < 0) {
-		op_fail(op, -ENOMEM);
-		return;
-	}
 	s->erase_left_hosts =
 	    srv_db_get(s->database) != NULL && has_other_hosts(srv_db_get(s->database));
 	srv_db_begin_erase(s->database);
-	engine_changed(NULL, HAR_STATE_STOPPED, HAR_STATE_STOPPED, op);
+	close_database(op);
 }
 
 /* ---- the other replicas ---- */

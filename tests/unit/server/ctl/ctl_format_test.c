@@ -19,7 +19,7 @@ static struct fixture {
 	const char       *failing; /* a step */
 	srv_release_cb    released;
 	void             *release_arg;
-	bool              is_started, has_orphan, has_no_thread;
+	bool              has_orphan, has_no_thread;
 } f;
 
 static int
@@ -54,9 +54,9 @@ MOCK(struct har_instance *, har_harness_get, const struct har_harness *h, size_t
 	return NULL;
 }
 
-MOCK(bool, har_harness_is_started, const struct har_harness *h)
+MOCK(void, har_instance_request_start, struct har_instance *i, bool check_mode)
 {
-	return f.is_started;
+	note_step("restart");
 }
 
 MOCK(void, har_harness_start, struct har_harness *h)
@@ -181,13 +181,28 @@ setup(void **state)
 			     .host.net.is_replica = true,
 			     .engine              = HAR_STATE_AWAIT_FORMAT,
 			     .failing             = ""};
+	srv_startup_send(&f.s, SRV_BOOT_HANDED_OVER);
 	return 0;
 }
 
 static int
 teardown(void **state)
 {
-	return f.s.format == NULL ? 0 : -1;
+	return f.s.boot.owner == SRV_OWNER_NONE && f.s.waiters == NULL ? 0 : -1;
+}
+
+static void
+boot_with_auto_format(void)
+{
+	f.s.boot = (struct srv_boot){.has_auto_format = true};
+	srv_start_engines(&f.s);
+}
+
+static void
+shut_down(void)
+{
+	f.host.stopping = true;
+	srv_ctl_shut_down(&f.s);
 }
 
 static void
@@ -229,7 +244,7 @@ a_refused_format_leaves_the_engine_running(void **state)
 	f.failing = "ask";
 	assert_format_fails(false, strerror(EIO));
 	assert_steps("ask");
-	f.host.stopping = true;
+	shut_down();
 	assert_format_fails(true, "nothing was changed: the server is stopping");
 	assert_steps("check");
 	f.has_orphan = true;
@@ -263,27 +278,27 @@ one_format_runs_at_a_time(void **state)
 	assert_failed(&overtaken, "already running");
 	assert_failed(&late, "already running");
 	assert_true(forced.has_replied);
-	assert_steps("ask kill close save format mark create ready");
+	assert_steps("ask kill close save format mark create ready restart");
 }
 
 static void
 a_failed_auto_format_is_fatal_until_engines_run(void **state)
 {
 	f.failing = "format";
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
 	finish();
 	assert_steps("ask format exit");
-	f.is_started = true;
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
+	srv_startup_send(&f.s, SRV_BOOT_AUTO_FORMAT_WAITS);
 	finish();
-	assert_steps("ask format");
+	assert_steps("ask start format");
 }
 
 static void
 auto_format_does_not_run_beside_an_orphaned_helper(void **state)
 {
 	f.has_orphan = true;
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
 	finish();
 	assert_steps("ask exit");
 }
@@ -293,17 +308,17 @@ auto_format_yields_to_a_command_and_to_a_shutdown(void **state)
 {
 	struct rpc_call call = {0};
 
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
 	request(&call, true);
 	finish();
 	assert_true(call.has_replied);
 	assert_steps("ask kill close save format mark create ready start");
 	f.failing = "format";
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
 	assert_format_fails(true, "the format failed");
 	assert_steps("ask kill close save format reopen start");
-	srv_auto_format(&f.s);
-	f.host.stopping = true;
+	boot_with_auto_format();
+	shut_down();
 	finish();
 	assert_steps("ask");
 }
@@ -312,7 +327,7 @@ static void
 replicas_that_cannot_be_asked_count_as_silent(void **state)
 {
 	f.failing = "ask";
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
 	finish();
 	assert_steps("ask refuse start");
 }
@@ -324,18 +339,34 @@ a_start_of_ranks_waits_for_auto_format_but_not_for_a_command(void **state)
 	struct rpc_call early = {0}, format = {0}, refused = {0};
 
 	req.ranks = TEXT("1");
-	srv_auto_format(&f.s);
+	boot_with_auto_format();
 	f.released(&(struct srv_release_answer){0}, f.release_arg);
 	srv_start_ranks(&early, &req.base, &f.s);
 	assert_false(early.has_failed || early.has_replied);
 	run_loop();
-	advance_clock(1000);
+	advance_clock(0);
 	assert_true(early.has_replied);
 
 	request(&format, true);
 	srv_start_ranks(&refused, &req.base, &f.s);
 	assert_failed(&refused, "a storage format is running");
 	run_loop();
+}
+
+static void
+an_erase_excludes_formats_and_starts(void **state)
+{
+	Ctl__RanksReq   req   = CTL__RANKS_REQ__INIT;
+	struct rpc_call start = {0};
+
+	req.ranks = TEXT("0");
+	assert_int_equal(srv_ctl_claim_storage(&f.s, SRV_BOOT_ERASE_CLAIMS), 0);
+	assert_format_fails(false, "the system is being erased");
+	assert_format_fails(true, "the system is being erased");
+	srv_start_ranks(&start, &req.base, &f.s);
+	assert_failed(&start, "the system is being erased");
+	assert_steps("");
+	srv_ctl_release_storage(&f.s);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -352,6 +383,7 @@ main(void)
 	    CASE(auto_format_yields_to_a_command_and_to_a_shutdown),
 	    CASE(replicas_that_cannot_be_asked_count_as_silent),
 	    CASE(a_start_of_ranks_waits_for_auto_format_but_not_for_a_command),
+	    CASE(an_erase_excludes_formats_and_starts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

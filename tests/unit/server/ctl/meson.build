@@ -1,9 +1,10 @@
 unit_tests = [
+  'boot',
   'ctl_format',
   'hw_scan',
   'link_watch',
 ]
-unit_wraps += {'ctl_format': server_wraps + ['har_harness_count', 'har_harness_get', 'har_harness_is_started',
+unit_wraps += {'ctl_format': server_wraps + ['har_harness_count', 'har_harness_get', 'har_instance_request_start',
   'har_harness_start', 'har_instance_state', 'har_instance_stop', 'har_instance_storage_ready',
   'har_watch_add', 'loop_job_submit', 'rpc_call_fail_fault', 'srv_backup_save_copies',
   'srv_check_orphaned_helpers', 'srv_db_close', 'srv_db_resume', 'srv_release_ask', 'stor_format',

@@ -5,7 +5,7 @@ unit_tests = [
   'silent_pool',
 ]
 unit_wraps += {'mgmt_erase': server_wraps + ['ctl_fanout_start', 'ctl_ranks_start', 'rpc_call_header',
-  'rpc_call_is_secure', 'srv_call_fail_db', 'srv_ctl_is_formatting', 'srv_db_is_elected', 'srv_db_is_erasing',
+  'rpc_call_is_secure', 'srv_call_fail_db', 'srv_ctl_claim_storage', 'srv_db_is_elected', 'srv_db_is_erasing',
   'srv_db_is_leading', 'sys_db_info', 'sys_db_update_members']}
 unit_wraps += {'mgmt_join': server_wraps + ['har_harness_count', 'har_harness_get', 'rpc_call_peer_ip',
   'rpc_call_system_id', 'srv_call_is_abandoned', 'srv_checker_is_enabled', 'srv_discovery_describe',

@@ -37,9 +37,9 @@ MOCK(bool, srv_db_is_erasing, const struct srv_db *s)
 	return f.is_erasing;
 }
 
-MOCK(bool, srv_ctl_is_formatting, const struct srv_ctl *s)
+MOCK(int, srv_ctl_claim_storage, struct srv_ctl *s, enum srv_boot_event claim)
 {
-	return f.is_formatting;
+	return f.is_formatting ? -EBUSY : 0;
 }
 
 MOCK(bool, rpc_call_is_secure, const struct rpc_call *c)
