@@ -1,7 +1,8 @@
 /*
  * A host from its boot to its shutdown, as a pure state machine. It orders the preparation of the
  * drives, --auto-format, formats, an erase and the first start of the engines. It reads no clock and
- * calls no other module: startup.c does that. docs/ARCHITECTURE.md has the diagram.
+ * has no effect: startup.c carries out its actions.
+ * docs/ARCHITECTURE.md has the diagram.
  */
 #pragma once
 
@@ -36,9 +37,9 @@ struct srv_boot {
 };
 
 enum srv_boot_event {
-	SRV_BOOT_LISTENING,   /* The server has begun to accept calls. */
+	SRV_BOOT_LISTENING, /* The server has begun to accept calls. */
 	SRV_BOOT_HANDED_OVER, /* In place of LISTENING: the previous program had started the engines. */
-	SRV_BOOT_DRIVES_DONE, /* The preparation has ended, with any result. */
+	SRV_BOOT_DRIVES_DONE,       /* The preparation has ended, with any result. */
 	SRV_BOOT_AUTO_FORMAT_WAITS, /* It needs an answer from the replicas. */
 	SRV_BOOT_AUTO_FORMAT_DONE,  /* It has succeeded, or has yielded to another owner. */
 	SRV_BOOT_AUTO_FORMAT_FAILED,
@@ -72,8 +73,8 @@ enum srv_boot_request {
 
 enum srv_boot_verdict {
 	SRV_BOOT_GO,
-	SRV_BOOT_WAIT, /* Ask again after the next transition of the host or of an engine. */
-	SRV_BOOT_BUSY, /* The storage has an owner. */
+	SRV_BOOT_WAIT,     /* Ask again after the next transition of the host or of an engine. */
+	SRV_BOOT_BUSY,     /* The storage has an owner. */
 	SRV_BOOT_TOO_LATE, /* The server is stopping. */
 };
 

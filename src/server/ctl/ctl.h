@@ -13,6 +13,7 @@ struct srv_db;
 struct srv_engines;
 struct srv_events;
 struct srv_host;
+struct srv_op;
 struct srv_runner;
 struct stor_host;
 
@@ -55,19 +56,16 @@ void srv_ctl_release_storage(struct srv_ctl *s);
 /* A request that waits for a transition. Its operation provides the memory. */
 struct srv_ctl_waiter {
 	enum srv_boot_request  request;
-	loop_fn                cb;
-	void                  *arg;
+	struct srv_op         *op;
 	struct srv_ctl_waiter *next;
 };
 
 /*
- * Returns the verdict on the request. After SRV_BOOT_WAIT, cb runs once, as soon as the verdict is
- * another. That may be inside an engine's transition, where no engine may be started.
+ * For a step of op; returns its result. The step waits while the verdict is SRV_BOOT_WAIT. It may be
+ * resumed inside an engine's transition, where no engine may be started.
  */
-enum srv_boot_verdict srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w,
-				    enum srv_boot_request request, loop_fn cb, void *arg);
-/* Accepts a waiter that does not wait. */
-void srv_ctl_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w);
+int srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w, enum srv_boot_request request,
+		  struct srv_op *op);
 
 typedef void (*srv_host_status_fn)(const Health__HostStatusResp *status, void *arg);
 /* Calls fn with the state of the engines and the database, which is valid during that call. */

@@ -14,14 +14,33 @@
 #include "server/host/state_paths.h"
 
 struct plan_op {
-	struct srv_ctl        *s;
-	struct rpc_call       *call;
-	struct stor_format_req req;
-	struct stor_plan_text  text;
+	struct srv_op             base;
+	struct srv_ctl           *s;
+	struct stor_format_req    req;
+	struct stor_plan_text     text;
 	struct srv_release_answer answer;
-	int                    err;
-	struct fault           f;
+	int                       err;
 };
+
+static void
+plan_ask_replicas_cb(const struct srv_release_answer *answer, void *arg)
+{
+	struct plan_op *op = arg;
+
+	op->answer = *answer;
+	srv_release_apply(&op->answer, &op->req);
+	srv_op_on_done(op);
+}
+
+static int
+plan_ask_replicas(void *arg)
+{
+	struct plan_op *op = arg;
+	int             r;
+
+	r = srv_release_ask(op->s, &op->req, SRV_RELEASE_BRIEFLY, NULL, plan_ask_replicas_cb, op);
+	return srv_op_wait(r);
+}
 
 static int
 add_warning(struct plan_op *op, const char *notice)
@@ -37,27 +56,40 @@ add_warning(struct plan_op *op, const char *notice)
 	return -ENOMEM;
 }
 
-static int
-note_volatile_storage(struct plan_op *op)
+static void
+plan_examine_job(void *arg)
 {
-	_cleanup_(freep) char *in_memory = srv_state_memory_notice(op->s->cfg);
+	struct plan_op        *op        = arg;
+	_cleanup_(freep) char *in_memory = NULL;
 
-	return add_warning(op, cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded))
-		   ?: add_warning(op, in_memory);
+	op->err = stor_format_dry_run(op->s->storage, &op->req, &op->text, &op->base.fault);
+	if (op->err < 0 || !op->text.has_steps)
+		return;
+	op->err = add_warning(op, cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded));
+	if (op->err < 0)
+		return;
+	in_memory = srv_state_memory_notice(op->s->cfg);
+	op->err   = add_warning(op, in_memory);
 }
 
-static void
-plan_work(void *arg)
+static int
+plan_examine(void *arg)
 {
 	struct plan_op *op = arg;
 
-	op->err = stor_format_dry_run(op->s->storage, &op->req, &op->text, &op->f);
-	if (op->err == 0 && op->text.has_steps)
-		op->err = note_volatile_storage(op);
+	return srv_op_wait(loop_job_submit(op->s->loop, plan_examine_job, srv_op_on_done, op));
 }
 
-static void
-plan_done(void *arg)
+static int
+plan_examine_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct plan_op *op = arg;
+
+	return op->err;
+}
+
+static int
+plan_reply(void *arg)
 {
 	struct plan_op      *op   = arg;
 	Plan__FormatPlanResp resp = PLAN__FORMAT_PLAN_RESP__INIT;
@@ -66,52 +98,46 @@ plan_done(void *arg)
 	resp.lines   = op->text.lines.v;
 	resp.content = op->text.has_steps ? PLAN__FORMAT_PLAN_RESP__CONTENT__STEPS
 					  : PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
-	if (op->err < 0)
-		srv_call_fail(op->call, op->err, &op->f);
-	else
-		rpc_call_reply(op->call, &resp.base);
-	stor_plan_text_fini(&op->text);
-	free(op);
+	return srv_op_reply(&op->base, &resp.base);
 }
+
+static const struct srv_step plan_steps[] = {
+    {"ask the replicas", .start = plan_ask_replicas},
+    {"examine the storage", SRV_NEEDS_SERVER, plan_examine, .done = plan_examine_done},
+    {"reply", .start = plan_reply},
+};
 
 static void
-released(const struct srv_release_answer *answer, void *arg)
+plan_fini(void *arg)
 {
 	struct plan_op *op = arg;
-	int             r;
 
-	op->answer = *answer;
-	srv_release_apply(&op->answer, &op->req);
-	r                      = op->s->host->stopping ? -ESHUTDOWN
-						       : loop_job_submit(op->s->loop, plan_work, plan_done, op);
-	if (r < 0) {
-		op->err = r;
-		plan_done(op);
-	}
+	stor_plan_text_fini(&op->text);
 }
+
+static const struct srv_op_type plan_type = {
+    .name    = "format plan",
+    .size    = sizeof(struct plan_op),
+    .steps   = plan_steps,
+    .n_steps = ARRAY_SIZE(plan_steps),
+    .fini    = plan_fini,
+};
 
 void
 srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Plan__FormatPlanReq *req = (const Plan__FormatPlanReq *)msg;
 	struct srv_ctl            *s   = arg;
-	struct plan_op            *op  = calloc(1, sizeof(*op));
-	struct fault               f   = FAULT_INIT;
-	int                        r   = -ENOMEM;
+	struct plan_op            *op  = srv_op_for_call(s->runner, &plan_type, call);
 
-	if (op != NULL) {
-		op->s                = s;
-		op->call             = call;
-		op->req.reformat     = req->reformat;
-		op->req.replace      = req->replace;
-		op->req.no_hugepages = s->cfg->disable_hugepages;
-		for (size_t k = 0; k < har_harness_count(s->harness); k++)
-			op->req.running[k] = har_state_has_process(
-			    har_instance_state(har_harness_get(s->harness, k)));
-		r = srv_release_ask(s, &op->req, SRV_RELEASE_BRIEFLY, NULL, released, op);
-	}
-	if (r == 0)
+	if (op == NULL)
 		return;
-	free(op);
-	srv_call_fail(call, r, &f);
+	op->s                = s;
+	op->req.reformat     = req->reformat;
+	op->req.replace      = req->replace;
+	op->req.no_hugepages = s->cfg->disable_hugepages;
+	for (size_t k = 0; k < har_harness_count(s->harness); k++)
+		op->req.running[k] =
+		    har_state_has_process(har_instance_state(har_harness_get(s->harness, k)));
+	srv_op_start(&op->base);
 }

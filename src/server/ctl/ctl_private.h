@@ -40,6 +40,8 @@ void srv_startup_send(struct srv_ctl *s, enum srv_boot_event event);
 /* Sends SRV_BOOT_AUTO_FORMAT_FAILED, which may stop the server with this error. */
 void                  srv_startup_fail(struct srv_ctl *s, int err, const struct fault *f);
 enum srv_boot_verdict srv_startup_admit(const struct srv_ctl *s, enum srv_boot_request request);
+/* Ends a wait of srv_ctl_await() without resuming its operation. */
+void srv_startup_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w);
 
 #define SRV_TEXT_ERASING "the system is being erased"
 

@@ -15,8 +15,8 @@
 #include "server/ctl/smd.h"
 
 struct scan_op {
+	struct srv_op            base;
 	struct srv_ctl          *s;
-	struct rpc_call         *call;
 	struct stor_scan_req     req;
 	struct stor_scan_resp    scm;
 	int                      scm_err;
@@ -47,7 +47,7 @@ scan_usable(struct scan_op *op)
 }
 
 static void
-scan_work(void *arg)
+scan_host_job(void *arg)
 {
 	struct scan_op *op = arg;
 
@@ -56,6 +56,25 @@ scan_work(void *arg)
 	srv_hw_scan_read(op->s->storage, &op->hw_req, &op->hw);
 	if (op->bdev_req.meta)
 		scan_usable(op);
+}
+
+static int
+scan_host(void *arg)
+{
+	struct scan_op *op = arg;
+
+	return srv_op_wait(loop_job_submit(op->s->loop, scan_host_job, srv_op_on_done, op));
+}
+
+static int
+scan_engines(void *arg)
+{
+	struct scan_op *op = arg;
+
+	if (op->s->cfg->disable_hugepages)
+		return SRV_STEP_NEXT;
+	return srv_op_wait(
+	    srv_bdev_scan_start(op->s, &op->bdev_req, srv_op_on_done, op, &op->bdev));
 }
 
 struct scm_rows {
@@ -141,7 +160,7 @@ fill_nvme(struct scan_op *op, Ctl__ScanNvmeResp *nvme, struct fault *f, int32_t 
 	return r;
 }
 
-static void
+static int
 scan_reply(void *arg)
 {
 	struct scan_op      *op    = arg;
@@ -162,6 +181,7 @@ scan_reply(void *arg)
 	struct fault f      = FAULT_INIT;
 	int32_t      status = 0; /* the DAOS error of an engine */
 	char         error[1200];
+	int          result = -EIO;
 
 	nvme.state = &ok;
 	scm.state  = &state;
@@ -194,45 +214,43 @@ scan_reply(void *arg)
 		resp.sys_mem_info = &sys;
 	}
 	if (status != 0)
-		srv_smd_fail(op->call, status, -EIO, &f);
+		rpc_status_from_daos(&op->base.status, status);
 	else if (f.set)
-		rpc_call_fail_fault(op->call, &f);
+		rpc_status_from_fault(&op->base.status, &f);
 	else
-		rpc_call_reply(op->call, &resp.base);
+		result = srv_op_reply(&op->base, &resp.base);
 	free(nodes);
 	free(list);
 	free(rows.ns);
 	free(rows.mounts);
 	free(rows.list);
+	return result;
+}
+
+static const struct srv_step scan_steps[] = {
+    {"scan the host", .start = scan_host},
+    {"ask the engines", .start = scan_engines},
+    {"reply", .start = scan_reply},
+};
+
+static void
+scan_fini(void *arg)
+{
+	struct scan_op *op = arg;
+
 	stor_scan_resp_fini(&op->scm);
 	hw_mem_fini(&op->mem);
 	(void)srv_bdev_scan_free(op->bdev);
 	srv_hw_scan_fini(&op->hw);
-	free(op);
 }
 
-static void
-scan_done(void *arg)
-{
-	struct scan_op *op = arg;
-	int             r;
-
-	if (op->s->cfg->disable_hugepages) {
-		scan_reply(op);
-		return;
-	}
-	r = srv_bdev_scan_start(op->s, &op->bdev_req, scan_reply, op, &op->bdev);
-	if (r < 0) {
-		struct fault f = FAULT_INIT;
-
-		fault_plain(&f, r, "%s", strerror(-r));
-		rpc_call_fail_fault(op->call, &f);
-		stor_scan_resp_fini(&op->scm);
-		hw_mem_fini(&op->mem);
-		srv_hw_scan_fini(&op->hw);
-		free(op);
-	}
-}
+static const struct srv_op_type scan_type = {
+    .name    = "storage scan",
+    .size    = sizeof(struct scan_op),
+    .steps   = scan_steps,
+    .n_steps = ARRAY_SIZE(scan_steps),
+    .fini    = scan_fini,
+};
 
 /*
  * Engines that run tell of their drives themselves; those of the others, or all when no engine has
@@ -287,42 +305,35 @@ srv_storage_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct srv_ctl            *s   = arg;
 	struct scan_op            *op;
 	struct fault               f = FAULT_INIT;
-	int                        r = -ENOMEM;
 
 	if (req->nvme != NULL && req->nvme->meta && check_usage(s, &f) < 0) {
 		rpc_call_fail_fault(call, &f);
 		return;
 	}
-	op = calloc(1, sizeof(*op));
-	if (op != NULL) {
-		op->s         = s;
-		op->call      = call;
-		op->req.usage = req->scm != NULL && req->scm->usage;
-		if (req->nvme != NULL)
-			op->bdev_req = (struct srv_bdev_scan_req){
-			    .health    = req->nvme->health,
-			    .meta      = req->nvme->meta,
-			    .basic     = req->nvme->basic,
-			    .link      = req->nvme->linkstats,
-			    .mem_ratio = req->nvme->memratio,
-			};
-		op->bdev_req.deadline_ms = srv_call_time_ms(call);
-		op->hw_req               = (struct srv_hw_scan_req){.pmem   = !op->req.usage,
-								    .health = op->bdev_req.health,
-								    .basic  = op->bdev_req.basic};
-		choose_drives(s, &op->hw_req);
-		op->bdev_req.several = op->hw_req.several;
-		for (size_t k = 0; k < har_harness_count(s->harness); k++) {
-			struct har_instance *i = har_harness_get(s->harness, k);
-
-			op->req.ready[k] = har_instance_state(i) == HAR_STATE_READY;
-			op->req.rank[k]  = har_instance_rank(i);
-		}
-		r = loop_job_submit(s->loop, scan_work, scan_done, op);
-	}
-	if (r == 0)
+	op = srv_op_for_call(s->runner, &scan_type, call);
+	if (op == NULL)
 		return;
-	free(op);
-	fault_plain(&f, r, "%s", strerror(-r));
-	rpc_call_fail_fault(call, &f);
+	op->s         = s;
+	op->req.usage = req->scm != NULL && req->scm->usage;
+	if (req->nvme != NULL)
+		op->bdev_req = (struct srv_bdev_scan_req){
+		    .health    = req->nvme->health,
+		    .meta      = req->nvme->meta,
+		    .basic     = req->nvme->basic,
+		    .link      = req->nvme->linkstats,
+		    .mem_ratio = req->nvme->memratio,
+		};
+	op->bdev_req.deadline_ms = srv_call_time_ms(call);
+	op->hw_req.pmem          = !op->req.usage;
+	op->hw_req.health        = op->bdev_req.health;
+	op->hw_req.basic         = op->bdev_req.basic;
+	choose_drives(s, &op->hw_req);
+	op->bdev_req.several = op->hw_req.several;
+	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
+		struct har_instance *i = har_harness_get(s->harness, k);
+
+		op->req.ready[k] = har_instance_state(i) == HAR_STATE_READY;
+		op->req.rank[k]  = har_instance_rank(i);
+	}
+	srv_op_start(&op->base);
 }

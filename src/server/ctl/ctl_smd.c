@@ -13,14 +13,14 @@
 #include "server/ctl/smd.h"
 
 struct query_op {
-	struct srv_ctl        *s;
-	struct rpc_call       *call;
-	struct srv_smd        *smd;
-	bool                   devices, pools;
-	char                  *uuid;   /* of a device or a pool; empty: all */
-	int32_t                status; /* the DAOS error of the engine that failed, or 0 */
-	struct srv_hw_scan_req hw_req;
-	struct srv_hw_scan     hw;
+	struct srv_op           base;
+	struct srv_ctl         *s;
+	const Ctl__SmdQueryReq *req; /* only until the first wait */
+	struct srv_smd         *smd;
+	bool                    devices, pools;
+	char                   *uuid; /* of a device or a pool; empty: all */
+	struct srv_hw_scan_req  hw_req;
+	struct srv_hw_scan      hw;
 };
 
 int
@@ -116,52 +116,76 @@ fill_pools(struct rank_rows *r, const struct query_op *op, unsigned engine,
 	return 0;
 }
 
-static void
-finish(struct query_op *op, int err, struct fault *f, const ProtobufCMessage *resp)
+static int
+fill_rows(struct rank_rows *rows, const struct query_op *op)
 {
-	if (err < 0)
-		srv_smd_fail(op->call, op->status, err, f);
-	else
-		rpc_call_reply(op->call, resp);
-	(void)srv_smd_free(op->smd);
-	srv_hw_scan_fini(&op->hw);
-	free(op->uuid);
-	free(op);
+	int r;
+
+	for (unsigned k = 0; op->devices && k < HAR_INSTANCES_MAX; k++) {
+		if (!srv_smd_engine(op->smd, k)->asked)
+			continue;
+		r = fill_devices(rows, op, k, srv_smd_engine(op->smd, k)->devices);
+		if (r < 0)
+			return r;
+	}
+	for (unsigned k = 0; op->pools && k < HAR_INSTANCES_MAX; k++) {
+		if (!srv_smd_engine(op->smd, k)->asked)
+			continue;
+		r = fill_pools(rows, op, k, srv_smd_engine(op->smd, k)->pools);
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
 static void
-reply(void *arg)
+rank_rows_fini(struct rank_rows *rows)
 {
-	struct query_op  *op   = arg;
-	struct rank_rows  r    = {0};
-	Ctl__SmdQueryResp resp = CTL__SMD_QUERY_RESP__INIT;
-	struct fault      f    = FAULT_INIT;
-	int               err  = 0;
-
-	for (unsigned k = 0; k < HAR_INSTANCES_MAX && err == 0; k++) {
-		struct srv_smd_engine *e = srv_smd_engine(op->smd, k);
-
-		if (!e->f.set)
-			continue;
-		f          = e->f;
-		op->status = e->status;
-		err        = -EIO;
-		fault_wrap(&f, "rank %u", har_instance_rank(har_harness_get(op->s->harness, k)));
-	}
-	for (unsigned k = 0; k < HAR_INSTANCES_MAX && err == 0 && op->devices; k++)
-		if (srv_smd_engine(op->smd, k)->asked)
-			err = fill_devices(&r, op, k, srv_smd_engine(op->smd, k)->devices);
-	for (unsigned k = 0; k < HAR_INSTANCES_MAX && err == 0 && op->pools; k++)
-		if (srv_smd_engine(op->smd, k)->asked)
-			err = fill_pools(&r, op, k, srv_smd_engine(op->smd, k)->pools);
-	resp.n_ranks = r.n;
-	resp.ranks   = r.list;
-	finish(op, err, &f, &resp.base);
 	for (size_t k = 0; k < HAR_INSTANCES_MAX; k++) {
-		free(r.device_lists[k]);
-		free(r.pools[k]);
-		free(r.pool_lists[k]);
+		free(rows->device_lists[k]);
+		free(rows->pools[k]);
+		free(rows->pool_lists[k]);
 	}
+}
+
+/* ---- the steps ---- */
+
+static int
+query_engines(void *arg)
+{
+	struct query_op        *op   = arg;
+	const Ctl__SmdQueryReq *req  = TAKE_PTR(op->req);
+	struct srv_smd_req      want = {.link = true};
+	int                     r;
+
+	op->devices = !req->omit_devices;
+	op->pools   = !req->omit_pools;
+	op->uuid    = strdup(req->uuid);
+	if (op->uuid == NULL)
+		return -ENOMEM;
+	r = srv_smd_ready_engines(op->s, req->rank, want.engines, &op->base.fault);
+	if (r < 0)
+		return r;
+	if (!str_empty(op->uuid) && op->devices && op->pools)
+		return fault_plain(&op->base.fault, -EINVAL,
+				   "UUID is ambiguous when querying both pools and devices");
+	want.devices     = op->devices;
+	want.pools       = op->pools;
+	want.health      = req->include_bio_health && op->devices;
+	want.uuid        = op->uuid;
+	want.deadline_ms = srv_op_time_left_ms(&op->base);
+	return srv_op_wait(srv_smd_start(op->s, &want, srv_op_on_done, op, &op->smd));
+}
+
+static int
+query_engines_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct query_op *op = arg;
+
+	for (unsigned k = 0; k < HAR_INSTANCES_MAX; k++)
+		if (srv_smd_engine(op->smd, k)->f.set)
+			return srv_smd_fail(op->smd, k, &op->base);
+	return SRV_STEP_NEXT;
 }
 
 /* Engines with a drive whose health they do not tell. */
@@ -173,7 +197,7 @@ find_lacking(struct query_op *op)
 	for (unsigned k = 0; k < HAR_INSTANCES_MAX; k++) {
 		const struct srv_smd_engine *e = srv_smd_engine(op->smd, k);
 
-		if (e->f.set || e->devices == NULL || !stor_uses_nvme(op->s->storage, k))
+		if (e->devices == NULL || !stor_uses_nvme(op->s->storage, k))
 			continue;
 		for (size_t i = 0; i < e->devices->n_devices; i++)
 			op->hw_req.running[k] |= srv_lacks_health(e->devices->devices[i]->ctrlr);
@@ -183,59 +207,78 @@ find_lacking(struct query_op *op)
 }
 
 static void
-ask_drives(void *arg)
+query_drives_job(void *arg)
 {
 	struct query_op *op = arg;
 
 	srv_hw_scan_read(op->s->storage, &op->hw_req, &op->hw);
 }
 
+static int
+query_drives(void *arg)
+{
+	struct query_op *op        = arg;
+	bool             is_needed = find_lacking(op);
+	int              r;
+
+	if (!is_needed)
+		return SRV_STEP_NEXT;
+	op->hw_req.health = true;
+	r                 = loop_job_submit(op->s->loop, query_drives_job, srv_op_on_done, op);
+	if (r < 0)
+		return SRV_STEP_NEXT; /* without what only the drives know */
+	return SRV_STEP_WAIT;
+}
+
+static int
+query_reply(void *arg)
+{
+	struct query_op                           *op   = arg;
+	_cleanup_(rank_rows_fini) struct rank_rows rows = {0};
+	Ctl__SmdQueryResp                          resp = CTL__SMD_QUERY_RESP__INIT;
+	int                                        r;
+
+	r = fill_rows(&rows, op);
+	if (r < 0)
+		return r;
+	resp.n_ranks = rows.n;
+	resp.ranks   = rows.list;
+	return srv_op_reply(&op->base, &resp.base);
+}
+
+static const struct srv_step query_steps[] = {
+    {"ask the engines", .start = query_engines, .done = query_engines_done},
+    {"ask the drives", .start = query_drives},
+    {"reply", .start = query_reply},
+};
+
 static void
-answered(void *arg)
+query_fini(void *arg)
 {
 	struct query_op *op = arg;
 
-	op->hw_req.health = true;
-	if (!find_lacking(op) || loop_job_submit(op->s->loop, ask_drives, reply, op) < 0)
-		reply(op); /* without what only the drives know */
+	op->smd = srv_smd_free(op->smd);
+	srv_hw_scan_fini(&op->hw);
+	free(op->uuid);
 }
+
+static const struct srv_op_type query_type = {
+    .name    = "device query",
+    .size    = sizeof(struct query_op),
+    .steps   = query_steps,
+    .n_steps = ARRAY_SIZE(query_steps),
+    .fini    = query_fini,
+};
 
 void
 srv_smd_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Ctl__SmdQueryReq *req  = (const Ctl__SmdQueryReq *)msg;
-	struct srv_ctl         *s    = arg;
-	struct query_op        *op   = NULL;
-	struct fault            f    = FAULT_INIT;
-	struct srv_smd_req      want = {
-		 .devices     = !req->omit_devices,
-		 .pools       = !req->omit_pools,
-		 .health      = req->include_bio_health && !req->omit_devices,
-		 .link        = true,
-		 .deadline_ms = srv_call_time_ms(call),
-        };
-	int r = srv_smd_ready_engines(s, req->rank, want.engines, &f);
+	struct srv_ctl  *s  = arg;
+	struct query_op *op = srv_op_for_call(s->runner, &query_type, call);
 
-	if (r == 0 && !str_empty(req->uuid) && want.devices && want.pools)
-		r = fault_plain(&f, -EINVAL,
-				"UUID is ambiguous when querying both pools and devices");
-	if (r == 0) {
-		op = calloc(1, sizeof(*op));
-		r  = op == NULL ? -ENOMEM : 0;
-	}
-	if (r == 0) {
-		*op       = (struct query_op){.s       = s,
-					      .call    = call,
-					      .devices = want.devices,
-					      .pools   = want.pools,
-					      .uuid    = strdup(req->uuid)};
-		want.uuid = op->uuid;
-		r = op->uuid == NULL ? -ENOMEM : srv_smd_start(s, &want, answered, op, &op->smd);
-	}
-	if (r == 0)
+	if (op == NULL)
 		return;
-	srv_call_fail(call, r, &f);
-	if (op != NULL)
-		free(op->uuid);
-	free(op);
+	op->s   = s;
+	op->req = (const Ctl__SmdQueryReq *)msg;
+	srv_op_start(&op->base);
 }

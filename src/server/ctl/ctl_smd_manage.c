@@ -2,6 +2,7 @@
  * CtlSvc.SmdManage: a device becomes faulty, is replaced by another one, or its LED is looked at or switched. First
  * the device tables tell which engine has what was named, then each of these engines is asked, device by device.
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 #include "control/delay.h"
 #include "control/retry.h"
 #include "ctl/smd.pb-c.h"
+#include "rpc/message.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/leader_check.h"
 #include "server/ctl/smd.h"
@@ -40,202 +42,43 @@ struct target {
 };
 
 struct manage_op {
+	struct srv_op      base;
 	struct srv_ctl    *s;
-	struct rpc_call   *call;
 	Ctl__SmdManageReq *req; /* own copy */
 	char              *ids; /* what was named, borrowed from req */
 	struct srv_smd    *smd;
 	VEC(struct target *) targets;
-	unsigned     pending;
-	int          err;
-	struct fault f;
-	int32_t      status; /* the DAOS error of the engine that failed, or 0 */
+	unsigned pending; /* targets without a result */
+	int      err;     /* the first of the current step */
 };
 
-static void
-op_free(struct manage_op *op)
-{
-	vec_foreach (&op->targets, t) {
-		if ((*t)->resp != NULL)
-			ctl__dev_manage_resp__free_unpacked((*t)->resp, NULL);
-		free((*t)->pci_addr);
-		free(*t);
-	}
-	vec_fini(&op->targets);
-	(void)srv_smd_free(op->smd);
-	if (op->req != NULL)
-		ctl__smd_manage_req__free_unpacked(op->req, NULL);
-	free(op);
-}
-
-/* ---- the answer ---- */
-
-static Ctl__SmdDevice *
-device_of(const struct manage_op *op, struct target *t)
-{
-	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_LED)
-		return NULL; /* the caller knows which one it was */
-	if (t->resp != NULL && t->resp->device != NULL)
-		return t->resp->device;
-	if (t->status == 0)
-		return NULL;
-	ctl__smd_device__init(&t->named);
-	ctl__nvme_controller__init(&t->named_ctrlr);
-	t->named_ctrlr.pci_addr = t->pci_addr;
-	t->named.ctrlr          = &t->named_ctrlr;
-	return &t->named;
-}
-
 static int
-reply(struct manage_op *op)
+manage_read_tables(void *arg)
 {
-	size_t                                        n    = op->targets.n;
-	Ctl__SmdManageResp                            resp = CTL__SMD_MANAGE_RESP__INIT;
-	Ctl__SmdManageResp__RankResp                  rows[HAR_INSTANCES_MAX];
-	Ctl__SmdManageResp__RankResp                 *row_list[HAR_INSTANCES_MAX];
-	_cleanup_(freep) Ctl__SmdManageResp__Result  *results = calloc(n + 1, sizeof(*results));
-	_cleanup_(freep) Ctl__SmdManageResp__Result **list    = calloc(n + 1, sizeof(*list));
-	size_t                                        used    = 0;
+	struct manage_op  *op   = arg;
+	struct srv_smd_req want = {.devices = true, .deadline_ms = srv_op_time_left_ms(&op->base)};
+	int                r;
 
-	if (results == NULL || list == NULL)
+	if (op->req == NULL)
 		return -ENOMEM;
-	for (unsigned k = 0; k < har_harness_count(op->s->harness); k++) {
-		Ctl__SmdManageResp__RankResp *row = &rows[resp.n_ranks];
-
-		ctl__smd_manage_resp__rank_resp__init(row);
-		row->rank    = har_instance_rank(har_harness_get(op->s->harness, k));
-		row->results = list + used;
-		vec_foreach (&op->targets, t) {
-			if ((*t)->engine != k)
-				continue;
-			ctl__smd_manage_resp__result__init(&results[used]);
-			results[used].status = (*t)->status;
-			results[used].device = device_of(op, *t);
-			list[used]           = &results[used];
-			row->n_results++;
-			used++;
-		}
-		if (row->n_results > 0)
-			row_list[resp.n_ranks++] = row;
-	}
-	resp.ranks = row_list;
-	rpc_call_reply(op->call, &resp.base);
-	return 0;
-}
-
-static void
-finish(struct manage_op *op)
-{
-	int r = op->err;
-
-	if (op->pending > 0)
-		return;
-	if (r == 0)
-		r = reply(op);
+	r = srv_smd_ready_engines(op->s, DAOS_RANK_NIL, want.engines, &op->base.fault);
 	if (r < 0)
-		srv_smd_fail(op->call, op->status, r, &op->f);
-	op_free(op);
-}
-
-/* ---- calls to engines ---- */
-
-static int ask(struct target *t);
-
-static void
-try_again(void *arg)
-{
-	struct target    *t  = arg;
-	struct manage_op *op = t->op;
-	int               r  = ask(t);
-
-	if (r < 0 && op->err == 0)
-		op->err = r;
-	op->pending--;
-	finish(op);
-}
-
-/* An engine that is busy is asked again after a while. */
-static bool
-repeat(struct target *t)
-{
-	struct manage_op *op = t->op;
-
-	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE || t->status != -DER_BUSY ||
-	    t->tries >= REPLACE_TRIES)
-		return false;
-	if (ctl_delay(op->s->client, ctl_retry_delay_ms(t->tries, 0), try_again, t) < 0)
-		return false;
-	ctl__dev_manage_resp__free_unpacked(t->resp, NULL);
-	t->resp = NULL;
-	return true;
-}
-
-static void
-answered(int err, const struct fault *f, const void *body, size_t len, void *arg)
-{
-	struct target    *t  = arg;
-	struct manage_op *op = t->op;
-
-	if (err == 0) {
-		t->resp = ctl__dev_manage_resp__unpack(NULL, len, body);
-		err     = t->resp == NULL ? -EPROTO : 0;
-		if (err < 0 && !op->f.set)
-			fault_plain(&op->f, err, "the engine's answer cannot be read");
-	} else if (!op->f.set && op->req->op_case == CTL__SMD_MANAGE_REQ__OP_FAULTY &&
-		   srv_drive_is_system(t->device)) {
-		(void)fault_plain(
-		    &op->f, err,
-		    "rank %u did not answer (%s): the drive has the engine's own metadata (SysXS), "
-		    "so the engine ends when it becomes faulty; " MARK_FIX
-		    "see " CMD("dmg system health"),
-		    har_instance_rank(har_harness_get(op->s->harness, t->engine)), f->description);
-	} else if (!op->f.set) {
-		op->f = *f;
-		fault_wrap(&op->f, "rank %u",
-			   har_instance_rank(har_harness_get(op->s->harness, t->engine)));
-	}
-	if (err < 0 && op->err == 0)
-		op->err = err;
-	if (err == 0) {
-		t->status = t->resp->status;
-		if (repeat(t))
-			return; /* the timer holds our place in `pending` */
-	}
-	op->pending--;
-	finish(op);
-}
-
-static int
-ask(struct target *t)
-{
-	struct manage_op       *op     = t->op;
-	const ProtobufCMessage *body   = NULL;
-	enum drpc_mgmt_method   method = DRPC_MGMT_LED_MANAGE;
-	Ctl__LedManageReq       led    = CTL__LED_MANAGE_REQ__INIT;
-	int                     r;
-
+		return r;
 	switch (op->req->op_case) {
 	case CTL__SMD_MANAGE_REQ__OP_REPLACE:
-		method = DRPC_MGMT_REPLACE_STORAGE;
-		body   = &op->req->replace->base;
+		op->ids    = op->req->replace->old_dev_uuid;
+		want.pools = true;
 		break;
 	case CTL__SMD_MANAGE_REQ__OP_FAULTY:
-		method = DRPC_MGMT_SET_FAULTY;
-		body   = &op->req->faulty->base;
-		if (srv_drive_is_system(t->device))
-			srv_drives_note_failure(op->s->engines, t->engine, t->uuid);
+		op->ids = op->req->faulty->uuid;
+		break;
+	case CTL__SMD_MANAGE_REQ__OP_LED:
+		op->ids = op->req->led->ids;
 		break;
 	default:
-		led     = *op->req->led;
-		led.ids = t->pci_addr;
-		body    = &led.base;
+		return fault_plain(&op->base.fault, -EINVAL, "the request names no operation");
 	}
-	t->tries++;
-	r = har_instance_call(har_harness_get(op->s->harness, t->engine), method, body,
-			      srv_call_time_ms(op->call), answered, t, NULL);
-	if (r == 0)
-		op->pending++;
-	return r;
+	return srv_op_wait(srv_smd_start(op->s, &want, srv_op_on_done, op, &op->smd));
 }
 
 /* ---- which engine has it ---- */
@@ -249,8 +92,8 @@ add_target(struct manage_op *op, unsigned engine, const Ctl__SmdDevice *d)
 	int            r;
 
 	if (op->req->op_case == CTL__SMD_MANAGE_REQ__OP_LED && str_empty(addr))
-		return fault_plain(&op->f, -ENXIO, "device UUID %s not resolved to a PCI address",
-				   d->uuid);
+		return fault_plain(&op->base.fault, -ENXIO,
+				   "device UUID %s not resolved to a PCI address", d->uuid);
 	vec_foreach (&op->targets, seen) /* several devices may be on one controller */
 		if ((*seen)->engine == engine && (addr != NULL ? str_eq((*seen)->pci_addr, addr)
 							       : str_eq((*seen)->uuid, d->uuid)))
@@ -285,7 +128,7 @@ match(struct manage_op *op, const char *id)
 		(void)pci_addr_format(&addr, text);
 	else if (uuid_from_text(id, &uuid) < 0)
 		return fault_plain(
-		    &op->f, -EINVAL,
+		    &op->base.fault, -EINVAL,
 		    "req id entry \"%s\" is neither a valid device pci address or uuid", id);
 	for (unsigned k = 0; k < HAR_INSTANCES_MAX; k++) {
 		const struct srv_smd_engine *e = srv_smd_engine(op->smd, k);
@@ -302,7 +145,7 @@ match(struct manage_op *op, const char *id)
 	}
 	return r < 0 || found
 		   ? r
-		   : fault_plain(&op->f, -ENODEV, "ids requested but not found: [%s]", id);
+		   : fault_plain(&op->base.fault, -ENODEV, "ids requested but not found: [%s]", id);
 }
 
 static int
@@ -321,56 +164,65 @@ match_all(struct manage_op *op)
 }
 
 static int
-find_targets(struct manage_op *op)
+manage_read_tables_done(void *arg, const struct srv_outcome *outcome)
 {
-	bool led = op->req->op_case == CTL__SMD_MANAGE_REQ__OP_LED;
-	int  r   = 0;
+	struct manage_op *op  = arg;
+	bool              led = op->req->op_case == CTL__SMD_MANAGE_REQ__OP_LED;
+	int               r   = 0;
 
 	for (unsigned k = 0; k < HAR_INSTANCES_MAX; k++) {
 		const struct srv_smd_engine *e = srv_smd_engine(op->smd, k);
 
-		if (!e->f.set && e->asked)
+		if (e->f.set)
+			return srv_smd_fail(op->smd, k, &op->base);
+		if (e->asked)
 			srv_drives_note(op->s->engines, k, e->devices);
-		if (!e->f.set)
-			continue;
-		op->f      = e->f;
-		op->status = e->status;
-		fault_wrap(&op->f, "rank %u",
-			   har_instance_rank(har_harness_get(op->s->harness, k)));
-		return -EIO;
 	}
 	if (str_empty(op->ids) && led)
 		r = match_all(op);
 	else if (str_empty(op->ids))
-		r = fault_plain(&op->f, -EINVAL, "empty id string");
+		r = fault_plain(&op->base.fault, -EINVAL, "empty id string");
 	for (char *save = op->ids, *id;
 	     r == 0 && !str_empty(save) && (id = strsep(&save, ",")) != NULL;)
 		r = match(op, id);
 	if (r < 0) {
-		if (op->f.set && r != -ENXIO) /* a device that was found, but has no LED */
-			fault_wrap(&op->f, "mapping device identifiers to engine");
+		if (op->base.fault.set && r != -ENXIO) /* a device that was found, but has no LED */
+			fault_wrap(&op->base.fault, "mapping device identifiers to engine");
 		return r;
 	}
 	if (op->targets.n == 0)
-		return fault_plain(&op->f, -ENODEV,
+		return fault_plain(&op->base.fault, -ENODEV,
 				   "no device of this host has an LED that can be addressed");
 	if (!led && op->targets.n > 1)
-		return fault_plain(&op->f, -EINVAL,
+		return fault_plain(&op->base.fault, -EINVAL,
 				   "the request is about one device, but names %zu", op->targets.n);
 	return 0;
 }
 
+/* ---- whether a replacement is safe ---- */
+
 /* The engine refuses by itself to replace a drive that works. */
-static int
-check_replacement(struct manage_op *op, const struct target *t)
+static bool
+manage_replaces_faulty_drive(const void *arg)
 {
+	const struct manage_op *op = arg;
+
+	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE)
+		return false;
+	assert(op->targets.n == 1);
+	return op->targets.v[0]->device->ctrlr->dev_state != CTL__NVME_DEV_STATE__NORMAL;
+}
+
+static int
+manage_check_drive(void *arg)
+{
+	struct manage_op       *op    = arg;
+	const struct target    *t     = op->targets.v[0];
 	const Ctl__SmdPoolResp *pools = srv_smd_engine(op->smd, t->engine)->pools;
 	const char             *why;
 
-	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE ||
-	    str_eq_nocase(t->uuid, op->req->replace->new_dev_uuid) ||
-	    t->device->ctrlr->dev_state == CTL__NVME_DEV_STATE__NORMAL)
-		return 0;
+	if (str_eq_nocase(t->uuid, op->req->replace->new_dev_uuid))
+		return SRV_STEP_NEXT;
 	if (srv_drive_aborts_replacement(op->s->engines, t->engine, t->device))
 		why = "has no record of the old drive's model, and would abort";
 	else if (srv_drive_was_faulty_at_start(op->s->engines, t->engine, t->device) &&
@@ -378,102 +230,270 @@ check_replacement(struct manage_op *op, const struct target *t)
 		why = "started while the old drive was faulty, so its pools could not use the new "
 		      "one";
 	else
-		return 0;
-	return fault_plain(&op->f, -EOPNOTSUPP,
+		return SRV_STEP_NEXT;
+	return fault_plain(&op->base.fault, -EOPNOTSUPP,
 			   "nothing was replaced: the engine %s; " MARK_FIX
 			   "follow \"Replace a drive by a format\" in docs/repair.md",
 			   why);
 }
 
 static void
-ask_all(int err, const struct fault *f, void *arg)
+manage_check_leaders_cb(int err, const struct fault *f, void *arg)
 {
 	struct manage_op *op = arg;
 
-	op->err = err;
-	if (f != NULL)
-		op->f = *f;
-	op->pending++; /* no end while calls are being made */
-	for (size_t i = 0; op->err == 0 && i < op->targets.n; i++)
-		op->err = ask(op->targets.v[i]);
-	op->pending--;
-	finish(op);
+	op->err        = err;
+	op->base.fault = *f;
+	srv_op_on_done(op);
 }
 
-/* As srv_leader_check(). An engine that started while the drive was faulty reintegrates nothing. */
+/* An engine that started while the drive was faulty reintegrates nothing. */
 static int
-check_leaders(struct manage_op *op, const struct target *t)
+manage_check_leaders(void *arg)
 {
-	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE ||
-	    t->device->ctrlr->dev_state == CTL__NVME_DEV_STATE__NORMAL ||
-	    t->device->n_tgt_ids == 0 ||
+	struct manage_op    *op = arg;
+	const struct target *t  = op->targets.v[0];
+	int                  r;
+
+	if (t->device->n_tgt_ids == 0 ||
 	    srv_drive_was_faulty_at_start(op->s->engines, t->engine, t->device))
-		return 0;
-	return srv_leader_check(har_harness_get(op->s->harness, t->engine),
-				srv_smd_engine(op->smd, t->engine)->pools, ask_all, op);
+		return SRV_STEP_NEXT;
+	r = srv_leader_check(har_harness_get(op->s->harness, t->engine),
+			     srv_smd_engine(op->smd, t->engine)->pools, manage_check_leaders_cb,
+			     op);
+	if (r == 0)
+		return SRV_STEP_NEXT;
+	return srv_op_wait(r);
+}
+
+static int
+manage_step_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct manage_op *op = arg;
+
+	assert(op->pending == 0);
+	return op->err;
+}
+
+/* ---- calls to engines ---- */
+
+static int target_ask(struct target *t);
+
+static void
+target_done(struct target *t, int err)
+{
+	struct manage_op *op = t->op;
+
+	assert(op->pending > 0);
+	if (op->err == 0)
+		op->err = err;
+	op->pending--;
+	if (op->pending == 0)
+		srv_op_on_done(op);
 }
 
 static void
-mapped(void *arg)
+target_ask_again(void *arg)
+{
+	int r = target_ask(arg);
+
+	if (r < 0)
+		target_done(arg, r);
+}
+
+static void
+target_describe_failure(const struct target *t, int err, const struct fault *f)
+{
+	struct manage_op *op   = t->op;
+	uint32_t          rank = har_instance_rank(har_harness_get(op->s->harness, t->engine));
+
+	if (op->base.fault.set)
+		return;
+	if (op->req->op_case == CTL__SMD_MANAGE_REQ__OP_FAULTY && srv_drive_is_system(t->device)) {
+		(void)fault_plain(
+		    &op->base.fault, err,
+		    "rank %u did not answer (%s): the drive has the engine's own metadata (SysXS), "
+		    "so the engine ends when it becomes faulty; " MARK_FIX
+		    "see " CMD("dmg system health"),
+		    rank, f->description);
+		return;
+	}
+	op->base.fault = *f;
+	fault_wrap(&op->base.fault, "rank %u", rank);
+}
+
+static void
+target_ask_cb(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct target    *t  = arg;
+	struct manage_op *op = t->op;
+
+	if (err < 0) {
+		target_describe_failure(t, err, f);
+		target_done(t, err);
+		return;
+	}
+	ctl__dev_manage_resp__free_unpacked(t->resp, NULL); /* of the previous try */
+	t->resp = ctl__dev_manage_resp__unpack(NULL, len, body);
+	if (t->resp == NULL) {
+		if (!op->base.fault.set)
+			fault_plain(&op->base.fault, -EPROTO, "the engine's answer cannot be read");
+		target_done(t, -EPROTO);
+		return;
+	}
+	t->status = t->resp->status;
+	if (op->req->op_case == CTL__SMD_MANAGE_REQ__OP_REPLACE && t->status == -DER_BUSY &&
+	    t->tries < REPLACE_TRIES) {
+		int r =
+		    ctl_delay(op->s->client, ctl_retry_delay_ms(t->tries, 0), target_ask_again, t);
+
+		if (r == 0)
+			return;
+	}
+	target_done(t, 0);
+}
+
+static int
+target_ask(struct target *t)
+{
+	struct manage_op       *op     = t->op;
+	const ProtobufCMessage *body   = NULL;
+	enum drpc_mgmt_method   method = DRPC_MGMT_LED_MANAGE;
+	Ctl__LedManageReq       led    = CTL__LED_MANAGE_REQ__INIT;
+
+	switch (op->req->op_case) {
+	case CTL__SMD_MANAGE_REQ__OP_REPLACE:
+		method = DRPC_MGMT_REPLACE_STORAGE;
+		body   = &op->req->replace->base;
+		break;
+	case CTL__SMD_MANAGE_REQ__OP_FAULTY:
+		method = DRPC_MGMT_SET_FAULTY;
+		body   = &op->req->faulty->base;
+		if (srv_drive_is_system(t->device))
+			srv_drives_note_failure(op->s->engines, t->engine, t->uuid);
+		break;
+	default:
+		led     = *op->req->led;
+		led.ids = t->pci_addr;
+		body    = &led.base;
+	}
+	t->tries++;
+	return har_instance_call(har_harness_get(op->s->harness, t->engine), method, body,
+				 srv_op_time_left_ms(&op->base), target_ask_cb, t, NULL);
+}
+
+static int
+manage_ask_engines(void *arg)
 {
 	struct manage_op *op = arg;
-	int               r  = find_targets(op) ?: check_replacement(op, op->targets.v[0]);
 
-	if (r == 0)
-		r = check_leaders(op, op->targets.v[0]);
-	if (r <= 0)
-		ask_all(r, NULL, op);
+	vec_foreach (&op->targets, t) {
+		op->err = target_ask(*t);
+		if (op->err < 0)
+			break;
+		op->pending++;
+	}
+	return op->pending > 0 ? SRV_STEP_WAIT : op->err;
 }
 
-/* The request belongs to the call, which lives no longer than its handler. */
-static Ctl__SmdManageReq *
-copy_request(const ProtobufCMessage *msg)
+/* ---- the answer ---- */
+
+static Ctl__SmdDevice *
+device_of(const struct manage_op *op, struct target *t)
 {
-	size_t                    len  = protobuf_c_message_get_packed_size(msg);
-	_cleanup_(freep) uint8_t *data = malloc(len + 1);
-
-	if (data == NULL)
+	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_LED)
+		return NULL; /* the caller knows which one it was */
+	if (t->resp != NULL && t->resp->device != NULL)
+		return t->resp->device;
+	if (t->status == 0)
 		return NULL;
-	(void)protobuf_c_message_pack(msg, data);
-	return ctl__smd_manage_req__unpack(NULL, len, data);
+	ctl__smd_device__init(&t->named);
+	ctl__nvme_controller__init(&t->named_ctrlr);
+	t->named_ctrlr.pci_addr = t->pci_addr;
+	t->named.ctrlr          = &t->named_ctrlr;
+	return &t->named;
 }
+
+static int
+manage_reply(void *arg)
+{
+	struct manage_op                             *op   = arg;
+	size_t                                        n    = op->targets.n;
+	Ctl__SmdManageResp                            resp = CTL__SMD_MANAGE_RESP__INIT;
+	Ctl__SmdManageResp__RankResp                  rows[HAR_INSTANCES_MAX];
+	Ctl__SmdManageResp__RankResp                 *row_list[HAR_INSTANCES_MAX];
+	_cleanup_(freep) Ctl__SmdManageResp__Result  *results = calloc(n + 1, sizeof(*results));
+	_cleanup_(freep) Ctl__SmdManageResp__Result **list    = calloc(n + 1, sizeof(*list));
+	size_t                                        used    = 0;
+
+	if (results == NULL || list == NULL)
+		return -ENOMEM;
+	for (unsigned k = 0; k < har_harness_count(op->s->harness); k++) {
+		Ctl__SmdManageResp__RankResp *row = &rows[resp.n_ranks];
+
+		ctl__smd_manage_resp__rank_resp__init(row);
+		row->rank    = har_instance_rank(har_harness_get(op->s->harness, k));
+		row->results = list + used;
+		vec_foreach (&op->targets, t) {
+			if ((*t)->engine != k)
+				continue;
+			ctl__smd_manage_resp__result__init(&results[used]);
+			results[used].status = (*t)->status;
+			results[used].device = device_of(op, *t);
+			list[used]           = &results[used];
+			row->n_results++;
+			used++;
+		}
+		if (row->n_results > 0)
+			row_list[resp.n_ranks++] = row;
+	}
+	resp.ranks = row_list;
+	return srv_op_reply(&op->base, &resp.base);
+}
+
+static const struct srv_step manage_steps[] = {
+    {"read the device tables", .start = manage_read_tables, .done = manage_read_tables_done},
+    {"check the old drive", .start = manage_check_drive, .only_if = manage_replaces_faulty_drive},
+    {"find the pools' leaders", .start = manage_check_leaders, .done = manage_step_done,
+     .only_if = manage_replaces_faulty_drive},
+    {"ask the engines", .start = manage_ask_engines, .done = manage_step_done},
+    {"reply", .start = manage_reply},
+};
+
+static void
+manage_fini(void *arg)
+{
+	struct manage_op *op = arg;
+
+	vec_foreach (&op->targets, t) {
+		if ((*t)->resp != NULL)
+			ctl__dev_manage_resp__free_unpacked((*t)->resp, NULL);
+		free((*t)->pci_addr);
+		free(*t);
+	}
+	vec_fini(&op->targets);
+	(void)srv_smd_free(op->smd);
+	if (op->req != NULL)
+		ctl__smd_manage_req__free_unpacked(op->req, NULL);
+}
+
+static const struct srv_op_type manage_type = {
+    .name    = "device change",
+    .size    = sizeof(struct manage_op),
+    .steps   = manage_steps,
+    .n_steps = ARRAY_SIZE(manage_steps),
+    .fini    = manage_fini,
+};
 
 void
 srv_smd_manage(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_ctl    *s    = arg;
-	struct manage_op  *op   = calloc(1, sizeof(*op));
-	struct srv_smd_req want = {.devices = true, .deadline_ms = srv_call_time_ms(call)};
-	struct fault       f    = FAULT_INIT;
-	int r = op == NULL ? -ENOMEM : srv_smd_ready_engines(s, DAOS_RANK_NIL, want.engines, &f);
+	struct srv_ctl   *s  = arg;
+	struct manage_op *op = srv_op_for_call(s->runner, &manage_type, call);
 
-	if (r == 0) {
-		op->s    = s;
-		op->call = call;
-		op->req  = copy_request(msg);
-		r        = op->req == NULL ? -ENOMEM : 0;
-	}
-	if (r == 0) {
-		switch (op->req->op_case) {
-		case CTL__SMD_MANAGE_REQ__OP_REPLACE:
-			op->ids    = op->req->replace->old_dev_uuid;
-			want.pools = true;
-			break;
-		case CTL__SMD_MANAGE_REQ__OP_FAULTY:
-			op->ids = op->req->faulty->uuid;
-			break;
-		case CTL__SMD_MANAGE_REQ__OP_LED:
-			op->ids = op->req->led->ids;
-			break;
-		default:
-			r = fault_plain(&f, -EINVAL, "the request names no operation");
-		}
-	}
-	if (r == 0)
-		r = srv_smd_start(s, &want, mapped, op, &op->smd);
-	if (r == 0)
+	if (op == NULL)
 		return;
-	srv_call_fail(call, r, &f);
-	if (op != NULL)
-		op_free(op);
+	op->s   = s;
+	op->req = rpc_message_copy(msg); /* The first step checks it. */
+	srv_op_start(&op->base);
 }

@@ -41,19 +41,19 @@ srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret)
 
 	if (s == NULL)
 		return -ENOMEM;
-	s->loop        = deps->host->loop;
-	s->cfg         = deps->host->cfg;
-	s->host        = deps->host;
-	s->storage     = deps->storage;
-	s->client      = deps->client;
-	s->events      = deps->events;
-	s->engines     = deps->engines;
-	s->harness     = deps->harness;
-	s->database    = deps->database;
-	s->runner      = deps->runner;
-	s->on_fatal    = deps->on_fatal;
-	s->on_format   = deps->on_format;
-	s->arg         = deps->arg;
+	s->loop      = deps->host->loop;
+	s->cfg       = deps->host->cfg;
+	s->host      = deps->host;
+	s->storage   = deps->storage;
+	s->client    = deps->client;
+	s->events    = deps->events;
+	s->engines   = deps->engines;
+	s->harness   = deps->harness;
+	s->database  = deps->database;
+	s->runner    = deps->runner;
+	s->on_fatal  = deps->on_fatal;
+	s->on_format = deps->on_format;
+	s->arg       = deps->arg;
 
 	r = srv_startup_init(s, deps->auto_format);
 	if (r < 0) {

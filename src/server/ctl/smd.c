@@ -243,16 +243,14 @@ srv_smd_free(struct srv_smd *q)
 	return NULL;
 }
 
-void
-srv_smd_fail(struct rpc_call *call, int32_t status, int err, struct fault *f)
+int
+srv_smd_fail(const struct srv_smd *q, unsigned idx, struct srv_op *op)
 {
-	struct rpc_status failed = RPC_STATUS_INIT;
+	const struct srv_smd_engine *e = &q->engines[idx];
 
-	if (status == 0) {
-		srv_call_fail(call, err, f);
-		return;
-	}
-	rpc_status_from_daos(&failed, status);
-	rpc_call_fail(call, &failed);
-	rpc_status_fini(&failed);
+	if (e->status != 0)
+		return srv_op_fail_daos(op, e->status, NULL);
+	op->fault = e->f;
+	fault_wrap(&op->fault, "rank %u", har_instance_rank(har_harness_get(q->s->harness, idx)));
+	return -EIO;
 }

@@ -7,8 +7,8 @@
 #include "ctl/smd.pb-c.h"
 #include "harness/harness.h"
 
-struct rpc_call;
 struct srv_ctl;
+struct srv_op;
 struct srv_smd;
 
 struct srv_smd_req {
@@ -39,8 +39,8 @@ int srv_smd_start(struct srv_ctl *s, const struct srv_smd_req *req, srv_smd_cb c
 /* After cb. Borrowed; what it points to may be moved out by setting it NULL. */
 struct srv_smd_engine *srv_smd_engine(struct srv_smd *q, unsigned idx);
 struct srv_smd        *srv_smd_free(struct srv_smd *q);
-/* Ends a call because an engine failed: with the DAOS error it answered, or else with f. */
-void srv_smd_fail(struct rpc_call *call, int32_t status, int err, struct fault *f);
+/* Fails a step because that engine has failed: with its DAOS error, or else with its fault. */
+int srv_smd_fail(const struct srv_smd *q, unsigned idx, struct srv_op *op);
 
 /*
  * The engines a request about block devices goes to: ready ones, only that of `rank` unless it is DAOS_RANK_NIL. Fault

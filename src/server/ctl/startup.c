@@ -119,24 +119,24 @@ srv_startup_admit(const struct srv_ctl *s, enum srv_boot_request request)
 	return srv_boot_admit(&s->boot, request, engines, n);
 }
 
-enum srv_boot_verdict
+int
 srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w, enum srv_boot_request request,
-	      loop_fn cb, void *arg)
+	      struct srv_op *op)
 {
 	enum srv_boot_verdict   verdict = srv_startup_admit(s, request);
 	struct srv_ctl_waiter **end;
 
 	if (verdict != SRV_BOOT_WAIT)
-		return verdict;
+		return SRV_STEP_NEXT;
 	for (end = &s->waiters; *end != NULL; end = &(*end)->next)
 		assert(*end != w);
-	*w   = (struct srv_ctl_waiter){.request = request, .cb = cb, .arg = arg};
+	*w   = (struct srv_ctl_waiter){.request = request, .op = op};
 	*end = w;
-	return SRV_BOOT_WAIT;
+	return SRV_STEP_WAIT;
 }
 
 void
-srv_ctl_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w)
+srv_startup_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w)
 {
 	for (struct srv_ctl_waiter **at = &s->waiters; *at != NULL; at = &(*at)->next) {
 		if (*at == w) {
@@ -156,9 +156,9 @@ startup_wake_waiters(struct srv_ctl *s)
 			w = w->next;
 			continue;
 		}
-		srv_ctl_cancel_wait(s, w);
-		w->cb(w->arg);
-		w = s->waiters; /* The callback may have changed the list and the state. */
+		srv_startup_cancel_wait(s, w);
+		srv_op_on_done(w->op);
+		w = s->waiters; /* The operation may have changed the list and the state. */
 	}
 }
 

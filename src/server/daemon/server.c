@@ -133,7 +133,7 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 	if (err < 0 && f != NULL && s->result_fault != NULL)
 		*s->result_fault = *f;
 	loop_timer_start(s->shutdown_limit, SRV_SHUTDOWN_MS, 0);
-	srv_ctl_shut_down(s->modules.ctl);
+	srv_ctl_shut_down(s->modules.ctl); /* before anything can resume a format */
 	srv_joins_cancel(s->modules.engines);
 	srv_runner_stop(&s->modules.runner);
 	/* Taken back when each part calls; the extra one keeps a quick part from ending the loop

@@ -3,6 +3,7 @@
  * other replicas, saves and removes its own database and, having answered, starts over as a new process. A replica
  * that does not lead erases only itself, and only when the leader says so.
  */
+#include <assert.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -26,31 +27,20 @@
 #include "storage/storage.h"
 
 struct erase_op {
+	struct srv_op           base;
 	struct srv_mgmt        *s;
-	struct rpc_call        *call;
-	uint64_t                deadline_ms; /* loop time */
+	bool                    is_leader; /* when the call arrived */
 	struct srv_rank_results results;
-	bool                    failed;    /* some rank */
-	bool                    all_ranks; /* are being reset, not only those that seem to run */
-	struct fault            missed;    /* a voter that was not reached */
+	size_t                  n_reset; /* ranks in the latest round */
+	int                     err;     /* of the work that a step has waited for */
 	struct rep_info         group;
-	struct srv_ctl_waiter   waiter;
 	Mgmt__SystemEraseReq    to_peers;
-	struct fault            fault; /* of a peer or of the removal */
-	VEC(char *) notes;             /* for the administrator; each starts with its host */
+	struct fault            missed; /* a voter that was not reached */
+	struct srv_ctl_waiter   waiter;
+	bool                    owns_storage;
+	bool                    is_erased;
+	VEC(char *) notes; /* for the administrator; each starts with its host */
 };
-
-/* ---- end ---- */
-
-static void
-op_free(struct erase_op *op)
-{
-	vec_foreach (&op->notes, note)
-		free(*note);
-	vec_fini(&op->notes);
-	srv_rank_results_fini(&op->results);
-	free(op);
-}
 
 /* It takes the note. One that finds no memory is still in the log of its host. */
 static void
@@ -60,179 +50,252 @@ add_note(struct erase_op *op, char *note)
 		free(note);
 }
 
-static void
-op_fail(struct erase_op *op, int err)
+/* Ends the operation with the results of the ranks. */
+static int
+erase_send_results(struct erase_op *op)
 {
-	char *text = op->fault.description;
+	Mgmt__SystemEraseResp                 resp = MGMT__SYSTEM_ERASE_RESP__INIT;
+	Embedded__PoolExtension               ext  = EMBEDDED__POOL_EXTENSION__INIT;
+	_cleanup_(freep) Shared__RankResult **list = NULL;
+	int                                   r;
 
-	vec_foreach (&op->notes, note)
-		(void)marks_snprintf(text + strlen(text),
-				     sizeof(op->fault.description) - strlen(text),
-				     "; " MARK_REASON "%s", *note);
-	srv_call_fail(op->call, err, &op->fault);
-	op_free(op);
-}
-
-static void
-op_reply(struct erase_op *op)
-{
-	Mgmt__SystemEraseResp   resp = MGMT__SYSTEM_ERASE_RESP__INIT;
-	Shared__RankResult    **list = NULL;
-	int                     r    = srv_rank_results_pack(&op->results, &list);
-	Embedded__PoolExtension ext  = EMBEDDED__POOL_EXTENSION__INIT;
-
-	ext.warnings   = op->notes.v;
-	ext.n_warnings = op->notes.n;
-	if (r == 0 && ext.n_warnings > 0)
-		r = pool_ext_add(&resp.base, &ext);
-	if (r < 0) {
-		free(list);
-		op_fail(op, r);
-		return;
-	}
+	r = srv_rank_results_pack(&op->results, &list);
+	if (r < 0)
+		return r;
 	resp.n_results = op->results.list.n;
 	resp.results   = list;
-	rpc_call_reply(op->call, &resp.base);
+	if (op->notes.n > 0) {
+		ext.warnings   = op->notes.v;
+		ext.n_warnings = op->notes.n;
+		r              = pool_ext_add(&resp.base, &ext);
+		if (r < 0)
+			return r;
+	}
+	(void)srv_op_reply(&op->base, &resp.base); /* it cannot fail */
 	pool_ext_clear(&resp.base);
-	free(list);
-	op_free(op);
-}
-
-/* ---- our own part ---- */
-
-static void
-remove_database(void *arg)
-{
-	struct erase_op       *op  = arg;
-	const char            *dir = stor_raft_dir(op->s->storage);
-	char                   kept[PATH_MAX];
-	_cleanup_(freep) char *saved = srv_backup_save_copies(op->s->host, op->s->storage);
-
-	if (saved != NULL)
-		add_note(op, str_format("%s: %s", op->s->host->net.replica_addr, saved));
-	/* Engines that never became members have superblocks too. */
-	for (unsigned i = 0; i < op->s->cfg->n_engines; i++)
-		if (stor_superblock_remove(op->s->storage, i, &op->fault) < 0)
-			return;
-	if (dir != NULL && srv_eventlog_remove(dir) < 0)
-		log_error("the event history beside %s could not be removed", dir);
-	if (dir != NULL)
-		(void)sys_generation_forget(dir); /* the next system overwrites it */
-	/* Renamed first, so that a crash cannot leave half a database. */
-	if (dir == NULL ||
-	    (fs_exists(dir) && rep_dir_set_aside(dir, kept, sizeof(kept), &op->fault) < 0))
-		return;
-	(void)rep_dir_remove_set_aside(dir, &op->fault); /* the fault tells */
-}
-
-static void
-database_removed(void *arg)
-{
-	struct erase_op *op = arg;
-	struct srv_mgmt *s  = op->s;
-
-	if (op->fault.set) {
-		log_error("the system is erased but for the database: %s; remove it and start the "
-			  "server again",
-			  op->fault.description);
-		op_fail(op, -EIO);
-		srv_ctl_release_storage(s->ctl);
-		return;
-	}
-	log_notice("the system is erased");
-	op->fault = op->missed;
-	if (op->fault.set)
-		op_fail(op, -EHOSTUNREACH);
-	else
-		op_reply(op);
-	s->on_erased(s->arg);
-	srv_ctl_release_storage(s->ctl);
-}
-
-static void
-database_closed(void *arg)
-{
-	struct erase_op *op = arg;
-	int              r;
-
-	r = loop_work_submit(op->s->loop, remove_database, database_removed, op);
-	if (r < 0) {
-		srv_ctl_release_storage(op->s->ctl);
-		op_fail(op, r);
-	}
-}
-
-/* An engine that is still starting would write its superblock again. */
-static void
-close_database(void *arg)
-{
-	struct erase_op      *op = arg;
-	enum srv_boot_verdict verdict =
-	    srv_ctl_await(op->s->ctl, &op->waiter, SRV_BOOT_DESTROY_STORAGE, close_database, op);
-
-	if (verdict == SRV_BOOT_WAIT)
-		return;
-	srv_db_close(op->s->database, database_closed, op);
+	return SRV_STEP_FINISH;
 }
 
 static bool
-has_other_hosts(const struct sys_db *db)
+erase_has_failed_rank(const struct erase_op *op)
 {
-	struct sys_members members = sys_db_members(db);
-	struct rep_info    group;
-
-	sys_db_info(db, &group);
-	for (size_t i = 0; i < members.n; i++)
-		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED &&
-		    !srv_is_voter(&group, members.v[i]->addr))
+	for (size_t i = 0; i < op->results.list.n; i++)
+		if (op->results.list.v[i].errored)
 			return true;
 	return false;
 }
 
-bool
-srv_mgmt_erase_left_hosts(const struct srv_mgmt *s)
+static bool
+erase_is_leader(const void *arg)
 {
-	return s->erase_left_hosts;
+	const struct erase_op *op = arg;
+
+	return op->is_leader;
 }
 
-/* From here on no request is taken. */
+/* ---- the leader checks the hosts ---- */
+
 static void
-erase_database(struct erase_op *op)
+erase_check_hosts_cb(int err, void *arg)
 {
-	struct srv_mgmt *s = op->s;
-	int              r = -EALREADY;
+	struct erase_op *op = arg;
 
-	if (!srv_db_is_erasing(s->database))
-		r = srv_ctl_claim_storage(s->ctl, SRV_BOOT_ERASE_CLAIMS);
-	if (r < 0) {
-		op_fail(op, fault_plain(&op->fault, -EALREADY,
-					"%s is being erased or formatted already",
-					s->host->net.replica_addr));
-		return;
-	}
-	for (size_t i = 0; i < har_harness_count(s->harness); i++)
-		(void)har_instance_stop(har_harness_get(s->harness, i),
-					SIGKILL); /* it may have exited */
-	s->erase_left_hosts =
-	    srv_db_get(s->database) != NULL && has_other_hosts(srv_db_get(s->database));
-	srv_db_begin_erase(s->database);
-	close_database(op);
+	op->err = err;
+	srv_op_on_done(op);
 }
 
-/* ---- the other replicas ---- */
+static int
+erase_check_hosts(void *arg)
+{
+	struct erase_op *op = arg;
+	int              r;
+
+	/* A silent host that is then skipped must leave time for the erase. */
+	r = srv_erase_check(op->s, srv_op_time_left_ms(&op->base) / 2 + 1, &op->results,
+			    &op->base.fault, erase_check_hosts_cb, op);
+	if (r == -ENOENT)
+		return SRV_STEP_NEXT;
+	return srv_op_wait(r);
+}
+
+static int
+erase_check_hosts_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct erase_op *op = arg;
+
+	if (op->err < 0)
+		return op->err;
+	if (erase_has_failed_rank(op))
+		return erase_send_results(op);
+	if (op->base.fault.set)
+		return -EHOSTUNREACH;
+	return SRV_STEP_NEXT;
+}
+
+/* ---- the leader resets the ranks, in two rounds ---- */
+
+static void
+erase_reset_cb(const struct ctl_rank_result *results, size_t n, void *arg)
+{
+	struct erase_op *op = arg;
+
+	for (size_t i = 0; i < n; i++) {
+		struct ctl_rank_result row = results[i];
+
+		row.action = ctl_rank_op_action(CTL_RANKS_RESET_FORMAT);
+		if (!row.errored && !str_empty(row.msg)) { /* its host has saved a copy */
+			add_note(op, str_format("%s: %s", row.addr, row.msg));
+			row.msg = "";
+		}
+		/* An earlier erase has reset it, but could not record that. */
+		if (row.errored && str_eq(row.state, sys_member_state_name(SYS_MEMBER_UNKNOWN))) {
+			row.errored = false;
+			row.state   = sys_member_state_name(SYS_MEMBER_AWAIT_FORMAT);
+		}
+		op->err = srv_rank_results_add(&op->results, &row);
+		if (op->err < 0)
+			break;
+	}
+	srv_op_on_done(op);
+}
+
+/* The ranks that the check has skipped, or the first round has reset. */
+static int
+ranks_with_result(const struct erase_op *op, struct rank_set *ret)
+{
+	_cleanup_(freep) uint32_t *ranks = calloc(op->results.list.n + 1, sizeof(*ranks));
+
+	if (ranks == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < op->results.list.n; i++)
+		ranks[i] = op->results.list.v[i].rank;
+	return rank_set_add_array(ret, ranks, op->results.list.n);
+}
+
+static int
+erase_reset(struct erase_op *op, bool (*is_wanted)(const struct sys_member *m))
+{
+	struct sys_members                       ms      = sys_db_members(op->base.db);
+	_cleanup_(freep) struct ctl_rank_target *targets = calloc(ms.n + 1, sizeof(*targets));
+	_cleanup_(rank_set_fini) struct rank_set done    = RANK_SET_INIT;
+	struct ctl_ranks_opts                    opts;
+	int                                      r;
+
+	/* Nothing more is destroyed after a refusal. */
+	assert(!erase_has_failed_rank(op));
+	if (targets == NULL)
+		return -ENOMEM;
+	r = ranks_with_result(op, &done);
+	if (r == -ENOMEM)
+		return r;
+	op->n_reset = 0;
+	for (size_t i = 0; i < ms.n; i++)
+		if (is_wanted(ms.v[i]) && !rank_set_has(&done, ms.v[i]->rank))
+			targets[op->n_reset++] =
+			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
+	if (op->n_reset == 0)
+		return SRV_STEP_NEXT;
+	opts = (struct ctl_ranks_opts){
+	    .op          = CTL_RANKS_RESET_FORMAT,
+	    .targets     = targets,
+	    .n_targets   = op->n_reset,
+	    .deadline_ms = srv_op_time_left_ms(&op->base),
+	    .on_done     = erase_reset_cb,
+	    .arg         = op,
+	};
+	return srv_op_wait(ctl_ranks_start(op->s->client, &opts, NULL));
+}
+
+static bool
+seems_to_run(const struct sys_member *m)
+{
+	return m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY;
+}
+
+/* These come first: when their hosts refuse, the stopped ranks have lost nothing. */
+static int
+erase_reset_running(void *arg)
+{
+	return erase_reset(arg, seems_to_run);
+}
+
+/* A host no longer knows a rank that an earlier erase has reset. */
+static bool
+is_formatted(const struct sys_member *m)
+{
+	return m->state != SYS_MEMBER_AWAIT_FORMAT;
+}
+
+static int
+erase_reset_others(void *arg)
+{
+	return erase_reset(arg, is_formatted);
+}
+
+static int
+erase_reset_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct erase_op *op = arg;
+
+	return op->err;
+}
+
+static bool
+erase_has_reset(const void *arg)
+{
+	const struct erase_op *op = arg;
+
+	return op->n_reset > 0;
+}
+
+/* Should the erase end here, the records say which ranks have lost their format. */
+static int
+erase_record(void *arg)
+{
+	struct erase_op *op = arg;
+	int              r;
+
+	r = srv_rank_results_store(&op->results, op->base.db, false, srv_op_on_commit, op);
+	return srv_op_wait_for_commit(&op->base, r);
+}
+
+static int
+erase_record_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct erase_op *op = arg;
+
+	if (outcome->failed != NULL)
+		return srv_op_fail(&op->base, outcome->failed);
+	if (erase_has_failed_rank(op))
+		return erase_send_results(op);
+	return SRV_STEP_NEXT;
+}
+
+/* ---- the leader erases the other replicas ---- */
+
+static void
+erase_take_notes(struct erase_op *op, const ProtobufCMessage *resp)
+{
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+	int                                                r;
+
+	r = pool_ext_read(resp, &ext);
+	if (r < 0 || ext == NULL)
+		return;
+	for (size_t i = 0; i < ext->n_warnings; i++)
+		add_note(op, strdup(ext->warnings[i]));
+}
 
 /* The erase goes on without a peer that fails: the others are erased, and no leader could repeat it. */
 static void
-peer_answered(size_t index, const char *host, const struct rpc_status *status,
-	      const ProtobufCMessage *resp, void *arg)
+erase_peers_cb(size_t index, const char *host, const struct rpc_status *status,
+	       const ProtobufCMessage *resp, void *arg)
 {
-	struct erase_op                                   *op = arg;
-	char                                               text[1200];
-	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+	struct erase_op *op = arg;
+	char             text[1200];
 
-	if (status->code == RPC_OK && pool_ext_read(resp, &ext) == 0 && ext != NULL)
-		for (size_t i = 0; i < ext->n_warnings; i++)
-			add_note(op, strdup(ext->warnings[i]));
+	if (status->code == RPC_OK)
+		erase_take_notes(op, resp);
 	if (status->code == RPC_OK || ctl_status_is_uninitialized(status))
 		return;
 	(void)rpc_status_format(status, text, sizeof(text));
@@ -245,12 +308,6 @@ peer_answered(size_t index, const char *host, const struct rpc_status *status,
 	fault_advise(&op->missed, ADVICE(FORCE_FORMAT),
 		     "if its data is to go too, format all hosts with " CMD_HARM(
 			 FORCE_FORMAT, "dmg storage format --force"));
-}
-
-static void
-peers_done(void *arg)
-{
-	erase_database(arg);
 }
 
 /* Only the first configured replica starts a database. */
@@ -269,174 +326,240 @@ note_missing_first_replica(struct erase_op *op)
 }
 
 static int
-tell_peers(struct erase_op *op)
+erase_peers(void *arg)
 {
+	struct erase_op              *op    = arg;
 	const struct srv_net         *net   = &op->s->host->net;
 	_cleanup_(freep) const char **hosts = calloc(net->replicas.n + 1, sizeof(*hosts));
-	uint64_t                      now   = loop_now_ms(op->s->loop);
-	struct ctl_fanout_opts        opts  = {
-		    .service     = &mgmt__mgmt_svc__descriptor,
-		    .method      = "SystemErase",
-		    .req         = &op->to_peers.base,
-		    .hosts       = hosts,
-		    .deadline_ms = op->deadline_ms > now ? op->deadline_ms - now : 1,
-		    .on_result   = peer_answered,
-		    .on_done     = peers_done,
-		    .arg         = op,
-        };
+	size_t                        n     = 0;
+	struct ctl_fanout_opts        opts;
 
+	assert(!erase_has_failed_rank(op));
 	if (hosts == NULL)
 		return -ENOMEM;
-	sys_db_info(srv_db_get(op->s->database), &op->group);
+	sys_db_info(op->base.db, &op->group);
 	note_missing_first_replica(op);
 	for (size_t i = 0; i < net->replicas.n; i++)
 		if (!str_eq(net->replicas.v[i], net->replica_addr))
-			hosts[opts.n_hosts++] = net->replicas.v[i];
-	if (opts.n_hosts == 0) {
-		erase_database(op);
-		return 0;
-	}
+			hosts[n++] = net->replicas.v[i];
+	if (n == 0)
+		return SRV_STEP_NEXT;
 	op->to_peers     = (Mgmt__SystemEraseReq)MGMT__SYSTEM_ERASE_REQ__INIT;
 	op->to_peers.sys = op->s->cfg->name;
-	return ctl_fanout_start(op->s->client, &opts, NULL, &op->fault);
+
+	opts = (struct ctl_fanout_opts){
+	    .service     = &mgmt__mgmt_svc__descriptor,
+	    .method      = "SystemErase",
+	    .req         = &op->to_peers.base,
+	    .hosts       = hosts,
+	    .n_hosts     = n,
+	    .deadline_ms = srv_op_time_left_ms(&op->base),
+	    .on_result   = erase_peers_cb,
+	    .on_done     = srv_op_on_done,
+	    .arg         = op,
+	};
+	return srv_op_wait(ctl_fanout_start(op->s->client, &opts, NULL, &op->base.fault));
 }
 
-/* ---- the engines ---- */
-
-static int reset_ranks(struct erase_op *op);
-
-static void
-recorded(int err, const struct fault *f, void *arg)
-{
-	struct erase_op *op = arg;
-
-	if (err < 0) {
-		srv_call_fail_db(op->s->database, op->call, err, f);
-		op_free(op);
-		return;
-	}
-	if (op->failed) {
-		op_reply(op);
-		return;
-	}
-	if (op->all_ranks) {
-		err = tell_peers(op);
-	} else {
-		op->all_ranks = true;
-		err           = reset_ranks(op);
-	}
-	if (err < 0)
-		op_fail(op, err);
-}
-
-/* Should the erasure end here, the records say which ranks have lost their format. */
-static void
-ranks_reset(const struct ctl_rank_result *results, size_t n, void *arg)
-{
-	struct erase_op *op = arg;
-	int              r  = srv_db_get(op->s->database) == NULL ? -ECANCELED : 0;
-
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		struct ctl_rank_result row = results[i];
-
-		row.action = ctl_rank_op_action(CTL_RANKS_RESET_FORMAT);
-		if (!row.errored && !str_empty(row.msg)) { /* its host has saved a copy */
-			add_note(op, str_format("%s: %s", row.addr, row.msg));
-			row.msg = "";
-		}
-		if (row.errored &&
-		    str_eq(row.state,
-			   "unknown")) { /* reset before, when that could not be recorded */
-			row.errored = false;
-			row.state   = "awaitformat";
-		}
-		op->failed = op->failed || row.errored;
-		r          = srv_rank_results_add(&op->results, &row);
-	}
-	if (r == 0)
-		r = srv_rank_results_store(&op->results, srv_db_get(op->s->database), false,
-					   recorded, op);
-	if (r < 0)
-		op_fail(op, r);
-}
+/* ---- every replica erases itself ---- */
 
 static bool
-seems_to_run(const struct sys_member *m)
+has_other_hosts(const struct sys_db *db)
 {
-	return m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY;
+	struct sys_members members = sys_db_members(db);
+	struct rep_info    group;
+
+	sys_db_info(db, &group);
+	for (size_t i = 0; i < members.n; i++)
+		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED &&
+		    !srv_is_voter(&group, members.v[i]->addr))
+			return true;
+	return false;
 }
 
-/* The ranks that the check has skipped, or the first round has reset. */
+/* From here on no request is taken, also if the erase fails. */
 static int
-ranks_with_result(const struct erase_op *op, struct rank_set *ret)
+erase_claim(void *arg)
 {
-	_cleanup_(freep) uint32_t *ranks = calloc(op->results.list.n + 1, sizeof(*ranks));
+	struct erase_op *op = arg;
+	struct srv_mgmt *s  = op->s;
+	int              r  = -EALREADY;
 
-	if (ranks == NULL)
-		return -ENOMEM;
-	for (size_t i = 0; i < op->results.list.n; i++)
-		ranks[i] = op->results.list.v[i].rank;
-	return rank_set_add_array(ret, ranks, op->results.list.n);
+	if (!srv_db_is_erasing(s->database))
+		r = srv_ctl_claim_storage(s->ctl, SRV_BOOT_ERASE_CLAIMS);
+	if (r < 0)
+		return fault_plain(&op->base.fault, -EALREADY,
+				   "%s is being erased or formatted already",
+				   s->host->net.replica_addr);
+	op->owns_storage    = true;
+	s->erase_left_hosts = op->base.db != NULL && has_other_hosts(op->base.db);
+	srv_db_begin_erase(s->database);
+	return SRV_STEP_NEXT;
 }
 
-/* Ranks that seem to run come first: when their hosts refuse, the stopped ranks have lost nothing. */
+/* An engine that is still starting would write its superblock again. */
 static int
-reset_ranks(struct erase_op *op)
+erase_stop_engines(void *arg)
 {
-	struct sys_members                       ms = sys_db_members(srv_db_get(op->s->database));
-	_cleanup_(freep) struct ctl_rank_target *targets = calloc(ms.n + 1, sizeof(*targets));
-	_cleanup_(rank_set_fini) struct rank_set done    = RANK_SET_INIT;
-	uint64_t                                 now     = loop_now_ms(op->s->loop);
-	struct ctl_ranks_opts                    opts    = {
-				  .op          = CTL_RANKS_RESET_FORMAT,
-				  .targets     = targets,
-				  .deadline_ms = op->deadline_ms > now ? op->deadline_ms - now : 1,
-				  .on_done     = ranks_reset,
-				  .arg         = op,
-        };
+	struct erase_op *op = arg;
+	struct srv_mgmt *s  = op->s;
 
-	if (targets == NULL || ranks_with_result(op, &done) == -ENOMEM)
-		return -ENOMEM;
-	for (size_t i = 0; !op->all_ranks && i < ms.n; i++)
-		if (seems_to_run(ms.v[i]))
-			targets[opts.n_targets++] =
-			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
-	op->all_ranks = opts.n_targets == 0;
-	/* What an erasure before this one has reset is not known to its host as a rank any more. */
-	for (size_t i = 0; op->all_ranks && i < ms.n; i++)
-		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT &&
-		    !rank_set_has(&done, ms.v[i]->rank))
-			targets[opts.n_targets++] =
-			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
-	if (opts.n_targets == 0)
-		return tell_peers(op);
-	return ctl_ranks_start(op->s->client, &opts, NULL);
+	for (size_t i = 0; i < har_harness_count(s->harness); i++) /* It may have exited. */
+		(void)har_instance_stop(har_harness_get(s->harness, i), SIGKILL);
+	return srv_ctl_await(s->ctl, &op->waiter, SRV_BOOT_DESTROY_STORAGE, &op->base);
 }
 
-static void
-hosts_checked(int err, void *arg)
+static int
+erase_close_database(void *arg)
 {
 	struct erase_op *op = arg;
 
-	vec_foreach (&op->results.list, row)
-		op->failed = op->failed || row->errored;
-	if (err == 0 && op->failed) {
-		op_reply(op);
-		return;
-	}
-	if (err == 0 && op->fault.set) {
-		op_fail(op, -EHOSTUNREACH);
-		return;
-	}
-	if (err == 0 && !srv_db_is_leading(op->s->database))
-		err = -ECANCELED;
-	if (err == 0)
-		err = reset_ranks(op);
-	if (err < 0) {
-		srv_call_fail_db(op->s->database, op->call, err, &op->fault);
-		op_free(op);
-	}
+	srv_db_close(op->s->database, srv_op_on_done, op);
+	return SRV_STEP_WAIT;
 }
+
+/* A failure sets the operation's fault. */
+static void
+erase_remove_work(void *arg)
+{
+	struct erase_op       *op    = arg;
+	struct fault          *f     = &op->base.fault;
+	const char            *dir   = stor_raft_dir(op->s->storage);
+	_cleanup_(freep) char *saved = srv_backup_save_copies(op->s->host, op->s->storage);
+	char                   kept[PATH_MAX];
+	int                    r;
+
+	if (saved != NULL)
+		add_note(op, str_format("%s: %s", op->s->host->net.replica_addr, saved));
+	/* Engines that never became members have superblocks too. */
+	for (unsigned i = 0; i < op->s->cfg->n_engines; i++) {
+		r = stor_superblock_remove(op->s->storage, i, f);
+		if (r < 0)
+			return;
+	}
+	if (dir == NULL)
+		return;
+	r = srv_eventlog_remove(dir);
+	if (r < 0)
+		log_error("the event history beside %s could not be removed", dir);
+	(void)sys_generation_forget(dir); /* the next system overwrites it */
+	/* Renamed first, so that a crash cannot leave half a database. */
+	if (fs_exists(dir)) {
+		r = rep_dir_set_aside(dir, kept, sizeof(kept), f);
+		if (r < 0)
+			return;
+	}
+	(void)rep_dir_remove_set_aside(dir, f); /* the fault tells */
+}
+
+static int
+erase_remove(void *arg)
+{
+	struct erase_op *op = arg;
+
+	assert(op->owns_storage && op->base.db == NULL);
+	return srv_op_wait(loop_work_submit(op->s->loop, erase_remove_work, srv_op_on_done, op));
+}
+
+static int
+erase_remove_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct erase_op *op = arg;
+
+	if (op->base.fault.set) {
+		log_error("the system is erased but for the database: %s; remove it and start the "
+			  "server again",
+			  op->base.fault.description);
+		return -EIO;
+	}
+	log_notice("the system is erased");
+	op->is_erased = true;
+	return SRV_STEP_NEXT;
+}
+
+static int
+erase_reply(void *arg)
+{
+	struct erase_op *op = arg;
+
+	assert(op->is_erased);
+	if (op->missed.set) {
+		op->base.fault = op->missed;
+		return -EHOSTUNREACH;
+	}
+	return erase_send_results(op);
+}
+
+/* Half an erase helps nobody, so no step needs the caller or the time. */
+static const struct srv_step erase_steps[] = {
+    {"check the hosts", SRV_NEEDS_LEADER, erase_check_hosts, erase_check_hosts_done,
+     .only_if = erase_is_leader},
+    {"reset the running ranks", SRV_NEEDS_LEADER, erase_reset_running, erase_reset_done,
+     .only_if = erase_is_leader},
+    {"record the running ranks", SRV_NEEDS_DATABASE, erase_record, erase_record_done,
+     .only_if = erase_has_reset},
+    {"reset the other ranks", SRV_NEEDS_DATABASE, erase_reset_others, erase_reset_done,
+     .only_if = erase_is_leader},
+    {"record the other ranks", SRV_NEEDS_DATABASE, erase_record, erase_record_done,
+     .only_if = erase_has_reset},
+    {"erase the other replicas", SRV_NEEDS_DATABASE, erase_peers, .only_if = erase_is_leader},
+    /* The quorum is gone now, so no leader could repeat the erase. */
+    {"claim the storage", .start = erase_claim},
+    {"stop the engines", .start = erase_stop_engines},
+    {"close the database", .start = erase_close_database},
+    {"remove the database", .start = erase_remove, .done = erase_remove_done},
+    {"reply", .start = erase_reply},
+};
+
+static void
+erase_add_notes_to_error(struct erase_op *op, struct rpc_status *failed)
+{
+	struct fault *f = &op->base.fault;
+
+	if (!f->set || op->notes.n == 0)
+		return;
+	vec_foreach (&op->notes, note) {
+		size_t len = strlen(f->description);
+
+		(void)marks_snprintf(f->description + len, sizeof(f->description) - len,
+				     "; " MARK_REASON "%s", *note);
+	}
+	srv_error_status(-EIO, f, failed);
+}
+
+static void
+erase_finish(void *arg, struct rpc_status *failed)
+{
+	struct erase_op *op = arg;
+
+	if (failed != NULL)
+		erase_add_notes_to_error(op, failed);
+	/* The shutdown comes first, so that nothing starts on the released storage. */
+	if (op->is_erased)
+		op->s->on_erased(op->s->arg);
+	if (op->owns_storage)
+		srv_ctl_release_storage(op->s->ctl);
+}
+
+static void
+erase_fini(void *arg)
+{
+	struct erase_op *op = arg;
+
+	vec_foreach (&op->notes, note)
+		free(*note);
+	vec_fini(&op->notes);
+	srv_rank_results_fini(&op->results);
+}
+
+static const struct srv_op_type erase_type = {
+    .name    = "system erase",
+    .size    = sizeof(struct erase_op),
+    .steps   = erase_steps,
+    .n_steps = ARRAY_SIZE(erase_steps),
+    .finish  = erase_finish,
+    .fini    = erase_fini,
+};
 
 /* ---- handler ---- */
 
@@ -470,7 +593,6 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct srv_mgmt *s = arg;
 	struct fault     f = FAULT_INIT;
 	struct erase_op *op;
-	int              r;
 
 	if (!srv_db_is_elected(s->database) && !asked_by_server(call)) {
 		redirect(s, call);
@@ -481,22 +603,16 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		srv_call_fail(call, -EAGAIN, &f);
 		return;
 	}
-	op = calloc(1, sizeof(*op));
-	if (op == NULL) {
-		srv_call_fail(call, -ENOMEM, &f);
+	op = srv_op_for_call(s->runner, &erase_type, call);
+	if (op == NULL)
 		return;
-	}
-	*op = (struct erase_op){
-	    .s = s, .call = call, .deadline_ms = loop_now_ms(s->loop) + srv_call_time_ms(call)};
-	if (!srv_db_is_elected(s->database)) {
-		erase_database(op);
-		return;
-	}
-	/* A silent host that is then skipped must leave time for the erase. */
-	r = srv_erase_check(s, srv_call_time_ms(call) / 2 + 1, &op->results, &op->fault,
-			    hosts_checked, op);
-	if (r == -ENOENT)
-		r = tell_peers(op);
-	if (r < 0)
-		op_fail(op, r);
+	op->s         = s;
+	op->is_leader = srv_db_is_elected(s->database);
+	srv_op_start(&op->base);
+}
+
+bool
+srv_mgmt_erase_left_hosts(const struct srv_mgmt *s)
+{
+	return s->erase_left_hosts;
 }

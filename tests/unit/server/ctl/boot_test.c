@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #define ENGINES   2
-#define NODES_MAX (1U << 18)
+#define NODES_MAX ((size_t)1 << 18)
 #define SLOTS     (2 * NODES_MAX)
 
 #define TWO_WRITERS      "two operations change the storage"
@@ -88,7 +88,7 @@ static enum srv_boot_action
 send_event(struct host *h, enum srv_boot_event event)
 {
 	struct srv_boot b = {h->phase, h->owner, h->has_auto_format};
-	bool hides_owner =
+	bool            hides_owner =
 	    old_fault == AUTO_FORMAT_IGNORES_COMMAND && event == SRV_BOOT_AUTO_FORMAT_DONE;
 	enum srv_boot_action action;
 
@@ -421,7 +421,8 @@ check_nothing_hangs(const struct host *h)
 	require(h->has_started || h->is_stopping, "the engines never start");
 	require(!h->start_waits, "StartRanks hangs");
 	for (enum job job = 0; job < JOBS; job++)
-		require(h->jobs[job] == IDLE || h->jobs[job] == ASKING, "a format or an erase hangs");
+		require(h->jobs[job] == IDLE || h->jobs[job] == ASKING,
+			"a format or an erase hangs");
 }
 
 /* ---- the search ---- */
@@ -456,10 +457,11 @@ add_if_new(const struct node *node)
 static void
 add_first_states(bool has_auto_format)
 {
-	struct node resumed = {.host = {.has_auto_format = has_auto_format,
-					.has_started     = true,
-					.engines = {{HAR_STATE_READY, RANK_MOUNTED, true, false},
-						    {HAR_STATE_AWAIT_FORMAT, BLANK, false, false}}}};
+	struct node resumed = {
+	    .host = {.has_auto_format = has_auto_format,
+		     .has_started     = true,
+		     .engines         = {{HAR_STATE_READY, RANK_MOUNTED, true, false},
+					 {HAR_STATE_AWAIT_FORMAT, BLANK, false, false}}}};
 
 	(void)send_event(&resumed.host, SRV_BOOT_HANDED_OVER);
 	add_if_new(&resumed);
@@ -511,7 +513,8 @@ explore(enum old_fault fault)
 	print_message("# %s\n", violation);
 	for (const struct node *n = &search.latest; n->event != NULL; n = n->parent)
 		print_message("#   after: %s (phase=%s owner=%s)\n", n->event->name,
-			      srv_boot_phase_name(n->host.phase), srv_boot_owner_name(n->host.owner));
+			      srv_boot_phase_name(n->host.phase),
+			      srv_boot_owner_name(n->host.owner));
 	return violation;
 }
 

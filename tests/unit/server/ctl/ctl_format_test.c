@@ -14,6 +14,7 @@
 static struct fixture {
 	struct srv_ctl    s;
 	struct srv_host   host;
+	struct srv_runner runner;
 	struct cfg_server cfg;
 	enum har_state    engine;
 	const char       *failing; /* a step */
@@ -36,12 +37,9 @@ MOCK(int, loop_job_submit, struct loop *l, loop_fn work, loop_fn done, void *arg
 	return loop_post(l, work, arg) ?: loop_post(l, done, arg);
 }
 
-MOCK(void, rpc_call_fail_fault, struct rpc_call *c, const struct fault *why)
+MOCK(bool, srv_call_is_abandoned, const struct rpc_call *c)
 {
-	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
-
-	rpc_status_from_fault(&status, why);
-	rpc_call_fail(c, &status);
+	return false;
 }
 
 MOCK(size_t, har_harness_count, const struct har_harness *h)
@@ -181,6 +179,9 @@ setup(void **state)
 			     .host.net.is_replica = true,
 			     .engine              = HAR_STATE_AWAIT_FORMAT,
 			     .failing             = ""};
+
+	f.runner.host = &f.host;
+	f.s.runner    = &f.runner;
 	srv_startup_send(&f.s, SRV_BOOT_HANDED_OVER);
 	return 0;
 }
@@ -301,6 +302,10 @@ auto_format_does_not_run_beside_an_orphaned_helper(void **state)
 	boot_with_auto_format();
 	finish();
 	assert_steps("ask exit");
+	boot_with_auto_format();
+	srv_startup_send(&f.s, SRV_BOOT_AUTO_FORMAT_WAITS);
+	finish();
+	assert_steps("ask start");
 }
 
 static void
@@ -344,7 +349,6 @@ a_start_of_ranks_waits_for_auto_format_but_not_for_a_command(void **state)
 	srv_start_ranks(&early, &req.base, &f.s);
 	assert_false(early.has_failed || early.has_replied);
 	run_loop();
-	advance_clock(0);
 	assert_true(early.has_replied);
 
 	request(&format, true);

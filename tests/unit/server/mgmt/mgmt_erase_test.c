@@ -13,23 +13,24 @@
 static struct fixture {
 	struct srv_mgmt        s;
 	struct srv_host        host;
+	struct srv_runner      runner;
 	struct cfg_server      cfg;
 	char                  *replicas[1];
 	struct rpc_call        call;
 	struct ctl_fanout_opts fanout;
 	struct ctl_ranks_opts  reset;
 	struct ctl_rank_target targets[MOCK_HOSTS];
-	bool                   is_follower, is_erasing, is_formatting;
+	bool                   is_erasing, is_formatting;
 } f;
 
 MOCK(bool, srv_db_is_elected, const struct srv_db *s)
 {
-	return !f.is_follower;
+	return !mock.is_not_leading;
 }
 
 MOCK(bool, srv_db_is_leading, const struct srv_db *s)
 {
-	return !f.is_follower;
+	return !mock.is_not_leading;
 }
 
 MOCK(bool, srv_db_is_erasing, const struct srv_db *s)
@@ -52,12 +53,10 @@ MOCK(const char *, rpc_call_header, const struct rpc_call *c, const char *name)
 	return "server";
 }
 
-MOCK(void, srv_call_fail_db, const struct srv_db *s, struct rpc_call *call, int err,
-     const struct fault *why)
+MOCK(void, srv_db_status, const struct srv_db *s, int err, const struct fault *why,
+     struct rpc_status *ret)
 {
-	struct fault copy = *why;
-
-	srv_call_fail(call, err, &copy);
+	rpc_status_set(ret, RPC_UNKNOWN, "%s", strerror(-err));
 }
 
 MOCK(void, sys_db_info, const struct sys_db *db, struct rep_info *ret)
@@ -104,6 +103,9 @@ setup(void **state)
 							.s        = {.host = &f.host, .cfg = &f.cfg},
 							.host.net = {.replica_addr = "10.0.0.1:10001", .replicas = {.v = f.replicas, .n = 1}},
 							.replicas = {TEXT(PEER)}};
+
+	f.runner.host = &f.host;
+	f.s.runner    = &f.runner;
 	return 0;
 }
 
@@ -227,7 +229,7 @@ static void
 a_leader_that_is_deposed_during_the_check_erases_nothing(void **state)
 {
 	start_erase();
-	f.is_follower = true;
+	mock.is_not_leading = true;
 	answer_check(NOBODY);
 	assert_steps("");
 	assert_failed(&f.call, strerror(ECANCELED));
@@ -236,7 +238,7 @@ a_leader_that_is_deposed_during_the_check_erases_nothing(void **state)
 static void
 a_follower_that_is_being_formatted_refuses(void **state)
 {
-	f.is_follower = f.is_formatting = true;
+	mock.is_not_leading = f.is_formatting = true;
 	srv_system_erase(&f.call, NULL, &f.s);
 	assert_failed(&f.call, "10.0.0.1:10001 is being erased or formatted already");
 }
