@@ -1,4 +1,5 @@
 """Runs cases side by side on one system, each in a process and a pool of its own. This code runs in the sandbox."""
+import functools
 import os
 import time
 from multiprocessing.connection import wait
@@ -34,12 +35,14 @@ class Batch:
         self._waiting = list(cases)
         self._send = send
         self._running: Dict[Any, Run] = {}  # by its Child
+        self._destroying: Dict[Any, Run] = {}  # a defect can make that take minutes
         self._pools = 0
 
     def _next_case(self) -> Optional[str]:
-        if len(self._running) >= SIDE_BY_SIDE:
+        with_pools = [*self._running.values(), *self._destroying.values()]
+        if len(with_pools) >= SIDE_BY_SIDE:
             return None
-        is_restarting = any(CASES[run.case].restarts for run in self._running.values())
+        is_restarting = any(CASES[run.case].restarts for run in with_pools)
         return next((case for case in self._waiting if not (is_restarting and CASES[case].restarts)), None)
 
     def _start(self, name: str) -> None:
@@ -68,17 +71,23 @@ class Batch:
         self._report(run.case, outcome)
         if outcome.end is End.SHOWN:
             self._waiting = [case for case in self._waiting if case != run.case]
-        try:
-            self._system.access.dmg("pool", "destroy", "--force", "--recursive", run.pool)
-        except Unfinished:
+        destroy = functools.partial(self._system.access.dmg, "pool", "destroy", "--force", "--recursive", run.pool)
+        self._destroying[Child(lambda send: send(outcome_of(destroy)))] = run
+
+    def _end_destruction(self, child: Child) -> None:
+        if child.receive() != Outcome(End.CLEAN):
             self._waiting.clear()  # the pool keeps its memory, so further cases need a new system
+        del self._destroying[child]
+        child.kill()
 
     def _step(self) -> None:
         case = self._next_case()
         if case is not None:
             self._start(case)
-        ended = wait(list(self._running), START_INTERVAL_S)
+        ended = wait([*self._running, *self._destroying], START_INTERVAL_S)
         self._system.check()  # first, because no outcome counts after an engine has died
+        for child in self._destroying.keys() & set(ended):
+            self._end_destruction(child)
         for child, run in list(self._running.items()):
             if child in ended:
                 self._end(child, child.receive() or Outcome(End.UNFINISHED, "the client crashed"))

@@ -21,7 +21,7 @@ class Defect(NamedTuple):
 
 
 DEFECTS = [
-    Defect("skipped-objects", "skipped objects", True, Case(cases.skipped_objects, 3, 90)),
+    Defect("skipped-objects", "skipped objects", True, Case(cases.skipped_objects, 3, 90, is_race=True)),
     Defect("parity-after-restart", "wrong parity", True, Case(cases.parity_after_restart, 3, 130, restarts=True)),
     Defect("parity-after-snapshot", "wrong blocks", True, Case(cases.parity_after_snapshot, 3, 70)),
     Defect("garbage-after-snapshot", "wrong blocks", True, Case(cases.garbage_after_snapshot, 4, 200)),
