@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs one case of daos_qualify on the hosts of hosts.bash, which have drives and can have upstream's server.
 
-usage: case.py DEFECT SITE_DIR DMG [--dfuse]
+usage: case.py DEFECT SITE_DIR DMG [--dfuse] [--until-shown]
 
-With --dfuse, the coreutils do all reading and writing, through dfuse without caches. It prints how the run ended.
+With --dfuse, the coreutils do all reading and writing, through dfuse without caches.
+With --until-shown, a clean run is repeated as often as daos_qualify would. It prints how the last run ended.
 """
 import functools
 import os
@@ -17,8 +18,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "src/qualify"))
 from access import Access  # noqa: E402
 from defects import CASES  # noqa: E402
 from libdfs import Mount  # noqa: E402
-from outcome import outcome_of, wait_for  # noqa: E402
+from outcome import End, outcome_of, wait_for  # noqa: E402
 from pool import Pool  # noqa: E402
+from verdicts import runs_to_rule_out  # noqa: E402
 
 defect, site, dmg, *options = sys.argv[1:]
 upstream = Path(os.environ["UPSTREAM_BIN"])
@@ -55,9 +57,12 @@ class DfuseMount:
 
 mount = DfuseMount if "--dfuse" in options else functools.partial(Mount, str(upstream.parent / "lib64/libdfs.so"))
 access = Access([dmg, "-o", f"{site}/conf/control.yml"], str(upstream / "daos"), mount, f"{site}/*/log/engine0.log*",
-                ["--meta-size=512M", "--data-size=2560MiB"])
+                ["--meta-size=256M", "--data-size=2560MiB"])
 case = CASES[defect]
-outcome = outcome_of(lambda: case.run(Pool(access, "tank", list(range(case.ranks)))))
+for number in range(runs_to_rule_out(case) if "--until-shown" in options else 1):
+    outcome = outcome_of(lambda: case.run(Pool(access, f"{defect}-{number}", list(range(case.ranks)))))
+    if outcome.end is not End.CLEAN:
+        break
 for daemon in daemons:
     daemon.kill()
 print(": ".join(filter(None, (outcome.end.value, outcome.summary, outcome.detail))), flush=True)

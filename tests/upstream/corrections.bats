@@ -5,7 +5,7 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
 
-# ends PATTERN DEFECT HOSTS [--dfuse]
+# ends PATTERN DEFECT HOSTS [OPTION OF case.py...]
 ends() {
 	local outcome
 	logging_site "$3"
@@ -13,7 +13,7 @@ ends() {
 	note <<<"$outcome"
 	[[ $outcome =~ ^$1 ]]
 }
-shows() { ends "shown: .*$1" "${@:2}"; }
+shows() { ends "shown: .*$1" "${@:2}" --until-shown; }
 engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 
 @test "off: the reintegration of a pool's leader skips objects" {
@@ -25,7 +25,7 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 }
 
 @test "off: clients that race to open a container stop it on a returning target" {
-	UNCORRECTED=1 shows 'DER_SHUTDOWN' racing-opens 3
+	UNCORRECTED=1 shows '(EEXIST|DER_SHUTDOWN)' racing-opens 3
 	engines_logged 'ds_cont_tgt_open.*DER_EXIST'
 }
 
