@@ -209,6 +209,26 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	wait_until 60 dmg system health
 }
 
+@test "no engine joins a forgotten recovery while a hung replica delays the comparison" {
+	new_hosts_system 3
+	each_host stop_server KILL
+	on 3 ms recover -f
+	on 1 start_server
+	on 2 start_server
+	dmg system set-attr v:new
+	on 1 stop_server
+	kill -STOP "${HOSTS[2]}" # each poll now lasts until its deadline
+	on 3 start_server
+	on 3 wait_until 30 engines_ready 1
+	on 1 start_server
+	on 3 wait_until 20 logged 'accepts no requests'
+	kill_host 2
+	on 2 start_server
+	wait_until 20 dmg system get-attr
+	[ "$(attr v)" = new ]
+	nothing_set_aside
+}
+
 @test "two formatted replicas do not outvote the last copy" {
 	new_hosts_system 3
 	dmg system set-attr v:prod

@@ -173,6 +173,7 @@ ask(struct world *w, struct host *h, struct host *peer)
 	struct srv_life_asker asker = {.address    = addresses[h->index],
 				       .host       = HOST_ID(h->index),
 				       .generation = h->open ? &h->disk.dir.generation : NULL,
+				       .admin_ns   = last_entry(&h->disk.dir)->admin_ns,
 				       .has_data   = host_has_data(h),
 				       .chosen =
 					   h->chosen && h->chosen_id == h->disk.dir.generation.id};

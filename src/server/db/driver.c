@@ -455,6 +455,7 @@ srv_driver_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req)
 	if (req->history != NULL) {
 		srv_generation_from_wire(req->history, &generation);
 		asker.generation = &generation;
+		asker.admin_ns   = req->history->admin_ns;
 		asker.has_data   = req->history->voters > 0;
 		asker.chosen     = req->history->chosen;
 	}

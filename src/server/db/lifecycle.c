@@ -78,6 +78,7 @@ forget_copy(struct srv_life *l)
 	l->has_served   = false;
 	l->split_brain  = (struct srv_split_brain){0};
 	l->other_number = 0;
+	l->paused_for   = 0;
 }
 
 /* Whether the state starts a new database or stops one from serving, which the log must explain. */

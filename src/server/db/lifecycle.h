@@ -89,6 +89,7 @@ struct srv_life_asker {
 	const char                  *address;
 	uint64_t                     host;
 	const struct sys_generation *generation; /* NULL: its database is closed */
+	uint64_t                     admin_ns;   /* of its database */
 	bool                         has_data;
 	bool                         chosen;
 };
@@ -189,6 +190,8 @@ struct srv_life {
 	bool                   has_served;
 	struct srv_split_brain split_brain;
 	uint32_t other_number; /* the highest number seen of another database of this system */
+	uint64_t
+	    paused_for; /* the asker that interrupted the service, until a poll shows its copy */
 };
 
 void srv_life_init(struct srv_life *l);

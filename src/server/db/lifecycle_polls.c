@@ -109,6 +109,8 @@ record_reports(struct srv_life *l, const struct srv_life_event *e)
 
 		assert(p != NULL);
 		remember(p, &r->reports[i]);
+		if (p->host == l->paused_for && p->state == SRV_REPLICA_RUNNING)
+			l->paused_for = 0;
 		if (p->had_data)
 			v->n_running++;
 		else if (p->state == SRV_REPLICA_UNKNOWN)
@@ -746,12 +748,44 @@ needs_early_poll(const struct srv_life *l, const struct srv_life_peer *p,
 	return p->state == SRV_REPLICA_STARTING || a->generation->id != p->generation;
 }
 
+/* Whether most replicas had a copy of this group in the last poll. */
+static bool
+had_majority(const struct srv_life *l)
+{
+	size_t n_copies = 1;
+
+	for (const struct srv_life_peer *p = l->peers; p < l->peers + l->n_peers; p++)
+		n_copies += p->state == SRV_REPLICA_RUNNING && p->generation == l->generation.id &&
+			    !p->is_other_group;
+	return n_copies > (l->n_peers + 1) / 2;
+}
+
+/*
+ * Whether the service must pause, because the next poll may fence this copy for the asker's. A poll
+ * can take seconds. An engine of the asker that joined meanwhile would make its own copy superseded.
+ */
+static bool
+must_pause_for(const struct srv_life *l, const struct srv_life_peer *p,
+	       const struct srv_life_asker *a)
+{
+	if (l->state != SRV_LIFE_SERVING || !p->is_caller || a->generation->id == l->generation.id)
+		return false;
+	if (p->state == SRV_REPLICA_RUNNING && p->generation == a->generation->id)
+		return false; /* The last poll has compared the two copies. */
+	if (l->paused_for != 0)
+		return false; /* An asker that no poll reaches must not stop the service each time. */
+	if (sys_generation_covers(&l->generation, a->generation->id, a->admin_ns))
+		return false; /* The asker discards its copy. */
+	return !had_majority(l);
+}
+
 void
 srv_life_on_asked(struct srv_life_turn *t)
 {
 	struct srv_life             *l = t->l;
 	const struct srv_life_asker *a = t->e->asker;
 	struct srv_life_peer        *p = NULL;
+	bool                         must_pause;
 
 	assert(!a->has_data || a->generation != NULL);
 	if (srv_life_find(l, a->host) != NULL || has_copy_of_own_system(t, a))
@@ -761,7 +795,8 @@ srv_life_on_asked(struct srv_life_turn *t)
 	if (p == NULL || !a->has_data)
 		return;
 	p->is_caller = has_copy_of_own_system(t, a);
-	if (p->had_data && p->generation == a->generation->id)
+	must_pause   = must_pause_for(l, p, a);
+	if (p->had_data && p->generation == a->generation->id && !must_pause)
 		return;
 
 	/* The asker has a database that the last poll did not show. A running poll may miss it too. */
@@ -776,4 +811,9 @@ srv_life_on_asked(struct srv_life_turn *t)
 		return;
 	if (sys_generation_covers(a->generation, l->generation.id, t->e->host.admin_ns))
 		enter_because(t, SRV_LIFE_COMPARING, "another replica reports a successor");
+	else if (must_pause)
+		enter_because(t, SRV_LIFE_COMPARING,
+			      "another replica reports a different database");
+	if (must_pause)
+		l->paused_for = a->host;
 }

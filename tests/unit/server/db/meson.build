@@ -1,6 +1,7 @@
 unit_tests = [
   'begin',
   'history',
+  'lifecycle',
   'properties',
   'raft_links',
   'split_brain',
