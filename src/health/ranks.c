@@ -62,6 +62,8 @@ explain_engine(struct health_run *run, const Health__Rank *rank, struct down_ran
 				  rank->rank, rank->other_uuid);
 		d->detail = "its storage has another UUID than the system database records";
 		d->fix    = FIX(SET_UUID, d->text);
+		d->effect =
+		    HEALTH_EFFECT_WITHOUT_CAUSE; /* a wait for the rank would hide this fix */
 	} else if (health_drive_stops_rank(run, rank->rank)) {
 		d->effect = HEALTH_EFFECT_OF_DRIVE;
 		d->fix    = FIX(INSPECT, "see DEVICE_FAULTY");

@@ -235,7 +235,14 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 		health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
 }
 
-/* No boot or start brings back a rank that its host has no engine for. */
+static bool
+needs_other_uuid(const struct health_run *run, const Health__Rank *rank)
+{
+	return !str_empty(rank->other_uuid) &&
+	       !health_host_is_foreign(run, health_rank_host(run, rank));
+}
+
+/* No boot or start brings back a rank that its host has no engine for, or one with another UUID. */
 static struct health_step
 step_to_bring_back(const struct health_run *run, const Health__Rank *rank)
 {
@@ -248,6 +255,8 @@ step_to_bring_back(const struct health_run *run, const Health__Rank *rank)
 		    START_RANKS, "boot the hosts if they are off; if they run: " RUN_START_RANKS);
 	if (health_rank_lacks_engine(run, rank))
 		return (struct health_step)STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT);
+	if (needs_other_uuid(run, rank))
+		return (struct health_step)STEP(INSPECT, "see RANK_NOT_JOINED");
 	if (health_rank_is_cut_off(run, rank))
 		return (struct health_step)STEP(INSPECT, HEALTH_FIX_FABRIC);
 	return (struct health_step)STEP(START_RANKS, RUN_START_RANKS);

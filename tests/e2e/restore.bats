@@ -218,6 +218,7 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	rm -r "$H/1/scm0/control_raft"
 	on 1 ms restore -p "$H/backup"
 	each_host start_server
+	wait_until 20 health_says 'POWER_ON_WAIT.*Fix: see RANK_NOT_JOINED' # a start would be refused again
 	wait_until 20 health_says 'Fix: .*dmg system set-uuid'
 	uuid=$(sed -n "s/.*Fix: .*dmg system set-uuid $rank //p" "$H/report")
 	on 2 wait_until 20 grep -q "dmg system set-uuid $rank $uuid" "$H/2/log/server.out"
