@@ -271,8 +271,18 @@ no_server_crashed() {
 	[ -n "${CRASHES_EXPECTED:-}" ] || ! grep -hsE 'daos_server (crashed with|hung and)' "$H/log/server.out" "$H"/*/log/server.out </dev/null | grep . >&2
 }
 
+# A failed case leaves a last report of health in the log, because a wait discards what its polls print.
+log_health_if_failed() {
+	[[ -z ${BATS_TEST_COMPLETED:-} && -e ${H:-}/conf/control.yml && ${SERVER_PID:-}${HOSTS[*]} == *[0-9]* ]] || return 0
+	{
+		echo "==> dmg system health --verbose <=="
+		as_default timeout 20 "$BUILD_DIR/bin/dmg" -o "$H/conf/control.yml" system health --verbose 2>&1 </dev/null || true
+	} | sed 's/^/# /' >&2
+}
+
 end_host() {
 	local pid status=0
+	log_health_if_failed
 	for pid in ${EXTRA_PIDS:-}; do
 		kill -KILL "$pid" 2>/dev/null || true
 	done
@@ -384,6 +394,7 @@ keep_hosts() {
 
 end_hosts() {
 	local i status=0
+	log_health_if_failed
 	for ((i = 1; i <= ${N_HOSTS:-0}; i++)); do
 		[ -z "${HOSTS[$i]:-}" ] || kill -TERM "${HOSTS[$i]}" 2>/dev/null || true
 	done
