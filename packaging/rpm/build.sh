@@ -26,6 +26,9 @@ bundle_needed() {
 	done
 }
 
+# From glibc 2.38 on, strtol and sscanf compile to symbols that EL9 lacks, so check_glibc would fail after the build.
+glibc_suits_rpms() { dpkg --compare-versions "$(getconf GNU_LIBC_VERSION | cut -d ' ' -f 2)" lt 2.38; }
+
 check_glibc() {
 	local newest
 	newest=$(objdump -p "$1" | sed -n 's/.* GLIBC_\([0-9.]*\)$/\1/p' | sort -V | tail -n 1)

@@ -102,6 +102,28 @@ choose_raft() (
 	run -1 grep -E 'bundled\(|@[A-Z]+@' parsed
 }
 
+# default_formats MANAGER GLIBC: prints what scripts/package builds on such a system.
+default_formats() {
+	rm -f built
+	MANAGER=$1 GLIBC=$2 scripts/package --maintainer 'A <a@example.com>' >&2 && xargs <built
+}
+
+@test "without arguments, scripts/package builds the formats that the system can build" {
+	command -v dpkg >/dev/null || skip "needs Debian"
+	cp -r "$SOURCE_DIR"/{scripts,packaging,meson.build} .
+	cat >>packaging/rpm/build.sh <<-'END'
+		package_manager=$MANAGER
+		getconf() { echo "glibc $GLIBC"; }
+		install_packages() { :; }
+		build_deb() { echo "$format" >>built && touch "$output/p-$version-$release.${format/srpm/src.rpm}"; }
+		build_rpm() { build_deb; }
+		build_srpm() { build_deb; }
+	END
+	[ "$(default_formats apt-get 2.36)" = 'deb rpm' ]
+	[ "$(default_formats apt-get 2.41)" = deb ]
+	[ "$(default_formats dnf 2.34)" = srpm ]
+}
+
 @test "the RPMs built on Debian name each copied library by its source package" {
 	command -v dpkg-query >/dev/null || skip "needs Debian"
 	# shellcheck disable=SC2034
