@@ -54,7 +54,7 @@ class LintCache:
         self.folder = Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "daos-lint")
         self.build = build
         self.files = sorted(files)
-        self.settings = [path for path in self.files if Path(path).name in SETTINGS or path == "meson.build"]
+        self.settings = [path for path in self.files if Path(path).name in SETTINGS]
         self.by_name: dict[str, list[str]] = {}
         for path in self.files + [str(header) for header in build.glob("**/*.h") if "rooms" not in header.parts]:
             self.by_name.setdefault(Path(path).name, []).append(path)
@@ -80,6 +80,8 @@ class LintCache:
         if not tool.startswith("clang-tidy"):
             return None
         found, pending = {path}, [path]
+        if path not in self.flags and "meson.build" in self.files:  # a header borrows the flags of another file
+            found.add("meson.build")
         while pending:
             new = set(self.included_by(pending.pop())) - found
             found |= new
