@@ -308,13 +308,38 @@ use_newer_jq() {
 	PATH=$dir/bin:$PATH
 }
 
+# is_own_dir PATH: whether this user owns it or can create it. Under sudo -E, the home directory is another user's.
+is_own_dir() {
+	local existing=$1
+	until [ -e "$existing" ]; do existing=$(dirname "$existing"); done
+	[[ $1 == /* && -d $existing && -O $existing && -w $existing ]]
+}
+
+# cache_dir NAME: creates and prints a directory that all checkouts of this user share, or else one in this tree.
+cache_dir() {
+	local dir=${XDG_CACHE_HOME:-${HOME:-}/.cache}/$1
+	is_own_dir "$dir" || dir=$top/build-tools/cache/$1
+	mkdir -p "$dir" && echo "$dir"
+}
+
+# with_ccache COMMAND…: meson uses ccache wherever it is installed. With these settings, checkouts at different paths share objects.
+with_ccache() (
+	if command -v ccache >/dev/null; then
+		CCACHE_BASEDIR=$(realpath "$top")
+		# Without its depend mode, ccache preprocesses each file that it lacks twice, which adds a third to a first build.
+		export CCACHE_BASEDIR CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+		[ -n "${CCACHE_DIR:-}" ] || is_own_dir "$(ccache --get-config cache_dir)" || export CCACHE_DISABLE=1
+	fi
+	"$@"
+)
+
 # configure_tree DIR [MESON OPTION…]
 configure_tree() {
 	local log=$1-build.log
 	[ "$compiler" = gcc ] || local -x CC=${CC:-$compiler}
 	# Only Debian's compilers are known to build without a warning.
 	[ "$package_manager" = apt-get ] || set -- "$@" -Dwerror=false
-	(cd "$top" && meson setup "$@") >"$log" 2>&1 || {
+	(cd "$top" && with_ccache meson setup "$@") >"$log" 2>&1 || {
 		tail -n 20 "$log" >&2
 		die "meson could not configure $1"
 	}
@@ -324,8 +349,7 @@ configure_tree() {
 # compile_tree DIR [TARGET…]
 compile_tree() {
 	local log=$1-build.log
-	# Otherwise ccache preprocesses each file that it lacks twice, which adds a third to a first build.
-	CCACHE_DEPEND=1 ninja -C "$@" >"$log" 2>&1 || {
+	with_ccache ninja -C "$@" >"$log" 2>&1 || {
 		grep -E -A 12 'FAILED|error' "$log" | head -n 60 >&2
 		die "compilation failed (whole output: $log)"
 	}
@@ -338,18 +362,6 @@ build_tree() {
 	shift || true
 	[ -e "$dir/build.ninja" ] || configure_tree "$dir" "$@"
 	compile_tree "$dir"
-}
-
-# run_counted COMMAND…: runs a test driver and adds its last line to $passed, $failed and $skipped. A driver that fails without
-# counting a failure, or that ends without that line, counts as one.
-run_counted() {
-	local log status=0 p f s
-	log=$(mktemp)
-	(set -o pipefail && "$@" | tee "$log") || status=$?
-	read -r p f s <<<"$(sed -En '$s/^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?.*/\1 \2 \4/p' "$log")"
-	rm -f "$log"
-	[ "$status:$f" = 0:0 ] || [ "${f:-0}" != 0 ] || f=1
-	passed=$((passed + ${p:-0})) failed=$((failed + f)) skipped=$((skipped + ${s:-0}))
 }
 
 report_counts() {

@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
-# The installed libraries against the ABI of each release: symbols may be added, nothing else may change.
+# The installed libraries against the ABI of the latest release: symbols may be added, nothing else may change.
+# Each release has passed this test against the one before, so the latest baseline implies all earlier ones.
 # scripts/build-release --abi writes the directory of a release from its commit. It is never updated.
 bats_require_minimum_version 1.5.0
 
 setup() {
 	[ "$DEBUG_INFO" = true ] || skip "the build has no debug information"
-	mapfile -t RELEASES < <(awk '/^[0-9]/ { print $1 }' "$SOURCE_DIR/tests/releases.txt")
-	[ ${#RELEASES[@]} != 0 ]
+	BASELINE=$BATS_TEST_DIRNAME/$(awk '/^[0-9]/ { latest = $1 } END { print latest }' "$SOURCE_DIR/tests/releases.txt")
 }
 
 # compare NAME DIRECTORY
@@ -14,33 +14,25 @@ compare() {
 	abidiff --no-architecture --no-added-syms --exported-interfaces-only --drop-private-types \
 		--headers-dir2 "$SOURCE_DIR/include/$1" "$2/lib$1.abi" "$BUILD_DIR/include/$1/lib$1.so"
 }
-# keeps_releases NAME
-keeps_releases() {
-	local release
-	for release in "${RELEASES[@]}"; do
-		echo "release $release"
-		compare "$1" "$BATS_TEST_DIRNAME/$release"
-	done
-}
-# notices_resized NAME RELEASE STRUCT
+# notices_resized NAME STRUCT
 notices_resized() {
-	sed "s/\(name='$3' size-in-bits='\)[0-9]*/\18/" "$BATS_TEST_DIRNAME/$2/lib$1.abi" >"$BATS_TEST_TMPDIR/lib$1.abi"
+	sed "s/\(name='$2' size-in-bits='\)[0-9]*/\18/" "$BASELINE/lib$1.abi" >"$BATS_TEST_TMPDIR/lib$1.abi"
 	run ! compare "$1" "$BATS_TEST_TMPDIR"
-	[[ $output == *"$3"*"size changed"* ]]
+	[[ $output == *"$2"*"size changed"* ]]
 }
 
-@test "libdaos_control keeps the ABI of each release" {
-	keeps_releases daos_control
+@test "libdaos_control keeps the ABI of the latest release" {
+	compare daos_control "$BASELINE"
 }
 
-@test "libdaos_embedded keeps the ABI of each release" {
-	keeps_releases daos_embedded
+@test "libdaos_embedded keeps the ABI of the latest release" {
+	compare daos_embedded "$BASELINE"
 }
 
 @test "a struct of another size is noticed, whichever release added it" {
-	notices_resized daos_embedded 0.1.0 daos_kv_options
-	notices_resized daos_control 0.2.0 daosctl_events_req
-	notices_resized daos_control 0.3.0 daosctl_maintenance_req
+	notices_resized daos_embedded daos_kv_options # 0.1.0
+	notices_resized daos_control daosctl_events_req # 0.2.0
+	notices_resized daos_control daosctl_maintenance_req # 0.3.0
 }
 
 @test "each release of the compatibility page is checked" {

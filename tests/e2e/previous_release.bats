@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A running system of an earlier release moves to these programs, and its ways to start again still work.
-# scripts/test builds the releases from the repository's history.
+# scripts/test builds the releases from the repository's history, with the patches that tests/releases.txt names.
 # shellcheck disable=SC2030,SC2031 # each case has its own variables
 bats_require_minimum_version 1.5.0
 load lib
@@ -8,7 +8,10 @@ load generations
 load identity
 load reexec
 
-teardown() { end_hosts; }
+teardown() {
+	[ -z "${LOAD_PID:-}" ] || kill -KILL "$LOAD_PID" 2>/dev/null || true
+	end_hosts
+}
 
 # use_release VERSION
 use_release() {
@@ -28,8 +31,7 @@ move_to() {
 	local INSTALLED=$H/bin BIN=$1
 	ln -sf "$BIN"/{daos_engine,daos_hwprobe} "$INSTALLED"
 	upgrade
-	reexec
-	runs_installed_file
+	reexec && runs_installed_file # under `on`, a failure does not end this function
 }
 start_again() { INSTALLED=$H/bin PATH=$H/bin:$PATH start_installed; }
 # runs_engine_of DIRECTORY
@@ -45,7 +47,7 @@ new_previous_system() {
 }
 
 moves_under_load() {
-	local engines before first load i identity=
+	local engines before first i identity=
 	new_previous_system 3 3
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create --scm-size=64MB tank
@@ -63,7 +65,7 @@ moves_under_load() {
 		identity=$(on 1 system_id)
 	fi
 	LSAN_OPTIONS=$CLIENT_LSAN_OPTIONS "$BUILD_DIR/tests/bench/steady_load" "$H/conf/kv.yml" tank box "$H/conf/control.yml" >"$H/load" 3>&- &
-	load=$!
+	LOAD_PID=$!
 	wait_until 60 grep -q running "$H/load"
 
 	# The leader goes last, so the others first meet a leader of the earlier release. That of 0.2.0 cannot tell them the identity.
@@ -72,8 +74,9 @@ moves_under_load() {
 		on $(((first + i) % 3 + 1)) move_to "$BIN"
 	done
 	each_host wait_until 60 has_system_id
-	kill "$load"
-	wait "$load"
+	kill "$LOAD_PID"
+	wait "$LOAD_PID"
+	LOAD_PID=
 	cat "$H/load"
 	grep -qP '^io_failures\t0\t' "$H/load"
 	grep -qP '^control_failures\t0\t' "$H/load"
@@ -131,6 +134,11 @@ survives_a_crash() {
 
 @test "0.6.0: three hosts move by reexec under load, keep their identity, and restore an earlier backup" {
 	use_release 0.6.0
+	moves_under_load
+}
+
+@test "0.7.0: three hosts move by reexec under load, keep their identity, and restore an earlier backup" {
+	use_release 0.7.0
 	moves_under_load
 }
 

@@ -56,7 +56,7 @@ type_commands() {
 	Q=$CLONE/build/quickstart
 	mkdir -p "$CLONE/scripts" "$Q"
 	cd "$CLONE"
-	ln -s "$TOP"/scripts/{test,lib.sh} scripts
+	ln -s "$TOP"/scripts/{test,lib.sh,summary.sh} scripts
 	# It uses the programs under test, and leaves a quick start of the real tree alone.
 	install /dev/stdin scripts/quickstart <<-END
 		#!/bin/sh

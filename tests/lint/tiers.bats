@@ -5,11 +5,11 @@ bats_require_minimum_version 1.5.0
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir -p scripts tests .ci
-	cp "$SOURCE_DIR"/scripts/{test,lib.sh,select-tests,count-results} scripts/
+	cp "$SOURCE_DIR"/scripts/{test,lib.sh,summary.sh,select-tests,count-results} scripts/
 	cp "$SOURCE_DIR/.ci/run" .ci/
 	printf '%s\n' 'install_packages() { echo "$*" >>installed; }' 'use_newer_jq() { :; }' >>scripts/lib.sh
 	install /dev/stdin scripts/test-vm <<<'echo 0 passed, 0 failed, 0 skipped'
-	cp scripts/test-vm scripts/test-as-user
+	install /dev/stdin scripts/test-as-user <<<'[ $# = 0 ] && echo 0 passed, 0 failed, 0 skipped' # --possible fails
 	install /dev/stdin tests/note <<-'END'
 		#!/bin/sh
 		echo "${PWD##*/}:$1" >>../ran
@@ -65,10 +65,12 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
 }
 
-@test "CI runs what --all runs, goes on after a failure and counts both tiers" {
+@test "without a second user CI runs what --all runs, goes on after a failure, and ends with the times and the failures" {
 	touch fail-quick
 	run -1 .ci/run
 	[ "${lines[-1]}" = "5 passed, 2 failed, 0 skipped" ]
+	[[ ${lines[-2]} == FAILED*quick*'[both tiers]' && ${lines[-3]} == FAILED*quick* && ${lines[-4]} == '== result' ]]
+	[[ ${output##*== times} == *'s CPU  both tiers'*'s CPU    tests with sanitizers'*'as a user'*'s in total'* ]]
 	all="build-sanitize:long build-sanitize:once build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
 	[ "$(ran)" = "$all" ]
 	[ -e build/tests/long ] # compiled for its warnings
@@ -88,12 +90,14 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 		[ "$(id -un)" != root ] || exec echo ok 1
 		[ "$1" = quick ] && [ tests/quick -ot ../build/meson-logs/testlog-root ] && touch ../mine && echo ok 1 || echo not ok 1
 	END
-	sed -i '/test-as-user/i touch build/meson-logs/testlog-root' .ci/run
+	sed -i '/^run_counted.*test-as-user/i touch build/meson-logs/testlog-root' .ci/run
 	CLOSED=$(mktemp -d /var/tmp/daos-closed.XXXXXX)
 	cp -a . "$CLOSED/tree"
 	cd "$CLOSED/tree"
 	run -1 .ci/run
-	[[ ${lines[-1]} = "8 passed, 1 failed, 0 skipped" && $output == *FAILED*once* ]]
+	[[ ${lines[-1]} = "7 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*once*'as a user]' ]]
+	# Only the user runs an everyday-twice test in the normal build.
+	[ "$(grep -l '/ quick"' build*/meson-logs/testlog.json | xargs)" = "$(echo build-{sanitize,user}/meson-logs/testlog.json)" ]
 	[[ ! -e mine && -e build-user/meson-logs/testlog.txt ]]
 }
 
@@ -136,6 +140,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	echo broken >>meson.build
 	run -1 .ci/run
 	[ "${lines[-1]}" = "0 passed, 1 failed, 0 skipped" ]
+	[[ ${output##*== failures} == *'FAILED  both tiers'*'meson could not configure'* ]]
 }
 
 @test "the check names a test file that meson lacks, and a line that decides nothing" {
