@@ -89,7 +89,7 @@ check_storage(const struct storage_check *c)
 	    "the pool's service counts on these ranks, but they have no replica of it",
 	    c->loss->service_has_quorum
 		? FIX(ENTER_MAINTENANCE,
-		      "let the pool evict the ranks, which stops them, and take them back "
+		      "let the pool drop the ranks, which stops them, and take them back "
 		      "(--degrade works too): " HARM_MAINTENANCE_ENTER_HOSTS_DRAIN
 		      "; " RUN_MAINTENANCE_EXIT_HOSTS)
 		: FIX(INSPECT, "first bring back the other service ranks; see " NAME_POOL_LIST));

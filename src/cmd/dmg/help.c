@@ -7,7 +7,7 @@ static const struct cli_page pages[] = {
 	 "Start with `dmg system health`: it lists what is wrong and how to fix it. Add "
 	 "--help to any command for its description and examples.\n"
 	 "A system consists of hosts that each run daos_server and its engines. An engine's "
-	 "number in the system is its rank. A pool is storage that is reserved on a set of "
+	 "number in the system is its rank. A pool is storage that is allocated on a set of "
 	 "ranks, and holds the users' containers. docs/glossary.md has the other terms.",
      .examples = "# Is anything wrong?\n"
 		 "dmg system health\n"
@@ -25,7 +25,7 @@ static const struct cli_page pages[] = {
 		    "dmg system query --verbose"},
     {.path = "pool",
      .description =
-	 "A pool is storage that is reserved on a set of ranks. It holds containers, and has "
+	 "A pool is storage that is allocated on a set of ranks. It holds containers, and has "
 	 "its own access control list (ACL) and properties. Commands take a pool's label or "
 	 "its UUID.",
      .examples = "dmg pool list\n"

@@ -33,11 +33,11 @@ const struct cli_page dmg_pool_help[] = {
 	 "always keeps one copy.",
      .examples = "# Use 80% of the free space, and tolerate one failed host\n"
 		 "dmg pool create tank --size 80% --properties rd_fac:1\n"
-		 "# Reserve these sizes on each of eight ranks\n"
+		 "# Allocate these sizes on each of eight ranks\n"
 		 "dmg pool create scratch --scm-size 100GB --nvme-size 2TB --ranks 0-7"},
     {.path = "pool extend",
      .description =
-	 "The pool reserves space on the new ranks, and upstream's engine moves a share of "
+	 "The pool allocates space on the new ranks, and upstream's engine moves a share of "
 	 "the data there. With the embedded engine, only new containers use them. An excluded "
 	 "rank needs `dmg pool reintegrate` instead.",
      .examples = "dmg pool extend tank --ranks 8-9 --wait"},

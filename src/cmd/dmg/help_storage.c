@@ -11,7 +11,7 @@ const struct cli_page dmg_storage_help[] = {
     {.path = "storage query usage",
      .description =
 	 "Shows the total and the free space of the hosts. Space counts as used once a pool "
-	 "has reserved it; `dmg pool list` shows how full the pools are.",
+	 "has allocated it; `dmg pool list` shows how full the pools are.",
      .examples = "dmg storage query usage"},
     {.path        = "storage query list-devices",
      .description = "Shows each device's UUID, PCI address, rank and state: NORMAL, NEW, EVICTED "

@@ -68,7 +68,7 @@ check_no_service(const struct replacement *x, struct fault *f)
 			return fault_plain(
 			    f, -EPERM,
 			    "rank %u is still a service replica of pool %s and cannot be replaced "
-			    "until the pool has evicted it, which needs exclude in "
+			    "until the pool has dropped it, which needs exclude in "
 			    "self_heal. " MARK_FIX "Repeat the format when " CMD_NAME(
 				"dmg pool list -v") " no longer names the rank",
 			    x->o.rank, str_empty(p->label) ? p->uuid.s : p->label);
