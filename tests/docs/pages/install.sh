@@ -16,6 +16,9 @@ for host in host1 host2 host3 host4; do # as Debian sets them up
 	echo 'multi on' >"$HOSTS/$host/etc/host.conf"
 done
 small_keys
+# The other blocks need the cluster that embedded-engine.md sets up.
+awk '/^## / { section = $0 } /^```$/ { code = 0 } code; /^```sh$/ && section == "## Set up a cluster" { code = 1 }' \
+	"$SOURCE_DIR/docs/embedded-engine.md" >"$BLOCKS/set-up-a-cluster.1"
 block set-up-a-cluster
 grep -x '  fabric_iface: eth0' /etc/daos/daos_server.yml
 [ "$(daos_kv get tank box greeting)" = hello ]
