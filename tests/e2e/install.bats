@@ -153,7 +153,7 @@ END
 
 @test "no program calls a function of Debian 12's glibc that EL9 lacks" {
 	# Later versions are not checked: the headers of glibc 2.38 redirect even strtol() to new symbols.
-	symbols=$(objdump -T "$INSTALLED"/bin/*)
+	symbols=$(find "$INSTALLED"/bin/* ! -name daos_qualify -exec objdump -T {} +) # that is a script
 	run grep -E 'GLIBC_2\.3[56]' <<<"$symbols"
 	echo "$output"
 	[ "$status" = 1 ]
