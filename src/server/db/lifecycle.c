@@ -1,6 +1,6 @@
 /*
- * The states, the allowed moves, and the events that do not come from other replicas. What follows from
- * their answers is in lifecycle_polls.c.
+ * The states, the allowed moves, and all events but the end of a poll. What follows from the answers
+ * of the other replicas is in lifecycle_polls.c.
  *
  * The directory changes only in the busy states, one at a time, and is examined again afterwards.
  */
@@ -280,6 +280,108 @@ on_nudge(struct srv_life_turn *t)
 		t->l->wake_ms = MIN(t->l->wake_ms, t->l->polled_ms + SRV_LIFE_QUICK_MS);
 }
 
+/* Whether the asker has a copy of this system's database. It is then polled even if no list names it. */
+static bool
+has_copy_of_own_system(const struct srv_life_turn *t, const struct srv_life_asker *a)
+{
+	const struct srv_life *l = t->l;
+	uint64_t               system_id =
+            l->generation.system_id != 0 ? l->generation.system_id : t->e->host.system_id;
+
+	if (!a->has_data || l->is_forced)
+		return false;
+	return srv_history_same_system(system_id, a->generation->system_id);
+}
+
+/* Whether the request suggests that the last poll is outdated. p is NULL for an unknown asker. */
+static bool
+needs_early_poll(const struct srv_life *l, const struct srv_life_peer *p,
+		 const struct srv_life_asker *a)
+{
+	/* The leader asks a retired replica before it adds it again. */
+	if (l->state == SRV_LIFE_RETIRED)
+		return true;
+	if (p == NULL)
+		return false;
+	if (p->state == SRV_REPLICA_UNKNOWN || a->chosen)
+		return true;
+	if (a->generation == NULL)
+		return false;
+	return p->state == SRV_REPLICA_STARTING || a->generation->id != p->generation;
+}
+
+/* Whether most replicas had a copy of this group in the last poll. */
+static bool
+had_majority(const struct srv_life *l)
+{
+	size_t n_copies = 1;
+
+	for (const struct srv_life_peer *p = l->peers; p < l->peers + l->n_peers; p++)
+		n_copies += p->state == SRV_REPLICA_RUNNING && p->generation == l->generation.id &&
+			    !p->is_other_group;
+	return n_copies > (l->n_peers + 1) / 2;
+}
+
+/*
+ * Whether the service must pause, because the next poll may fence this copy for the asker's. A poll
+ * can take seconds. An engine of the asker that joined meanwhile would make its own copy superseded.
+ */
+static bool
+must_pause_for(const struct srv_life *l, const struct srv_life_peer *p,
+	       const struct srv_life_asker *a)
+{
+	if (l->state != SRV_LIFE_SERVING || !p->is_caller || a->generation->id == l->generation.id)
+		return false;
+	if (p->state == SRV_REPLICA_RUNNING && p->generation == a->generation->id)
+		return false; /* The last poll has compared the two copies. */
+	if (l->paused_for != 0)
+		return false; /* An asker that no poll reaches must not stop the service each time. */
+	if (sys_generation_covers(&l->generation, a->generation->id, a->admin_ns))
+		return false; /* The asker discards its copy. */
+	return !had_majority(l);
+}
+
+static void
+on_asked(struct srv_life_turn *t)
+{
+	struct srv_life             *l = t->l;
+	const struct srv_life_asker *a = t->e->asker;
+	struct srv_life_peer        *p = NULL;
+	bool                         must_pause;
+
+	assert(!a->has_data || a->generation != NULL);
+	if (srv_life_find(l, a->host) != NULL || has_copy_of_own_system(t, a))
+		p = srv_life_find_or_add(l, a->host, a->address);
+	if (needs_early_poll(l, p, a))
+		l->wake_ms = MIN(l->wake_ms, l->polled_ms + SRV_LIFE_QUICK_MS);
+	if (p == NULL || !a->has_data)
+		return;
+	p->is_caller = has_copy_of_own_system(t, a);
+	must_pause   = must_pause_for(l, p, a);
+	if (p->had_data && p->generation == a->generation->id && !must_pause)
+		return;
+
+	/* The asker has a database that the last poll did not show. A running poll may miss it too. */
+	p->had_data   = true;
+	p->generation = a->generation->id;
+	p->state      = SRV_REPLICA_UNKNOWN;
+	l->all_blank  = false;
+	if (l->poll == SRV_POLL_RUNNING)
+		l->poll = SRV_POLL_STALE;
+	srv_life_wake_in(t, 0);
+	if (l->state != SRV_LIFE_SERVING)
+		return;
+	if (sys_generation_covers(a->generation, l->generation.id, t->e->host.admin_ns))
+		t->actions.reason = "another replica reports a successor";
+	else if (must_pause)
+		t->actions.reason = "another replica reports a different database";
+	else
+		return;
+	srv_life_enter(t, SRV_LIFE_COMPARING);
+	if (must_pause)
+		l->paused_for = a->host;
+}
+
 struct srv_life_actions
 srv_life_step(struct srv_life *l, const struct srv_life_event *e)
 {
@@ -295,7 +397,7 @@ srv_life_step(struct srv_life *l, const struct srv_life_event *e)
 		break;
 	case SRV_LIFE_ASKED:
 		if (is(l, POLLS))
-			srv_life_on_asked(&t);
+			on_asked(&t);
 		break;
 	case SRV_LIFE_NUDGE:
 		on_nudge(&t);

@@ -1,5 +1,5 @@
 /*
- * What the state machine does with the result of a poll, and with a poll by another replica.
+ * What the state machine does with the result of a poll.
  *
  * Each decision tests one condition at a time and leaves its reason in the actions, for the log. The
  * rules are in other files: begin.c for a replica without a database, history.c and split_brain.c for
@@ -53,8 +53,8 @@ remember(struct srv_life_peer *p, const struct srv_report *report)
 	p->generation = report->generation;
 }
 
-static struct srv_life_peer *
-find_or_add(struct srv_life *l, uint64_t host, const char *address)
+struct srv_life_peer *
+srv_life_find_or_add(struct srv_life *l, uint64_t host, const char *address)
 {
 	const struct srv_life_peer *known = srv_life_find(l, host);
 	struct srv_life_peer       *p;
@@ -105,7 +105,8 @@ record_reports(struct srv_life *l, const struct srv_life_event *e)
 			l->peers[i] = l->peers[--l->n_peers];
 	v->n_running = v->n_starting = v->n_away = v->n_blank = 0;
 	for (size_t i = 0; i < r->n_reports; i++) {
-		struct srv_life_peer *p = find_or_add(l, r->reports[i].host, r->reports[i].address);
+		struct srv_life_peer *p =
+		    srv_life_find_or_add(l, r->reports[i].host, r->reports[i].address);
 
 		assert(p != NULL);
 		remember(p, &r->reports[i]);
@@ -503,7 +504,7 @@ record_conflicts(struct srv_life *l, const struct srv_poll_result *r)
 {
 	for (size_t i = 1; i < r->n_copies; i++) {
 		const struct srv_copy *c = &r->copies[i];
-		struct srv_life_peer  *p = find_or_add(l, c->host, "");
+		struct srv_life_peer  *p = srv_life_find_or_add(l, c->host, "");
 
 		assert(p != NULL); /* record_reports() has added it. */
 		p->in_conflict    = srv_history_conflict(r->copies, r->n_copies, i);
@@ -690,7 +691,7 @@ decide_diverged(struct srv_life_turn *t)
 	}
 }
 
-/* ---- events ---- */
+/* ---- the event ---- */
 
 void
 srv_life_on_polled(struct srv_life_turn *t)
@@ -716,104 +717,4 @@ srv_life_on_polled(struct srv_life_turn *t)
 		decide_with_copy(t);
 	else
 		decide_without_copy(t);
-}
-
-/* Whether the asker has a copy of this system's database. It is then polled even if no list names it. */
-static bool
-has_copy_of_own_system(const struct srv_life_turn *t, const struct srv_life_asker *a)
-{
-	const struct srv_life *l = t->l;
-	uint64_t               system_id =
-            l->generation.system_id != 0 ? l->generation.system_id : t->e->host.system_id;
-
-	if (!a->has_data || l->is_forced)
-		return false;
-	return srv_history_same_system(system_id, a->generation->system_id);
-}
-
-/* Whether the request suggests that the last poll is outdated. p is NULL for an unknown asker. */
-static bool
-needs_early_poll(const struct srv_life *l, const struct srv_life_peer *p,
-		 const struct srv_life_asker *a)
-{
-	/* The leader asks a retired replica before it adds it again. */
-	if (l->state == SRV_LIFE_RETIRED)
-		return true;
-	if (p == NULL)
-		return false;
-	if (p->state == SRV_REPLICA_UNKNOWN || a->chosen)
-		return true;
-	if (a->generation == NULL)
-		return false;
-	return p->state == SRV_REPLICA_STARTING || a->generation->id != p->generation;
-}
-
-/* Whether most replicas had a copy of this group in the last poll. */
-static bool
-had_majority(const struct srv_life *l)
-{
-	size_t n_copies = 1;
-
-	for (const struct srv_life_peer *p = l->peers; p < l->peers + l->n_peers; p++)
-		n_copies += p->state == SRV_REPLICA_RUNNING && p->generation == l->generation.id &&
-			    !p->is_other_group;
-	return n_copies > (l->n_peers + 1) / 2;
-}
-
-/*
- * Whether the service must pause, because the next poll may fence this copy for the asker's. A poll
- * can take seconds. An engine of the asker that joined meanwhile would make its own copy superseded.
- */
-static bool
-must_pause_for(const struct srv_life *l, const struct srv_life_peer *p,
-	       const struct srv_life_asker *a)
-{
-	if (l->state != SRV_LIFE_SERVING || !p->is_caller || a->generation->id == l->generation.id)
-		return false;
-	if (p->state == SRV_REPLICA_RUNNING && p->generation == a->generation->id)
-		return false; /* The last poll has compared the two copies. */
-	if (l->paused_for != 0)
-		return false; /* An asker that no poll reaches must not stop the service each time. */
-	if (sys_generation_covers(&l->generation, a->generation->id, a->admin_ns))
-		return false; /* The asker discards its copy. */
-	return !had_majority(l);
-}
-
-void
-srv_life_on_asked(struct srv_life_turn *t)
-{
-	struct srv_life             *l = t->l;
-	const struct srv_life_asker *a = t->e->asker;
-	struct srv_life_peer        *p = NULL;
-	bool                         must_pause;
-
-	assert(!a->has_data || a->generation != NULL);
-	if (srv_life_find(l, a->host) != NULL || has_copy_of_own_system(t, a))
-		p = find_or_add(l, a->host, a->address);
-	if (needs_early_poll(l, p, a))
-		l->wake_ms = MIN(l->wake_ms, l->polled_ms + SRV_LIFE_QUICK_MS);
-	if (p == NULL || !a->has_data)
-		return;
-	p->is_caller = has_copy_of_own_system(t, a);
-	must_pause   = must_pause_for(l, p, a);
-	if (p->had_data && p->generation == a->generation->id && !must_pause)
-		return;
-
-	/* The asker has a database that the last poll did not show. A running poll may miss it too. */
-	p->had_data   = true;
-	p->generation = a->generation->id;
-	p->state      = SRV_REPLICA_UNKNOWN;
-	l->all_blank  = false;
-	if (l->poll == SRV_POLL_RUNNING)
-		l->poll = SRV_POLL_STALE;
-	srv_life_wake_in(t, 0);
-	if (l->state != SRV_LIFE_SERVING)
-		return;
-	if (sys_generation_covers(a->generation, l->generation.id, t->e->host.admin_ns))
-		enter_because(t, SRV_LIFE_COMPARING, "another replica reports a successor");
-	else if (must_pause)
-		enter_because(t, SRV_LIFE_COMPARING,
-			      "another replica reports a different database");
-	if (must_pause)
-		l->paused_for = a->host;
 }

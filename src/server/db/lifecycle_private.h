@@ -24,4 +24,5 @@ void srv_life_wake_in(struct srv_life_turn *t, uint64_t ms);
 
 /* lifecycle_polls.c */
 void srv_life_on_polled(struct srv_life_turn *t);
-void srv_life_on_asked(struct srv_life_turn *t);
+/* NULL if the table of peers is full. */
+struct srv_life_peer *srv_life_find_or_add(struct srv_life *l, uint64_t host, const char *address);
