@@ -27,7 +27,7 @@ DER_MISC = -1025  # the status of dmg's errors without a code
 def parse(release: str, words: List[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="daos_qualify", description=__doc__, allow_abbrev=False)
     parser.add_argument("--engine", metavar="PATH", help="daos_engine or its wrapper script (default: found on PATH)")
-    parser.add_argument("--output", metavar="FILE", type=Path, default=Path("engine-qualification.json"),
+    parser.add_argument("--output", metavar="FILE", type=Path, default=Path("engine_qualification.json"),
                         help="the file for the result, which must not exist (default: %(default)s)")
     parser.add_argument("-j", "--json", action="store_true", help="print the result as JSON instead of a table")
     parser.add_argument("--version", action="version", version=f"%(prog)s {release}")

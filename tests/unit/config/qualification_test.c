@@ -78,6 +78,19 @@ built_in_verdicts_agree_with_the_release(void **state)
 }
 
 static void
+result_of_the_real_engine_equals_its_built_in_row(void **state)
+{
+	const struct engine_verdicts built_in = engine_verdicts_built_in("2.8.0");
+	_cleanup_(freep) char       *text     = read_stored("qualification-1-daos-2.8.0.json");
+	struct cfg_qualification     q;
+
+	assert_int_equal(cfg_qualification_parse(text, strlen(text), &q, NULL), 0);
+	assert_int_equal(q.verdicts.install, built_in.install);
+	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install),
+			 faults_left(&built_in, built_in.install));
+}
+
+static void
 damage_is_named(void **state)
 {
 	static const char *const cases[][3] = {
@@ -132,6 +145,7 @@ main(void)
 	    cmocka_unit_test(stored_result_is_read),
 	    cmocka_unit_test(defect_without_a_case_needs_its_wrappers),
 	    cmocka_unit_test(built_in_verdicts_agree_with_the_release),
+	    cmocka_unit_test(result_of_the_real_engine_equals_its_built_in_row),
 	    cmocka_unit_test(damage_is_named),
 	    cmocka_unit_test(stored_report_is_read),
 	};
