@@ -32,6 +32,14 @@ int crt_progress(void *context, int64_t timeout_us);
 int swim_progress(void *context, int64_t timeout_us);
 int hwloc_set_cpubind(void *topology, const void *set, int flags);
 
+/* The shell of a wrapper script loads this library too, and has no Argobots. */
+#pragma weak ABT_self_get_last_pool
+#pragma weak ABT_thread_create
+#pragma weak ABT_thread_free
+#pragma weak ABT_thread_yield
+#pragma weak ABT_thread_attr_create
+#pragma weak ABT_thread_attr_free
+
 static _Thread_local bool idle;
 
 int

@@ -8,7 +8,7 @@ from typing import Iterator, NamedTuple, Optional
 from outcome import Refusal
 
 GIB = 1 << 30
-MEMORY_GIB = 16
+MEMORY_GIB = 18
 # The hierarchy, its mount point, the files of the limit and the use, and the statistic of what the kernel can reclaim.
 CGROUPS = (("", "sys/fs/cgroup", "memory.max", "memory.current", "inactive_file"),
            ("memory", "sys/fs/cgroup/memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file"))

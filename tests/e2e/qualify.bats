@@ -19,10 +19,15 @@ engine_does() {
 	chmod +x upstream/daos_engine
 }
 
-need_sandbox() {
-	unshare --net --mount --pid --fork true 2>/dev/null || skip "needs root and namespaces"
-	PYTHONPATH=$TOP/src/qualify python3 -Bc 'import installation; installation.check_memory()' || skip "needs 16 GiB of free memory"
+# exec_with_memory GIB: becomes the command. Other tests then do not decide whether there is enough.
+exec_with_memory() {
+	echo "MemAvailable: $(($1 << 20)) kB" >upstream/meminfo
+	exec env --default-signal unshare --mount sh -c \
+		'mount --bind upstream/meminfo /proc/meminfo && mount -t tmpfs none /sys/fs/cgroup && exec "$@"' \
+		sh "$BUILD_DIR/bin/daos_qualify" --engine upstream/daos_engine
 }
+
+need_sandbox() { unshare --net --mount --pid --fork true 2>/dev/null || skip "needs root and namespaces"; }
 
 has_no_process_in() { ! readlink /proc/[0-9]*/ns/pid 2>/dev/null | grep -qxF "$1"; }
 
@@ -39,10 +44,12 @@ has_no_process_in() { ! readlink /proc/[0-9]*/ns/pid 2>/dev/null | grep -qxF "$1
 	[ "$(<result)" = kept ]
 }
 
-@test "an engine that does not start gives its own words, and no result" {
+@test "a lack of memory or an engine that does not start gives the reason, and no result" {
 	need_sandbox
 	engine_does 'echo "libmercury is missing" >&2; exit 3'
-	run -1 qualify --engine upstream/daos_engine
+	run -1 exec_with_memory 2
+	[[ $output == *'needs 18 GiB of memory, and 2.0 GiB are available'* ]]
+	run -1 exec_with_memory 64
 	[[ $output == *'the engine does not start: a server or an engine failed'*'libmercury is missing'* ]]
 	[ "$(ls -A)" = upstream ]
 }
@@ -53,7 +60,7 @@ has_no_process_in() { ! readlink /proc/[0-9]*/ns/pid 2>/dev/null | grep -qxF "$1
 	mounts=$(</proc/self/mountinfo)
 	engine_does 'readlink /proc/self/ns/* >new; ! test -w /proc/sys/vm/swappiness && mv new seen; exec sleep infinity'
 	for signal in INT TERM KILL; do
-		env --default-signal "$BUILD_DIR/bin/daos_qualify" --engine upstream/daos_engine 2>said 3>&- &
+		exec_with_memory 64 2>said 3>&- &
 		command_pid=$!
 		wait_until 60 test -e seen
 		for kind in ipc mnt net pid; do
