@@ -121,13 +121,16 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 			   "all pools have the targets that can return, and their data");
 }
 
-/* Whether the pool is about to get its own self_heal back. */
+/*
+ * Whether the pool may be about to get its own self_heal back. While a return spreads among the
+ * engines, a pool waits even if nothing else is missing.
+ */
 static bool
-is_being_restored(const struct avail_pool *p)
+is_being_restored(const struct avail_step *s, const struct avail_pool *p)
 {
 	if (p->stored->saved == NULL || !p->has_quorum)
 		return false;
-	return !p->must_wait && !p->degraded;
+	return (!p->must_wait || s->a->absences.is_settling) && !p->degraded;
 }
 
 /*
@@ -141,7 +144,7 @@ avail_in_restoring(struct avail_step *s, struct avail_item *x)
 
 	avail_examine_dead(s, x);
 	vec_foreach (&s->a->pools, p)
-		if (has_time && avail_may_use(p, x) && is_being_restored(p))
+		if (has_time && avail_may_use(p, x) && is_being_restored(s, p))
 			return;
 	x->dropped = true;
 }
