@@ -28,8 +28,7 @@ struct srv_ctl {
 	struct srv_boot        boot;
 	struct srv_ctl_waiter *waiters; /* the oldest first */
 	struct har_watch      *engine_watch;
-	VEC(struct srv_inquiry *) inquiries; /* of release.c */
-	struct srv_links links;              /* of the drives, as last seen */
+	struct srv_links       links; /* of the drives, as last seen */
 };
 
 /* ---- startup.c ---- */

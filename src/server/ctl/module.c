@@ -5,7 +5,6 @@
 #include "health/health.pb-c.h"
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
-#include "server/ctl/release.h"
 
 static const struct rpc_method_handler ctl_handlers[] = {
     {"CollectLog", srv_collect_log},
@@ -84,7 +83,6 @@ srv_ctl_detach(struct srv_ctl *s)
 {
 	if (s == NULL)
 		return;
-	srv_release_end_all(s);
 	srv_startup_fini(s);
 }
 
@@ -93,7 +91,6 @@ srv_ctl_free(struct srv_ctl *s)
 {
 	if (s == NULL)
 		return NULL;
-	vec_fini(&s->inquiries);
 	srv_links_fini(&s->links);
 	free(s);
 	return NULL;

@@ -4,6 +4,7 @@
  */
 #include "server/ctl/release.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -27,98 +28,141 @@
 #define PAUSE_MS    500
 #define REPLY_MS    10000 /* of the caller's time, kept for the last round and the refusal */
 
-struct srv_inquiry {
-	struct srv_ctl            *s;
-	struct stor_format_req     req;
-	struct stor_question       question;
-	uint32_t                   kept[STOR_MAX_ENGINES]; /* the ranks that this host still has */
-	size_t                     n_kept;
-	bool                       lacks_superblock; /* of the first engine */
+struct inquiry_op {
+	struct srv_op             base;
+	struct srv_ctl           *s;
+	struct stor_format_req    req;
+	struct stor_question      question;
+	uint32_t                  kept[STOR_MAX_ENGINES]; /* the ranks that this host still has */
+	size_t                    n_kept;
+	bool                      lacks_superblock; /* of the first engine */
+	enum srv_release_wait     wait;
+	const struct rpc_call    *caller;
+	bool                      has_told; /* that it waits */
+	uint64_t                  patience_end_ms;
+	struct srv_release_answer answer; /* SILENT until a round decides */
+	srv_release_cb            cb;
+	void                     *arg;
+};
+
+struct round_op {
+	struct srv_op              base;
+	struct inquiry_op         *inquiry; /* waits for this round */
 	Replicas__ReplicaStatusReq status_req;
 	size_t                     n_asked, n_blank;
 	bool                       has_database; /* a replica has one, or cannot tell yet */
-	enum srv_release_wait      wait;
-	const struct rpc_call     *caller;
-	bool                       has_told; /* that it waits */
-	uint64_t                   end_ms;
-	struct loop_timer         *timer;
 	struct ctl_fanout         *fanout;
 	struct ctl_ms_call        *call;
-	struct srv_release_answer  answer;
-	srv_release_cb             cb;
-	void                      *arg;
 };
 
-static void
-finish(struct srv_inquiry *q, enum stor_release release)
+static const char *
+status_text(const struct rpc_status *status)
 {
-	for (size_t i = 0; i < q->s->inquiries.n; i++)
-		if (q->s->inquiries.v[i] == q)
-			vec_remove(&q->s->inquiries, i);
-	(void)loop_timer_free(q->timer); /* all three return NULL */
-	(void)ctl_fanout_cancel(q->fanout);
-	(void)ctl_ms_cancel(q->call);
-	stor_names_fini(&q->question.pools);
-	q->answer.release = release;
-	q->cb(&q->answer, q->arg);
-	free(q);
+	return status->fault.set ? status->fault.description : status->message ?: "no answer";
 }
 
-/* As in server/db/begin.c, a format of the first replica does that while the others are down. */
-static bool
-starts_new_system(const struct srv_inquiry *q)
-{
-	const struct srv_net *net = &q->s->host->net;
+/* ---- one round, which fails if it decides nothing ---- */
 
-	return !q->req.replace && !q->has_database && q->n_blank > 0 && net->configured.n > 0 &&
-	       str_eq(net->configured.v[0], net->replica_addr);
-}
-
-/* Hosts boot in any order, so the replicas of a new host may come minutes later. */
+/* The engine may still doubt its storage for a cause that has been removed since its start. */
 static bool
-waits_longer(const struct srv_inquiry *q)
+is_unformatted(const struct inquiry_op *q)
 {
-	return q->wait == SRV_RELEASE_WITH_CALLER && !starts_new_system(q) &&
-	       rpc_call_time_left_ms(q->caller) > REPLY_MS;
-}
-
-static bool
-is_abandoned(const struct srv_inquiry *q)
-{
-	return q->s->host->stopping ||
-	       (q->wait == SRV_RELEASE_WITH_CALLER && srv_call_is_abandoned(q->caller));
+	return q->lacks_superblock &&
+	       har_instance_state(har_harness_get(q->s->harness, 0)) == HAR_STATE_AWAIT_FORMAT;
 }
 
 static void
-repeat(struct srv_inquiry *q, const char *why)
+round_ask_replicas_cb(size_t index, const char *host, const struct rpc_status *status,
+		      const ProtobufCMessage *resp, void *arg)
 {
-	bool is_automatic = q->wait == SRV_RELEASE_FOR_EVER;
-	bool is_late      = !is_automatic && loop_now_ms(q->s->loop) >= q->end_ms;
+	const Replicas__ReplicaStatusResp *m  = (const Replicas__ReplicaStatusResp *)resp;
+	struct round_op                   *op = arg;
+	const struct inquiry_op           *q  = op->inquiry;
 
-	(void)marks_snprintf(q->answer.reason, sizeof(q->answer.reason),
-			     "the management service does not say whether a pool needs it: %s",
-			     why);
-	if (is_abandoned(q)) {
-		finish(q, STOR_RELEASE_SILENT);
+	if (status->code != RPC_OK)
 		return;
-	}
-	if (is_late && !waits_longer(q)) {
-		finish(q, starts_new_system(q) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_SILENT);
-		return;
-	}
-	if (!q->has_told && (is_automatic || is_late))
-		log_notice("%s waits for the replicas, because a device is not blank: %s",
-			   is_automatic ? "--auto-format" : "the format", why);
-	q->has_told = is_automatic || is_late;
-	loop_timer_start(q->timer, PAUSE_MS, 0);
+	/* This host's own copy, such as a restored one, is opened only after the format. */
+	if (m->state == REPLICAS__STATE__EMPTY ||
+	    (str_eq(host, q->s->host->net.replica_addr) && (m->awaits_format || is_unformatted(q))))
+		op->n_blank++;
+	else
+		op->has_database = true;
+}
+
+static int
+round_ask_replicas(void *arg)
+{
+	struct round_op       *op   = arg;
+	struct srv_ctl        *s    = op->inquiry->s;
+	const struct srv_net  *net  = &s->host->net;
+	struct ctl_fanout_opts opts = {.service     = &replicas__replica_svc__descriptor,
+				       .method      = "ReplicaStatus",
+				       .req         = &op->status_req.base,
+				       .hosts       = (const char *const *)net->replicas.v,
+				       .n_hosts     = net->replicas.n,
+				       .deadline_ms = STATUS_MS,
+				       .on_result   = round_ask_replicas_cb,
+				       .on_done     = srv_op_on_done,
+				       .arg         = op};
+
+	replicas__replica_status_req__init(&op->status_req);
+	op->status_req.sys     = s->cfg->name;
+	op->status_req.routine = true;
+	op->n_asked            = net->replicas.n;
+	return srv_op_wait(ctl_fanout_start(s->client, &opts, &op->fanout, NULL));
+}
+
+static int
+round_ask_replicas_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct round_op           *op     = arg;
+	struct srv_release_answer *answer = &op->inquiry->answer;
+
+	if (op->has_database || op->n_blank <= op->n_asked / 2)
+		return SRV_STEP_NEXT;
+	answer->release = STOR_RELEASE_NO_SYSTEM;
+	(void)snprintf(answer->reason, sizeof(answer->reason), "there is no leader to release it");
+	return SRV_STEP_FINISH;
+}
+
+static void
+round_ask_replicas_cancel(void *arg)
+{
+	struct round_op *op = arg;
+
+	op->fanout = ctl_fanout_cancel(op->fanout);
+}
+
+static int
+round_ask_leader(void *arg)
+{
+	struct round_op           *op   = arg;
+	struct inquiry_op         *q    = op->inquiry;
+	Admin__CheckReplacementReq req  = ADMIN__CHECK_REPLACEMENT_REQ__INIT;
+	struct ctl_ms_opts         opts = {.service  = &admin__address_svc__descriptor,
+					   .method   = "CheckReplacement",
+					   .req      = &req.base,
+					   .total_ms = LEADER_MS,
+					   .retry    = CTL_RETRY_NOT_UNAVAILABLE,
+					   .cb       = srv_op_on_reply,
+					   .arg      = op};
+
+	req.address      = (char *)(uintptr_t)q->s->host->net.control_addr; /* only packed */
+	req.engines      = q->question.n_engines;
+	req.kept_ranks   = q->kept;
+	req.n_kept_ranks = q->n_kept;
+	req.pools        = q->question.pools.list.v;
+	req.n_pools      = q->question.pools.list.n;
+	return srv_op_wait(ctl_ms_call(q->s->client, &opts, &op->call));
 }
 
 /* Upstream's server and 0.3.0 lack the method. 0.4.0 insists on a rank to replace. */
 static bool
-is_too_old(const struct srv_inquiry *q, const struct rpc_status *status, const char *text)
+is_too_old(const struct inquiry_op *q, const struct rpc_status *status)
 {
 	return status->code == RPC_UNIMPLEMENTED ||
-	       (q->question.n_engines == 0 && strstr(text, FOREIGN_NO_LOST_RANKS) != NULL);
+	       (q->question.n_engines == 0 &&
+		strstr(status_text(status), FOREIGN_NO_LOST_RANKS) != NULL);
 }
 
 static bool
@@ -131,143 +175,221 @@ advises(const struct fault *f, enum advice_action action)
 	return advice_list_next(&cursor, &step) && step.action == action;
 }
 
-static void
-leader_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+static int
+round_ask_leader_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct srv_inquiry *q = arg;
-	char                text[SRV_RELEASE_REASON_SIZE];
+	struct round_op           *op     = arg;
+	struct srv_release_answer *answer = &op->inquiry->answer;
+	const struct rpc_status   *failed = outcome->failed;
 
-	q->call = NULL;
-	if (status->code == RPC_OK) {
-		finish(q, STOR_RELEASE_GRANTED);
-		return;
+	if (failed == NULL) {
+		answer->release = STOR_RELEASE_GRANTED;
+		return SRV_STEP_NEXT;
 	}
-	(void)marks_snprintf(text, sizeof(text), "%s",
-		       status->fault.set ? status->fault.description : status->message ?: "no answer");
-	if (ctl_status_weight(status) != CTL_WEIGHT_REFUSED) {
-		repeat(q, text);
+	if (ctl_status_weight(failed) != CTL_WEIGHT_REFUSED)
+		return srv_op_fail(&op->base, failed);
+	(void)marks_snprintf(answer->reason, sizeof(answer->reason),
+			     "the leader has not agreed: %s", status_text(failed));
+	answer->has_silent_pool = advises(&failed->fault, ADVICE_START_RANKS);
+	answer->release =
+	    is_too_old(op->inquiry, failed) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_DENIED;
+	return SRV_STEP_NEXT;
+}
+
+static void
+round_ask_leader_cancel(void *arg)
+{
+	struct round_op *op = arg;
+
+	op->call = ctl_ms_cancel(op->call);
+}
+
+static const struct srv_step round_steps[] = {
+    {"ask the replicas", SRV_NEEDS_SERVER, round_ask_replicas, round_ask_replicas_done,
+     .cancel = round_ask_replicas_cancel},
+    {"ask the leader", SRV_NEEDS_SERVER, round_ask_leader, round_ask_leader_done,
+     .cancel = round_ask_leader_cancel},
+};
+
+static void
+round_finish(void *arg, struct rpc_status *failed)
+{
+	struct round_op *op = arg;
+
+	/* A round succeeds exactly if it has decided. */
+	assert((failed == NULL) == (op->inquiry->answer.release != STOR_RELEASE_SILENT));
+	srv_op_resume(&op->inquiry->base, &(struct srv_outcome){.failed = failed, .value = op});
+}
+
+static const struct srv_op_type round_type = {
+    .name    = "release round",
+    .size    = sizeof(struct round_op),
+    .steps   = round_steps,
+    .n_steps = ARRAY_SIZE(round_steps),
+    .finish  = round_finish,
+};
+
+/* ---- the inquiry ---- */
+
+static void
+inquiry_examine_job(void *arg)
+{
+	struct inquiry_op      *q       = arg;
+	const struct stor_host *storage = q->s->storage;
+	struct har_superblock   sb;
+	int                     r;
+
+	stor_format_question(storage, &q->req, &q->question);
+	if (!q->question.is_needed)
 		return;
-	}
-	(void)marks_snprintf(q->answer.reason, sizeof(q->answer.reason),
-			     "the leader has not agreed: %s", text);
-	q->answer.has_silent_pool = advises(&status->fault, ADVICE_START_RANKS);
-	finish(q, is_too_old(q, status, text) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_DENIED);
-}
-
-/* The engine may still doubt its storage for a cause that has been removed since its start. */
-static bool
-is_unformatted(const struct srv_inquiry *q)
-{
-	return q->lacks_superblock &&
-	       har_instance_state(har_harness_get(q->s->harness, 0)) == HAR_STATE_AWAIT_FORMAT;
-}
-
-static void
-replica_answered(size_t index, const char *host, const struct rpc_status *status,
-		 const ProtobufCMessage *resp, void *arg)
-{
-	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct srv_inquiry                *q = arg;
-
-	if (status->code != RPC_OK)
-		return;
-	/* This host's own copy, such as a restored one, is opened only after the format. */
-	if (m->state == REPLICAS__STATE__EMPTY ||
-	    (str_eq(host, q->s->host->net.replica_addr) && (m->awaits_format || is_unformatted(q))))
-		q->n_blank++;
-	else
-		q->has_database = true;
-}
-
-static void
-replicas_answered(void *arg)
-{
-	struct srv_inquiry        *q   = arg;
-	Admin__CheckReplacementReq req = ADMIN__CHECK_REPLACEMENT_REQ__INIT;
-	int                        r;
-
-	q->fanout = NULL;
-	if (!q->has_database && q->n_blank > q->n_asked / 2) {
-		(void)snprintf(q->answer.reason, sizeof(q->answer.reason),
-			       "there is no leader to release it");
-		finish(q, STOR_RELEASE_NO_SYSTEM);
-		return;
-	}
-	req.address      = (char *)(uintptr_t)q->s->host->net.control_addr; /* only packed */
-	req.engines      = q->question.n_engines;
-	req.kept_ranks   = q->kept;
-	req.n_kept_ranks = q->n_kept;
-	req.pools        = q->question.pools.list.v;
-	req.n_pools      = q->question.pools.list.n;
-	r                = ctl_ms_call(q->s->client,
-				       &(struct ctl_ms_opts){.service  = &admin__address_svc__descriptor,
-							     .method   = "CheckReplacement",
-							     .req      = &req.base,
-							     .total_ms = LEADER_MS,
-							     .retry    = CTL_RETRY_NOT_UNAVAILABLE,
-							     .cb       = leader_answered,
-							     .arg      = q},
-				       &q->call);
-	if (r < 0)
-		repeat(q, strerror(-r));
-}
-
-static void
-ask_replicas(struct loop_timer *timer, void *arg)
-{
-	struct srv_inquiry    *q    = arg;
-	const struct srv_net  *net  = &q->s->host->net;
-	struct ctl_fanout_opts opts = {.service     = &replicas__replica_svc__descriptor,
-				       .method      = "ReplicaStatus",
-				       .req         = &q->status_req.base,
-				       .hosts       = (const char *const *)net->replicas.v,
-				       .n_hosts     = net->replicas.n,
-				       .deadline_ms = STATUS_MS,
-				       .on_result   = replica_answered,
-				       .on_done     = replicas_answered,
-				       .arg         = q};
-	int                    r;
-
-	q->n_asked      = net->replicas.n;
-	q->n_blank      = 0;
-	q->has_database = false;
-	r               = ctl_fanout_start(q->s->client, &opts, &q->fanout, NULL);
-	if (r < 0)
-		repeat(q, strerror(-r));
-}
-
-static void
-examine(void *arg)
-{
-	struct srv_inquiry   *q = arg;
-	struct har_superblock sb;
-
-	stor_format_question(q->s->storage, &q->req, &q->question);
-	q->lacks_superblock = q->question.is_needed &&
-			      access(stor_superblock_path(q->s->storage, 0), F_OK) != 0 &&
-			      errno == ENOENT;
-	for (unsigned i = 0; q->question.is_needed && i < stor_host_n_engines(q->s->storage); i++)
-		if (har_superblock_read(stor_superblock_path(q->s->storage, i), &sb, NULL) == 0 &&
-		    sb.valid_rank)
+	r                   = access(stor_superblock_path(storage, 0), F_OK);
+	q->lacks_superblock = r != 0 && errno == ENOENT;
+	for (unsigned i = 0; i < stor_host_n_engines(storage); i++) {
+		r = har_superblock_read(stor_superblock_path(storage, i), &sb, NULL);
+		if (r == 0 && sb.valid_rank)
 			q->kept[q->n_kept++] = sb.rank;
+	}
+}
+
+static int
+inquiry_examine(void *arg)
+{
+	struct inquiry_op *q = arg;
+
+	return srv_op_wait(loop_job_submit(q->s->loop, inquiry_examine_job, srv_op_on_done, q));
+}
+
+static int
+inquiry_examine_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct inquiry_op *q = arg;
+
+	if (!q->question.is_needed)
+		return SRV_STEP_FINISH;
+	if (q->wait == SRV_RELEASE_FOR_EVER)
+		srv_startup_send(q->s, SRV_BOOT_AUTO_FORMAT_WAITS);
+	q->patience_end_ms = loop_now_ms(q->s->loop) + PATIENCE_MS;
+	return SRV_STEP_NEXT;
+}
+
+static int
+inquiry_ask(void *arg)
+{
+	struct inquiry_op *q     = arg;
+	struct round_op   *round = srv_op_new(q->s->runner, &round_type, STATUS_MS + LEADER_MS);
+
+	if (round == NULL)
+		return -ENOMEM;
+	round->inquiry = q;
+	srv_op_start(&round->base);
+	return SRV_STEP_WAIT;
+}
+
+/* As in server/db/begin.c, a format of the first replica does that while the others are down. */
+static bool
+starts_new_system(const struct inquiry_op *q, const struct round_op *round)
+{
+	const struct srv_net *net = &q->s->host->net;
+
+	return !q->req.replace && !round->has_database && round->n_blank > 0 &&
+	       net->configured.n > 0 && str_eq(net->configured.v[0], net->replica_addr);
+}
+
+/* Hosts boot in any order, so the replicas of a new host may come minutes later. */
+static bool
+waits_longer(const struct inquiry_op *q)
+{
+	return q->wait == SRV_RELEASE_WITH_CALLER && rpc_call_time_left_ms(q->caller) > REPLY_MS;
+}
+
+static bool
+is_abandoned(const struct inquiry_op *q)
+{
+	return q->s->host->stopping ||
+	       (q->wait == SRV_RELEASE_WITH_CALLER && srv_call_is_abandoned(q->caller));
+}
+
+static int
+inquiry_ask_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct inquiry_op *q            = arg;
+	bool               is_automatic = q->wait == SRV_RELEASE_FOR_EVER;
+	bool               is_late = !is_automatic && loop_now_ms(q->s->loop) >= q->patience_end_ms;
+
+	if (outcome->failed == NULL)
+		return SRV_STEP_NEXT;
+	(void)marks_snprintf(q->answer.reason, sizeof(q->answer.reason),
+			     "the management service does not say whether a pool needs it: %s",
+			     status_text(outcome->failed));
+	if (is_abandoned(q))
+		return SRV_STEP_NEXT;
+	if (is_late && starts_new_system(q, outcome->value)) {
+		q->answer.release = STOR_RELEASE_NO_SYSTEM;
+		return SRV_STEP_NEXT;
+	}
+	if (is_late && !waits_longer(q))
+		return SRV_STEP_NEXT;
+	if (!q->has_told && (is_automatic || is_late))
+		log_notice("%s waits for the replicas, because a device is not blank: %s",
+			   is_automatic ? "--auto-format" : "the format",
+			   status_text(outcome->failed));
+	q->has_told = is_automatic || is_late;
+	return srv_op_repeat_after(&q->base, PAUSE_MS);
+}
+
+static const struct srv_step inquiry_steps[] = {
+    {"examine the devices", SRV_NEEDS_NOTHING, inquiry_examine, inquiry_examine_done},
+    {"ask the management service", SRV_NEEDS_SERVER, inquiry_ask, inquiry_ask_done},
+};
+
+static void
+inquiry_finish(void *arg, struct rpc_status *failed)
+{
+	struct inquiry_op *q = arg;
+
+	/* A failure releases nothing. */
+	assert(failed == NULL || q->answer.release == STOR_RELEASE_SILENT);
+	if (failed != NULL && str_empty(q->answer.reason))
+		(void)marks_snprintf(q->answer.reason, sizeof(q->answer.reason),
+				     "the management service was not asked: %s",
+				     status_text(failed));
+	q->cb(&q->answer, q->arg);
 }
 
 static void
-examined(void *arg)
+inquiry_fini(void *arg)
 {
-	struct srv_inquiry *q = arg;
-	struct srv_ctl     *s = q->s;
+	struct inquiry_op *q = arg;
 
-	if (!q->question.is_needed || s->host->stopping ||
-	    loop_timer_new(s->loop, ask_replicas, q, &q->timer) < 0 ||
-	    vec_push(&s->inquiries, q) < 0) {
-		finish(q, STOR_RELEASE_SILENT);
-		return;
-	}
-	if (q->wait == SRV_RELEASE_FOR_EVER)
-		srv_startup_send(s, SRV_BOOT_AUTO_FORMAT_WAITS);
-	q->end_ms = loop_now_ms(s->loop) + PATIENCE_MS;
-	loop_timer_start(q->timer, 0, 0);
+	stor_names_fini(&q->question.pools);
+}
+
+static const struct srv_op_type inquiry_type = {
+    .name    = "release inquiry",
+    .size    = sizeof(struct inquiry_op),
+    .steps   = inquiry_steps,
+    .n_steps = ARRAY_SIZE(inquiry_steps),
+    .finish  = inquiry_finish,
+    .fini    = inquiry_fini,
+};
+
+int
+srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req, enum srv_release_wait wait,
+		const struct rpc_call *call, srv_release_cb cb, void *arg)
+{
+	/* No step needs the time, so the deadline ends nothing. */
+	struct inquiry_op *q = srv_op_new(s->runner, &inquiry_type, SRV_DEFAULT_DEADLINE_MS);
+
+	if (q == NULL)
+		return -ENOMEM;
+	q->s      = s;
+	q->req    = *req;
+	q->wait   = wait;
+	q->caller = call;
+	q->cb     = cb;
+	q->arg    = arg;
+	srv_op_start(&q->base);
+	return 0;
 }
 
 void
@@ -276,35 +398,4 @@ srv_release_apply(const struct srv_release_answer *answer, struct stor_format_re
 	req->release         = answer->release;
 	req->release_reason  = answer->reason;
 	req->has_silent_pool = answer->has_silent_pool;
-}
-
-int
-srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req, enum srv_release_wait wait,
-		const struct rpc_call *call, srv_release_cb cb, void *arg)
-{
-	struct srv_inquiry *q = malloc(sizeof(*q));
-	int                 r;
-
-	if (q == NULL)
-		return -ENOMEM;
-	*q                    = (struct srv_inquiry){.s          = s,
-						     .req        = *req,
-						     .status_req = REPLICAS__REPLICA_STATUS_REQ__INIT,
-						     .wait       = wait,
-						     .caller     = call,
-						     .cb         = cb,
-						     .arg        = arg};
-	q->status_req.sys     = s->cfg->name;
-	q->status_req.routine = true;
-	r                     = loop_job_submit(s->loop, examine, examined, q);
-	if (r < 0)
-		free(q);
-	return r;
-}
-
-void
-srv_release_end_all(struct srv_ctl *s)
-{
-	while (s->inquiries.n > 0)
-		finish(s->inquiries.v[0], STOR_RELEASE_SILENT);
 }

@@ -27,11 +27,10 @@ enum srv_release_wait {
 };
 
 /*
- * Nobody is asked unless the format needs the answer. If this returns 0, cb runs once, later.
+ * Nobody is asked unless the format needs the answer. If this returns 0, cb runs once, possibly
+ * before the return. A shutdown ends the inquiry as silence does.
  * call is needed only for SRV_RELEASE_WITH_CALLER, and must stay open until then.
  */
 int srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req,
 		    enum srv_release_wait wait, const struct rpc_call *call, srv_release_cb cb,
 		    void *arg);
-/* Ends the inquiries that wait for other hosts, as with silence. */
-void srv_release_end_all(struct srv_ctl *s);
