@@ -66,6 +66,8 @@ struct srv_ctl_waiter {
  */
 int srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w, enum srv_boot_request request,
 		  struct srv_op *op);
+/* A step of the owner: kills the engines, cancels their automatic restarts, and awaits their exit. */
+int srv_ctl_kill_engines(struct srv_ctl *s, struct srv_ctl_waiter *w, struct srv_op *op);
 
 typedef void (*srv_host_status_fn)(const Health__HostStatusResp *status, void *arg);
 /* Calls fn with the state of the engines and the database, which is valid during that call. */

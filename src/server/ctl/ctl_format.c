@@ -4,7 +4,6 @@
  * its deadline. Once it has begun, it also outlives a shutdown.
  */
 #include <assert.h>
-#include <signal.h>
 
 #include "common/fs.h"
 #include "common/log.h"
@@ -173,9 +172,7 @@ format_stop_engines(void *arg)
 	assert(verdict == SRV_BOOT_GO);
 	if (!op->req.reformat)
 		return srv_ctl_await(s, &op->waiter, SRV_BOOT_FORMAT_UNUSED, &op->base);
-	for (size_t k = 0; k < har_harness_count(s->harness); k++) /* It may have exited. */
-		(void)har_instance_stop(har_harness_get(s->harness, k), SIGKILL);
-	return srv_ctl_await(s, &op->waiter, SRV_BOOT_DESTROY_STORAGE, &op->base);
+	return srv_ctl_kill_engines(s, &op->waiter, &op->base);
 }
 
 static int

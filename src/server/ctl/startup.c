@@ -4,12 +4,14 @@
  * Emulated devices need hugepages when an engine uses SPDK.
  */
 #include <assert.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/log.h"
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
+#include "server/engines/engines.h"
 #include "storage/absent.h"
 #include "storage/device.h"
 
@@ -133,6 +135,18 @@ srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w, enum srv_boot_request
 	*w   = (struct srv_ctl_waiter){.request = request, .op = op};
 	*end = w;
 	return SRV_STEP_WAIT;
+}
+
+int
+srv_ctl_kill_engines(struct srv_ctl *s, struct srv_ctl_waiter *w, struct srv_op *op)
+{
+	for (unsigned k = 0; k < har_harness_count(s->harness); k++) {
+		struct har_instance *i = har_harness_get(s->harness, k);
+
+		srv_restart_forget(s->engines, k);
+		(void)har_instance_stop(i, SIGKILL); /* It may have exited. */
+	}
+	return srv_ctl_await(s, w, SRV_BOOT_DESTROY_STORAGE, op);
 }
 
 void

@@ -5,7 +5,6 @@
  */
 #include <assert.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -402,11 +401,8 @@ static int
 erase_stop_engines(void *arg)
 {
 	struct erase_op *op = arg;
-	struct srv_mgmt *s  = op->s;
 
-	for (size_t i = 0; i < har_harness_count(s->harness); i++) /* It may have exited. */
-		(void)har_instance_stop(har_harness_get(s->harness, i), SIGKILL);
-	return srv_ctl_await(s->ctl, &op->waiter, SRV_BOOT_DESTROY_STORAGE, &op->base);
+	return srv_ctl_kill_engines(op->s->ctl, &op->waiter, &op->base);
 }
 
 static int

@@ -5,6 +5,7 @@
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/release.h"
+#include "server/engines/engines.h"
 #include "server/host/orphans.h"
 #include "storage/replacement.h"
 
@@ -20,7 +21,7 @@ static struct fixture {
 	const char       *failing; /* a step */
 	srv_release_cb    released;
 	void             *release_arg;
-	bool              has_orphan, has_no_thread;
+	bool              has_orphan, has_no_thread, has_pending_restart;
 } f;
 
 static int
@@ -89,6 +90,11 @@ MOCK(int, har_instance_stop, struct har_instance *i, int signum)
 {
 	f.engine = HAR_STATE_STOPPED;
 	return step("kill");
+}
+
+MOCK(void, srv_restart_forget, struct srv_engines *s, unsigned idx)
+{
+	f.has_pending_restart = false;
 }
 
 MOCK(int, har_watch_add, struct har_harness *h, har_watch_cb cb, void *arg, struct har_watch **ret)
@@ -268,6 +274,20 @@ a_failed_format_reopens_the_database_and_names_the_saved_copy(void **state)
 }
 
 static void
+a_forced_format_cancels_an_automatic_restart(void **state)
+{
+	struct rpc_call call = {0};
+
+	f.engine              = HAR_STATE_STOPPED;
+	f.has_pending_restart = true;
+	request(&call, true);
+	assert_steps("kill close");
+	assert_false(f.has_pending_restart);
+	finish();
+	assert_true(call.has_replied);
+}
+
+static void
 one_format_runs_at_a_time(void **state)
 {
 	struct rpc_call overtaken = {0}, forced = {0}, late = {0};
@@ -381,6 +401,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    CASE(a_refused_format_leaves_the_engine_running),
 	    CASE(a_failed_format_reopens_the_database_and_names_the_saved_copy),
+	    CASE(a_forced_format_cancels_an_automatic_restart),
 	    CASE(one_format_runs_at_a_time),
 	    CASE(a_failed_auto_format_is_fatal_until_engines_run),
 	    CASE(auto_format_does_not_run_beside_an_orphaned_helper),
