@@ -102,7 +102,7 @@ find_faulty(const Health__HostFacts *host, uint32_t faults, struct rank_set *ret
 
 /* The corrections leave this risk. Only the embedded engine has no fault at all. */
 static void
-note_snapshots(const Health__SystemFacts *facts, struct strbuf *out)
+note_degraded_reads(const Health__SystemFacts *facts, struct strbuf *out)
 {
 	_cleanup_(rank_set_fini) struct rank_set faulty = RANK_SET_INIT;
 	uint32_t                                 faults = 0;
@@ -111,8 +111,9 @@ note_snapshots(const Health__SystemFacts *facts, struct strbuf *out)
 		faults |= find_faulty(facts->hosts[i]->facts, ENGINE_FAULTS_ALL, &faulty);
 	if (faults != 0)
 		strbuf_add(out,
-			   "Warning: rarely, moving data damages a truncated erasure-coded file in "
-			   "a snapshot, also with corrections; see docs/engine-faults.md");
+			   "Warning: while a rank is out, a read of an erasure-coded file that was "
+			   "just truncated can return wrong bytes, also with corrections; see "
+			   "docs/engine-faults.md");
 }
 
 void
@@ -123,14 +124,14 @@ health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reserva
 	uint32_t possible = health_unseen_faults(like->degrade, reservation_is_drain(like));
 	uint32_t faults   = 0;
 
-	if (possible == 0 || !has_redundant_pool(facts, ranks))
+	if (!has_redundant_pool(facts, ranks))
 		return;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		faults |= find_faulty(facts->hosts[i]->facts, possible, &faulty);
-	if (faults == 0) {
-		note_snapshots(facts, out);
+	if (faults == 0 && like->degrade)
+		note_degraded_reads(facts, out);
+	if (faults == 0)
 		return;
-	}
 	strbuf_add(out, "Warning: corrections are missing on ");
 	add_ranks(out, &faulty);
 	if ((faults & ENGINE_FAULT_ZEROED_BYTES) != 0)

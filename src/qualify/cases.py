@@ -5,12 +5,14 @@ Cells and chunks are a fraction of the default sizes, so that small pools have m
 import errno
 import functools
 import random
+import time
 from typing import List
 
 from container import CELL, KIB, STRIPE, Container, for_each
+from engine_log import present_epoch
 from libdfs import CallFailed
 from outcome import End, Shown, Unfinished, outcome_of
-from pool import Pool, RebuildFailed
+from pool import AGGREGATION_GAP_S, Pool, RebuildFailed
 from writers import overwriters, repeat, repeating
 
 CHUNK = 4 * STRIPE  # as with the default sizes
@@ -312,6 +314,24 @@ def moved_shards(pool: Pool) -> None:
         raise Shown(f"only during the rebuild, {during.summary}")
     if during.end is End.UNFINISHED:
         raise Unfinished(during.summary, during.detail)
+
+
+def racing_reads(pool: Pool) -> None:
+    """Each file is being read when aggregation removes the parity of its truncated stripe."""
+    def read(name: str) -> None:
+        if not container.reads_back(name):
+            raise Shown("a degraded read returned wrong bytes during aggregation")
+
+    pool.set("reclaim:disabled")
+    container = pool.new_container("EC_2P1G1")
+    write_files(container, 32, 0, STRIPE)
+    for_each(names(32), lambda name: container.truncate(name, 13 * KIB))
+    written = present_epoch()
+    pool.lose(pool.ranks[1])
+    time.sleep(AGGREGATION_GAP_S)
+    with repeating([functools.partial(read, name) for name in names(32)], pause_s=0):
+        pool.set("reclaim:time")
+        pool.await_pass(written, by_vos=False)
 
 
 def live_length(pool: Pool) -> None:

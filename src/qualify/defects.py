@@ -31,6 +31,7 @@ DEFECTS = [
     Defect("overwritten-snapshot", "undone truncations", True, None),
     Defect("destroyed-snapshot", "undone truncations", True, Case(cases.destroyed_snapshot, 3, 130, is_race=True)),
     Defect("removed-parity", "wrong blocks", True, None),
+    Defect("racing-reads", "wrong degraded reads", False, Case(cases.racing_reads, 3, 45, is_race=True)),
     Defect("failed-discard", "stale shards", True, Case(cases.failed_discard, 3, 100, is_race=True)),
     Defect("writes-during-move", "stale shards", True, Case(cases.writes_during_move, 3, 110)),
     Defect("racing-opens", "racing opens", True, Case(cases.racing_opens, 3, 80, is_race=True)),

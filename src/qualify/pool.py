@@ -84,8 +84,11 @@ class Pool:
         wait_for("the start of a rebuild", REBUILD_LIMIT_S, self._log.rebuild_has_begun, pause_s=0.2)
 
     def lose(self, rank: int) -> None:
-        """Excludes the rank without a rebuild, so that reads need the parity or the other replica."""
-        self.set("self_heal:exclude;delay_rebuild")
+        """Excludes the rank without a rebuild, so that reads need the parity or the other replica.
+
+        It also stops aggregation. Otherwise the defect racing-reads could show in the case of another defect.
+        """
+        self.set("self_heal:exclude;delay_rebuild,reclaim:disabled")
         self._dmg("exclude", f"--ranks={rank}")
 
     def allow_restarts(self) -> None:
@@ -98,7 +101,7 @@ class Pool:
         wait_for("a restarted rank", JOIN_LIMIT_S,
                  lambda: any(member["rank"] == rank for member in self._access.joined()))
 
-    def _await_pass(self, epoch: int, by_vos: bool) -> None:
+    def await_pass(self, epoch: int, by_vos: bool) -> None:
         info = self._query()
         shards = len(self._containers) * int(info["total_targets"] - info["disabled_targets"])
         wait_for("aggregation", AGGREGATION_LIMIT_S, lambda: self._log.count_aggregated(epoch, by_vos) >= shards,
@@ -106,17 +109,17 @@ class Pool:
 
     def await_parity(self) -> None:
         """Returns once the parity has been brought up to date with all that is written."""
-        self._await_pass(present_epoch(), by_vos=False)
+        self.await_pass(present_epoch(), by_vos=False)
 
     def await_aggregation(self) -> None:
         """Returns once the old versions are dropped too. Until then, parity that describes them reads right."""
-        self._await_pass(present_epoch(), by_vos=True)
+        self.await_pass(present_epoch(), by_vos=True)
 
     def make_aggregation_due(self) -> None:
         """For a pool with reclaim:disabled. Afterwards, only that property keeps it from dropping old versions."""
         epoch = present_epoch()
         time.sleep(AGGREGATION_GAP_S)
         self.set("reclaim:time")
-        self._await_pass(epoch, by_vos=False)
+        self.await_pass(epoch, by_vos=False)
         self.set("reclaim:disabled")  # before the ranks agree on the new boundary
         wait_for("aggregation", AGGREGATION_LIMIT_S, lambda: self._log.count_agreed(epoch) >= len(self.ranks))

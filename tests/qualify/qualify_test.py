@@ -165,9 +165,9 @@ def test_the_result_has_no_output_of_a_command():
 
 def test_the_server_knows_the_same_defects():
     rows = re.findall(r'\{"([a-z-]+)", ENGINE_FAULT(.*)', (TOP / "src/common/engine_defects.c").read_text())
-    of_the_client = "live-length", "truncation-past-chunk"
+    only_reported = "racing-reads", "live-length", "truncation-past-chunk"
     assert [(name, "has_wrappers" in rest, "has_case" in rest) for name, rest in rows] == [
-        (defect.id, defect.has_wrappers, defect.id in CASES) for defect in DEFECTS if defect.id not in of_the_client]
+        (defect.id, defect.has_wrappers, defect.id in CASES) for defect in DEFECTS if defect.id not in only_reported]
 
 
 def test_one_engine_decides_against_all_others():

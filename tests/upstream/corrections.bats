@@ -157,6 +157,10 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 	shows 'only during the rebuild' moved-shards 3
 }
 
+@test "off: a degraded read returns wrong bytes while aggregation removes the parity" {
+	shows 'wrong bytes during aggregation' racing-reads 3
+}
+
 @test "client: a snapshot's file is read with the length of the live file" {
 	shows 'reads with' live-length 3 --dfuse
 }

@@ -222,24 +222,26 @@ a_treatment_warns_of_the_faults_that_it_provokes(void **state)
 }
 
 static bool
-warns_of_snapshots(Admin__ReserveReq req, uint32_t faults)
+warns_of_reads(Admin__ReserveReq req, uint32_t faults)
 {
 	assert_string_equal(warning_for(req, faults), "");
 	for (size_t i = 0; i < s.admission.notes.n; i++)
-		if (strstr(s.admission.notes.v[i], "in a snapshot, also with corrections") != NULL)
+		if (strstr(s.admission.notes.v[i], "wrong bytes, also with corrections") != NULL)
 			return true;
 	return false;
 }
 
 static void
-moving_data_warns_of_snapshots_on_corrected_engines(void **state)
+a_degraded_stop_warns_of_reads_on_corrected_engines(void **state)
 {
-	Admin__ReserveReq hold = ADMIN__RESERVE_REQ__INIT, drain = hold;
+	Admin__ReserveReq hold = ADMIN__RESERVE_REQ__INIT, degrade = hold, drain = hold;
 
-	drain.phase = ADMIN__RESERVATION__PHASE__DRAINING;
-	assert_true(warns_of_snapshots(drain, ENGINE_FAULT_FAULTY_TARGETS));
-	assert_false(warns_of_snapshots(hold, ENGINE_FAULT_FAULTY_TARGETS));
-	assert_false(warns_of_snapshots(drain, 0));
+	degrade.degrade = true;
+	drain.phase     = ADMIN__RESERVATION__PHASE__DRAINING;
+	assert_true(warns_of_reads(degrade, ENGINE_FAULT_FAULTY_TARGETS));
+	assert_false(warns_of_reads(drain, ENGINE_FAULT_FAULTY_TARGETS));
+	assert_false(warns_of_reads(hold, ENGINE_FAULT_FAULTY_TARGETS));
+	assert_false(warns_of_reads(degrade, 0));
 }
 
 static void
@@ -554,7 +556,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    CASE(a_request_is_refused_with_its_reasons_or_granted_with_notes),
 	    CASE(a_treatment_warns_of_the_faults_that_it_provokes),
-	    CASE(moving_data_warns_of_snapshots_on_corrected_engines),
+	    CASE(a_degraded_stop_warns_of_reads_on_corrected_engines),
 	    CASE(a_rebuild_that_keeps_failing_is_no_progress),
 	    CASE(only_maintenance_and_removals_are_admitted),
 	    CASE(a_replica_without_ranks_is_removed_without_a_reservation),
