@@ -9,7 +9,7 @@ class Case(NamedTuple):
     run: Callable[[Pool], None]
     ranks: int
     seconds: int  # roughly; it orders the runs and gives the time left
-    is_race: bool = False  # whether timing decides if the defect shows
+    is_race: bool = False  # whether timing or chance decides if the defect shows
     restarts: bool = False  # its last rank, which must have asynchronous commits and no other pool
 
 
@@ -37,11 +37,11 @@ DEFECTS = [
     Defect("racing-opens", "racing opens", True, Case(cases.racing_opens, 3, 80, is_race=True)),
     Defect("live-length", "wrong lengths in snapshots", False, Case(cases.live_length, 3, 10)),
     Defect("truncation-past-chunk", "truncation past a chunk", False, Case(cases.truncation_past_chunk, 3, 10)),
-    Defect("inherited-epoch", "wrong blocks", True, Case(cases.inherited_epoch, 4, 110)),
+    Defect("inherited-epoch", "wrong blocks", True, Case(cases.inherited_epoch, 4, 110, is_race=True)),
     Defect("small-extents", "wrong blocks", True, Case(cases.small_extents, 4, 80)),
     Defect("hole-epochs", "wrong blocks", True, Case(cases.hole_epochs, 4, 90)),
     Defect("overlooked-writes", "wrong blocks", True, Case(cases.overlooked_writes, 4, 160)),
-    Defect("early-aggregation", "wrong blocks", True, Case(cases.early_aggregation, 5, 150)),
+    Defect("early-aggregation", "wrong blocks", True, Case(cases.early_aggregation, 5, 150, is_race=True)),
     Defect("stale-reads", "stale reads", False, Case(cases.stale_reads, 3, 40, is_race=True, restarts=True)),
     Defect("moved-shards", "missing values", False, Case(cases.moved_shards, 3, 80, is_race=True)),
     Defect("faulty-targets", "faulty drives", False, None),
