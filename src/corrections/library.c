@@ -32,7 +32,7 @@ static const struct correction {
     {DEFECT_REMOVED_PARITY, {&aggregation_import, &iterate_import, &remove_import}},
     {DEFECT_FAILED_DISCARD, {&returning_import}},
     {DEFECT_WRITES_DURING_MOVE, {&moved_import, &layout_import}},
-    {DEFECT_RACING_OPENS, {&open_import}},
+    {DEFECT_RACING_OPENS, {&open_import, &handle_import}},
     {DEFECT_INHERITED_EPOCH, {&merge_import}},
     {DEFECT_SMALL_EXTENTS, {&size_import}},
     {DEFECT_HOLE_EPOCHS, {&unpack_import, &compare_import}},

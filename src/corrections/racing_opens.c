@@ -7,6 +7,10 @@
 
 #include "corrections/correction_private.h"
 
+#define NOT_FOUND       (-1005) /* DER_NONEXIST */
+#define LOOKUP_RETRIES  3
+#define LOOKUP_PAUSE_MS 20
+
 /* On the stack of its user-level thread. All opens run on the engine's first thread. */
 struct opening {
 	struct opening      *next;
@@ -16,6 +20,7 @@ struct opening {
 static int (*sleep_ms)(uint64_t ms);
 
 static PER_TARGET struct opening *openings;
+static _Atomic unsigned           n_opened;
 
 static bool
 is_being_opened(const unsigned char *handle)
@@ -43,8 +48,28 @@ open_in_turn(void *pool, const unsigned char *handle, void *container, uint64_t 
 	while (*link != &self)
 		link = &(*link)->next;
 	*link = self.next;
+	n_opened++;
 	return rc;
 }
 
-struct import open_import = {"libcont.so", "ds_cont_tgt_open", open_in_turn,
-			     (const struct dependency[]){{"dss_sleep", (void *)&sleep_ms}, {0}}};
+/*
+ * Such a request may close the handle before it opens it. Another request that has just opened it then
+ * misses it, and fails. Turns make that likelier, so a lookup is repeated if any open ran beside it.
+ */
+static int
+find_handle(void *pool, void *handle, void *ret, word r4, word r5, word r6)
+{
+	for (unsigned retries = 0;; retries++) {
+		unsigned before = n_opened;
+		int      rc = ORIGINAL(handle_import, find_handle)(pool, handle, ret, r4, r5, r6);
+
+		if (rc != NOT_FOUND || n_opened == before || retries == LOOKUP_RETRIES)
+			return rc;
+		(void)sleep_ms(LOOKUP_PAUSE_MS);
+	}
+}
+
+static const struct dependency dependencies[] = {{"dss_sleep", (void *)&sleep_ms}, {0}};
+
+struct import open_import   = {"libcont.so", "ds_cont_tgt_open", open_in_turn, dependencies};
+struct import handle_import = {OBJECT_MODULE, "ds_cont_find_hdl", find_handle, dependencies};

@@ -15,7 +15,7 @@ open_handle(unsigned char handle)
 	overlaps += others;
 }
 
-static void
+void
 open_one(void)
 {
 	open_handle(1);

@@ -31,6 +31,25 @@ skips_objects(void)
 	return fetch(&requests, &returning) != 0;
 }
 
+static unsigned n_missed;
+
+static void
+find_handle(void)
+{
+	unsigned n_calls = 0;
+
+	n_missed += ds_cont_find_hdl(NULL, (unsigned char[16]){1}, &n_calls) != 0;
+}
+
+static bool
+misses_reopened_handle(void)
+{
+	run_threads(find_handle, find_handle);
+	assert(n_missed == 2); /* without an open, the handle is really closed */
+	run_threads(find_handle, open_one);
+	return n_missed > 2;
+}
+
 /* After skips_after_rebuild(). */
 static bool
 skips_keys(void)
@@ -138,7 +157,7 @@ print_faults(void)
 	(void)printf("%s", drops_punch() ? " undone" : "");
 	(void)printf("%s", lists_an_epoch_twice() ? " twice" : "");
 	(void)printf("%s", merges_stale_parity() ? " merged" : "");
-	(void)printf("%s", opens_overlap() ? " opens" : "");
+	(void)printf("%s", opens_overlap() || misses_reopened_handle() ? " opens" : "");
 	(void)printf("%s", discard_gives_up() ? " discard" : "");
 	(void)printf("%s.\n", keeps_moved_writes() ? " moved" : "");
 	(void)fflush(stdout);

@@ -146,6 +146,7 @@ int   vos_fetch_begin(uint64_t container, struct object_id id, uint64_t epoch, v
 void *vos_ioh2recx_list(void *fetch);
 int   ds_cont_tgt_open(void *pool, const unsigned char *handle, unsigned *n_opens, uint64_t flags,
 		       uint64_t capabilities, uint32_t map_version);
+int   ds_cont_find_hdl(void *pool, const unsigned char *handle, unsigned *n_calls);
 int   dss_sleep(uint64_t ms);
 /* Runs both functions as user-level threads, which switch where one sleeps. */
 void run_threads(void (*first)(void), void (*second)(void));
@@ -171,6 +172,7 @@ void     vos_ilog_last_update(const uint64_t *key, uint32_t type, uint64_t *ret,
 uint64_t last_write_of(uint64_t key);
 
 /* container.c */
+void open_one(void);
 bool opens_overlap(void);
 bool merges_stale_parity(void);
 

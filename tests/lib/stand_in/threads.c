@@ -1,4 +1,4 @@
-/* Two user-level threads in the stand-in's library, and an open that yields. */
+/* Two user-level threads in the stand-in's library, and an open and a lookup that yield. */
 #include <ucontext.h>
 
 #include "stand_in.h"
@@ -46,4 +46,13 @@ ds_cont_tgt_open(void *pool, const unsigned char *handle, unsigned *n_opens, uin
 	(void)dss_sleep(1);
 	--*n_opens;
 	return (int)others;
+}
+
+/* Takes longer than an open, and misses the handle at its first call. */
+int
+ds_cont_find_hdl(void *pool, const unsigned char *handle, unsigned *n_calls)
+{
+	(void)dss_sleep(1);
+	(void)dss_sleep(1);
+	return (*n_calls)++ == 0 ? -1005 : 0;
 }
