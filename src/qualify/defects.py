@@ -40,7 +40,7 @@ DEFECTS = [
     Defect("inherited-epoch", "wrong blocks", True, Case(cases.inherited_epoch, 4, 110, is_race=True)),
     Defect("small-extents", "wrong blocks", True, Case(cases.small_extents, 4, 80)),
     Defect("hole-epochs", "wrong blocks", True, Case(cases.hole_epochs, 4, 90)),
-    Defect("overlooked-writes", "wrong blocks", True, Case(cases.overlooked_writes, 4, 160)),
+    Defect("overlooked-writes", "wrong blocks", True, Case(cases.overlooked_writes, 4, 160, is_race=True)),
     Defect("early-aggregation", "wrong blocks", True, Case(cases.early_aggregation, 5, 150, is_race=True)),
     Defect("stale-reads", "stale reads", False, Case(cases.stale_reads, 3, 40, is_race=True, restarts=True)),
     Defect("moved-shards", "missing values", False, Case(cases.moved_shards, 3, 80, is_race=True)),
