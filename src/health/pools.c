@@ -368,9 +368,10 @@ report_blocked(const struct pool_check *c, const char *summary, struct rank_set 
 	if (!rank_set_empty(&unopened))
 		report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &unopened,
 		       FIX(ROLLING_RESTART,
-			   "the engine started while their drive was faulty, and opens them only "
-			   "at its next start. Stop and start it: " HARM_ROLLING_RESTART_RANKS
-			   "; " NAME_HEALTH " then names the next step"));
+			   "the engine started while their drive was faulty, or destroyed a pool "
+			   "in that time, and opens them only at its next start. "
+			   "Stop and start it: " HARM_ROLLING_RESTART_RANKS "; " NAME_HEALTH
+			   " then names the next step"));
 	health_note_error(c->run, health_ranks_remove(missed, &by_drive)
 				      ?: health_ranks_remove(missed, &unopened));
 }

@@ -102,6 +102,22 @@ restart_engine() {
 	dmg pool reintegrate tank --ranks 0
 }
 
+@test "so do targets whose pool the engine lists after a pool that was destroyed without their drive" {
+	data_drive_is EVICTED '"pci_addr": "0000:81:00.0"'
+	targets_are UP_IN DOWN_OUT
+	mkdir "$H/scm0/$U1"
+	answer SmdPools "{\"pools\": [{\"uuid\": \"$U1\"}, {\"uuid\": \"$U2\"}]}"
+	dmg storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $SPARE
+
+	answer SmdPools "{\"pools\": [{\"uuid\": \"$U2\"}, {\"uuid\": \"$U1\"}]}"
+	fails 'Replace a drive by a format' storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $SPARE
+	dmg storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $DATA
+	data_drive_is NORMAL
+	fails 'or destroyed a pool in that time' pool reintegrate tank --ranks 0
+	restart_engine
+	dmg pool reintegrate tank --ranks 0
+}
+
 @test "a replacement that would abort the engine is refused" {
 	for state in EVICTED UNPLUGGED; do
 		data_drive_is $state

@@ -142,28 +142,64 @@ ends_whole() {
 	ends_whole
 }
 
-# The engine cannot delete its record of that pool, and visits the pools by their UUIDs.
-@test "drives: health leads to whole pools if another was destroyed while the drive was faulty" {
-	site
-	create_pool -P rd_fac:1 pond
-	fill pond box RP_2GX
-	read -r gone kept < <(dmg_json pool list --no-query | jq -r '[.response.pools[].uuid] | sort | join(" ")')
+# The engine lists pools by a hash of their UUIDs.
+FIRST=435bccfd-314f-4358-95ed-378786827acc
+SECOND=8be6c830-3ee8-41d1-a046-e1e95297d67f
+
+# filled_pool LABEL UUID: as in site(), but dmg cannot choose a UUID. Property 11 is rd_fac.
+filled_pool() {
+	"$LIB/mgmt_call" "$H/conf/control.yml" PoolCreate "{\"uuid\": \"$2\", \"user\": \"root@\", \"user_group\": \"root@\",
+		\"properties\": [{\"number\": 1, \"strval\": \"$1\"}, {\"number\": 11, \"numval\": 1}],
+		\"tier_bytes\": [$((256 << 20)), $((2560 << 20))], \"mem_ratio\": 1.0}"
+	fill "$1" box RP_2GX
+}
+
+# return_after_destroy GONE KEPT: the engine cannot delete its record of the pool, and opens no pool that follows it.
+return_after_destroy() {
+	gone=$1
+	new_site 3 upstream
+	start_site ours
+	start_agent
+	rank=$(rank_of 3)
+	filled_pool pond "$gone"
+	filled_pool tank "$2"
 	fail_drive
 	wait_until 240 is_rebuilt pond 1
 	dmg pool destroy --force --recursive "$gone"
-	dmg pool set-prop "$kept" label:tank
 	uuid=$(drive_uuid 3 ssd1)
 	dmg storage replace nvme -l "$(address 3)" --old-uuid "$uuid" --new-uuid "$uuid"
-	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
-	wait_until 240 is_rebuilt tank 0
-	is_intact tank/box
-	dmg pool acknowledge tank
-	dmg system rolling-restart --ranks "$rank"
+}
+
+destroy_again() {
 	advises POOL_UNLISTED "dmg pool import $gone"
 	run -1 dmg pool import "$gone"
 	echo "$output"
 	[[ $output == *recovery.md* ]]
 	dmg pool destroy --force --recursive "$gone"
+}
+
+@test "drives: health leads to whole pools if another was destroyed while the drive was faulty" {
+	return_after_destroy $SECOND $FIRST
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	wait_until 240 is_rebuilt tank 0
+	is_intact tank/box
+	dmg pool acknowledge tank
+	dmg system rolling-restart --ranks "$rank"
+	destroy_again
+	ends_whole
+}
+
+@test "drives: a pool that follows one that was destroyed while the drive was faulty needs a restart first" {
+	export DAOS_DTX_BATCHED_ULT_MAX=0 # or the restart waits for a pause in the writes
+	return_after_destroy $FIRST $SECOND
+	daos container create tank load
+	start_load tank load
+	run ! dmg pool reintegrate tank --ranks "$rank"
+	follow POOL_DEGRADED "dmg system rolling-restart --ranks $rank"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	wait_until 240 is_rebuilt tank 0
+	stop_load
+	destroy_again
 	ends_whole
 }
 

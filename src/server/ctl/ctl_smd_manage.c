@@ -220,15 +220,18 @@ manage_check_drive(void *arg)
 	const struct target    *t     = op->targets.v[0];
 	const Ctl__SmdPoolResp *pools = srv_smd_engine(op->smd, t->engine)->pools;
 	const char             *why;
+	int r = srv_drives_note_pools(op->s->engines, t->engine, t->device, pools);
 
+	if (r < 0)
+		return r;
 	if (str_eq_nocase(t->uuid, op->req->replace->new_dev_uuid))
 		return SRV_STEP_NEXT;
 	if (srv_drive_aborts_replacement(op->s->engines, t->engine, t->device))
 		why = "has no record of the old drive's model, and would abort";
-	else if (srv_drive_was_faulty_at_start(op->s->engines, t->engine, t->device) &&
-		 pools != NULL && pools->n_pools > 0)
-		why = "started while the old drive was faulty, so its pools could not use the new "
-		      "one";
+	else if (srv_drive_is_unopened(op->s->engines, t->engine, t->device) && pools != NULL &&
+		 pools->n_pools > 0)
+		why = "started while the old drive was faulty, or destroyed a pool in that time, "
+		      "so its pools could not use the new one";
 	else
 		return SRV_STEP_NEXT;
 	return fault_plain(&op->base.fault, -EOPNOTSUPP,
@@ -247,7 +250,7 @@ manage_check_leaders_cb(int err, const struct fault *f, void *arg)
 	srv_op_on_done(op);
 }
 
-/* An engine that started while the drive was faulty reintegrates nothing. */
+/* The engine reintegrates nothing on an unopened drive. */
 static int
 manage_check_leaders(void *arg)
 {
@@ -256,7 +259,7 @@ manage_check_leaders(void *arg)
 	int                  r;
 
 	if (t->device->n_tgt_ids == 0 ||
-	    srv_drive_was_faulty_at_start(op->s->engines, t->engine, t->device))
+	    srv_drive_is_unopened(op->s->engines, t->engine, t->device))
 		return SRV_STEP_NEXT;
 	r = srv_leader_check(har_harness_get(op->s->harness, t->engine),
 			     srv_smd_engine(op->smd, t->engine)->pools, manage_check_leaders_cb,

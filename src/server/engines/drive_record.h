@@ -23,7 +23,7 @@ struct srv_drive_slot {
 /* All zeroes is an empty record. */
 struct srv_drive_record {
 	uint64_t        incarnation; /* of the start that `unopened` is about */
-	struct rank_set unopened;    /* targets whose drive was faulty at that start */
+	struct rank_set unopened;    /* targets that open only at the next start */
 	bool            is_adopted; /* that start was not observed, so they may have failed later */
 	VEC(struct srv_drive_slot) drives;
 };

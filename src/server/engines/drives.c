@@ -4,6 +4,7 @@
  */
 #include "server/engines/drives.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -239,6 +240,40 @@ srv_drives_list(struct srv_engines *s, unsigned idx)
 					LIST_MS, on_listed, &s->drives[idx], NULL);
 }
 
+/* After a replacement, the engine opens the listed pools in order, up to the first destroyed one. */
+static bool
+would_skip_pools(const struct srv_drives *d, const Ctl__SmdPoolResp *pools)
+{
+	const char *mount         = cfg_engine_scm(&d->s->cfg->engines[d->idx])->scm_mount;
+	bool        has_destroyed = false;
+
+	for (size_t i = 0; i < pools->n_pools; i++) {
+		char path[PATH_MAX];
+
+		(void)snprintf(path, sizeof(path), "%s/%s", mount, pools->pools[i]->uuid);
+		if (!fs_is_dir(path))
+			has_destroyed = true;
+		else if (has_destroyed)
+			return true;
+	}
+	return false;
+}
+
+int
+srv_drives_note_pools(struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device,
+		      const Ctl__SmdPoolResp *pools)
+{
+	struct srv_drives *d = &s->drives[idx];
+	int                r;
+
+	if (d->list == NULL || d->is_embedded || pools == NULL || !would_skip_pools(d, pools))
+		return 0;
+	r = add_targets(device, &d->record.unopened);
+	if (r == 0)
+		store_record(d);
+	return r;
+}
+
 void
 srv_drives_note_failure(struct srv_engines *s, unsigned idx, const char *uuid)
 {
@@ -320,8 +355,7 @@ srv_drive_aborts_replacement(const struct srv_engines *s, unsigned idx,
 }
 
 bool
-srv_drive_was_faulty_at_start(const struct srv_engines *s, unsigned idx,
-			      const Ctl__SmdDevice *device)
+srv_drive_is_unopened(const struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device)
 {
 	const struct srv_drive_record *record = &s->drives[idx].record;
 
@@ -382,7 +416,7 @@ report_listed(const struct srv_drives *d, const Ctl__SmdDevice *device, bool unp
 	fact.is_system    = srv_drive_is_system(device);
 	fact.serial       = device->ctrlr != NULL ? device->ctrlr->serial : TEXT("");
 	fact.needs_format = srv_drive_aborts_replacement(d->s, d->idx, device) ||
-			    srv_drive_was_faulty_at_start(d->s, d->idx, device);
+			    srv_drive_is_unopened(d->s, d->idx, device);
 	add_spare(d, device, &fact);
 	fn(&fact, arg);
 }

@@ -13,6 +13,9 @@ struct srv_engines;
 
 /* Records a list that a ready engine has just given. */
 void srv_drives_note(struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devices);
+/* The faulty drive is about to be replaced. The engine's list of pools can make it unopened. */
+int srv_drives_note_pools(struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device,
+			  const Ctl__SmdPoolResp *pools);
 /* The drive is about to be set faulty. If that kills the engine, no event may say why. */
 void srv_drives_note_failure(struct srv_engines *s, unsigned idx, const char *uuid);
 /* Whether the drive holds the metadata of the engine itself, which dies with it. */
@@ -22,18 +25,18 @@ bool srv_drive_aborts_replacement(const struct srv_engines *s, unsigned idx,
 				  const Ctl__SmdDevice *device);
 
 /*
- * Whether the drive was faulty at the engine's start. The engine then creates no pool's storage on
- * another drive that takes its place, not even at a later start.
+ * Whether the engine would leave pools closed on the drive after its replacement: the drive was faulty
+ * at the engine's start, or a pool was destroyed without it. The engine then creates no storage for
+ * those pools on another drive that takes its place, not even at a later start.
  */
-bool srv_drive_was_faulty_at_start(const struct srv_engines *s, unsigned idx,
-				   const Ctl__SmdDevice *device);
+bool srv_drive_is_unopened(const struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device);
 
 /* The drives that are faulty or gone. Each message is valid during its call. */
 typedef void (*srv_faulty_drive_fn)(const Health__FaultyDevice *device, void *arg);
 void srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_drive_fn fn,
 			    void *arg);
 /*
- * The targets of a ready engine whose drive was faulty at its start: "0-3". It has opened no pool on
- * them, and does not do that after a replacement either. The caller frees it. NULL without memory.
+ * The targets of a ready engine on such drives: "0-3". It opens their pools only at its next start.
+ * The caller frees it. NULL without memory.
  */
 char *srv_drives_unopened_targets(const struct srv_engines *s, unsigned idx);

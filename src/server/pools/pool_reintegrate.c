@@ -180,7 +180,8 @@ explain(struct reintegration *x, const struct rank_set *targets)
 	    !rank_set_empty(&faulty))
 		strbuf_addf(&x->left_out, "drive %s is faulty or gone", x->drive);
 	else
-		strbuf_add(&x->left_out, "the engine started while their drive was faulty");
+		strbuf_add(&x->left_out, "the engine started while their drive was faulty, "
+					 "or destroyed a pool in that time");
 	strbuf_add(&x->left_out, "; " MARK_FIX "the next step is in: " CMD("dmg system health"));
 }
 

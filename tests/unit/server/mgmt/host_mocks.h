@@ -465,7 +465,13 @@ MOCK(void, srv_drives_note, struct srv_engines *s, unsigned idx, const Ctl__SmdD
 {
 }
 
-MOCK(bool, srv_drive_was_faulty_at_start, const struct srv_engines *s, unsigned idx,
+MOCK(int, srv_drives_note_pools, struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device,
+     const Ctl__SmdPoolResp *pools)
+{
+	return 0;
+}
+
+MOCK(bool, srv_drive_is_unopened, const struct srv_engines *s, unsigned idx,
      const Ctl__SmdDevice *device)
 {
 	return false;
