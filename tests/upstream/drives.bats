@@ -72,6 +72,42 @@ ends_whole() {
 	is_intact tank/box
 }
 
+# The engine lists pools by a hash of their UUIDs.
+FIRST=435bccfd-314f-4358-95ed-378786827acc
+SECOND=8be6c830-3ee8-41d1-a046-e1e95297d67f
+
+# filled_pool LABEL UUID: as in site(), but dmg cannot choose a UUID. Property 11 is rd_fac.
+filled_pool() {
+	"$LIB/mgmt_call" "$H/conf/control.yml" PoolCreate "{\"uuid\": \"$2\", \"user\": \"root@\", \"user_group\": \"root@\",
+		\"properties\": [{\"number\": 1, \"strval\": \"$1\"}, {\"number\": 11, \"numval\": 1}],
+		\"tier_bytes\": [$((256 << 20)), $((2560 << 20))], \"mem_ratio\": 1.0}"
+	fill "$1" box RP_2GX
+}
+
+# return_after_destroy GONE KEPT: the engine cannot delete its record of the pool, and opens no pool that follows it.
+return_after_destroy() {
+	gone=$1
+	new_site 3 upstream
+	start_site ours
+	start_agent
+	rank=$(rank_of 3)
+	filled_pool pond "$gone"
+	filled_pool tank "$2"
+	fail_drive
+	wait_until 240 is_rebuilt pond 1
+	dmg pool destroy --force --recursive "$gone"
+	uuid=$(drive_uuid 3 ssd1)
+	dmg storage replace nvme -l "$(address 3)" --old-uuid "$uuid" --new-uuid "$uuid"
+}
+
+destroy_again() {
+	advises POOL_UNLISTED "dmg pool import $gone"
+	run -1 dmg pool import "$gone"
+	echo "$output"
+	[[ $output == *recovery.md* ]]
+	dmg pool destroy --force --recursive "$gone"
+}
+
 @test "drives: no command reintegrates the target of a faulty drive, and a drain and a format replace it" {
 	site
 	daos container create tank load
@@ -140,42 +176,6 @@ ends_whole() {
 	follow POOL_DEGRADED "dmg system rolling-restart --ranks $rank"
 	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
 	ends_whole
-}
-
-# The engine lists pools by a hash of their UUIDs.
-FIRST=435bccfd-314f-4358-95ed-378786827acc
-SECOND=8be6c830-3ee8-41d1-a046-e1e95297d67f
-
-# filled_pool LABEL UUID: as in site(), but dmg cannot choose a UUID. Property 11 is rd_fac.
-filled_pool() {
-	"$LIB/mgmt_call" "$H/conf/control.yml" PoolCreate "{\"uuid\": \"$2\", \"user\": \"root@\", \"user_group\": \"root@\",
-		\"properties\": [{\"number\": 1, \"strval\": \"$1\"}, {\"number\": 11, \"numval\": 1}],
-		\"tier_bytes\": [$((256 << 20)), $((2560 << 20))], \"mem_ratio\": 1.0}"
-	fill "$1" box RP_2GX
-}
-
-# return_after_destroy GONE KEPT: the engine cannot delete its record of the pool, and opens no pool that follows it.
-return_after_destroy() {
-	gone=$1
-	new_site 3 upstream
-	start_site ours
-	start_agent
-	rank=$(rank_of 3)
-	filled_pool pond "$gone"
-	filled_pool tank "$2"
-	fail_drive
-	wait_until 240 is_rebuilt pond 1
-	dmg pool destroy --force --recursive "$gone"
-	uuid=$(drive_uuid 3 ssd1)
-	dmg storage replace nvme -l "$(address 3)" --old-uuid "$uuid" --new-uuid "$uuid"
-}
-
-destroy_again() {
-	advises POOL_UNLISTED "dmg pool import $gone"
-	run -1 dmg pool import "$gone"
-	echo "$output"
-	[[ $output == *recovery.md* ]]
-	dmg pool destroy --force --recursive "$gone"
 }
 
 @test "drives: health leads to whole pools if another was destroyed while the drive was faulty" {
