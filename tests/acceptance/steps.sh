@@ -236,6 +236,11 @@ step_backup() {
 	on "${hosts[0]}" daos_server ms verify - <"$work/backup"
 }
 
+# A replica refuses the orders of the restored database until it has set its own copy aside.
+has_one_generation() {
+	query '.replicas | all(.state == "running") and (map(.generation) | unique | length == 1)' system replica list
+}
+
 step_restore() {
 	local replica host
 	dmg system set-attr acceptance:later
@@ -248,6 +253,7 @@ step_restore() {
 	for host in "$replica" "${hosts[@]}"; do
 		on "$host" systemctl start daos_server
 	done
+	eventually has_one_generation
 	eventually query '.attributes.acceptance == "saved"' system get-attr acceptance
 	dmg system start --wait
 	eventually dmg pool acknowledge "$(pool)"
