@@ -84,7 +84,7 @@ figure() { awk -v name="$1" '$1 == name { print $2 }' <<<"$output"; }
 @test "an engine whose group is mostly dead keeps its size" {
 	! nm -D "$BIN/daos_engine" | grep -q '__[at]san_init' || skip "a sanitizer keeps what is freed"
 	new_system
-	storm join --hosts 512 --engines 8 # nobody is there for them
+	storm join --hosts 512 --engines 8 --try-ms 100000 # nobody is there for them
 	[ "$status" = 0 ]
 	dead() { [ "$(grep -c 'SWIM marked rank as dead' "$H/log/server.out")" -ge 12 ]; }
 	wait_until 120 dead
