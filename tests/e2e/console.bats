@@ -88,6 +88,10 @@ add_device() {
 	wait_until 60 commands_show Ready joined=3
 }
 
+all_hosts_answer() {
+	dmg_json system health --refresh | jq -e '.response | .status != null and all(.problems[]?; .id | test("UNREACHABLE|UNRESPONSIVE") | not)'
+}
+
 @test "2,048 simulated ranks in Chromium" {
 	need_chromium
 	new_host
@@ -107,5 +111,7 @@ add_device() {
 	# shellcheck disable=SC2034 # end_host kills them
 	EXTRA_PIDS=$!
 	wait_until 60 grep -q '^hosts_listening 1024 ' "$H/hosts.out"
+	# The hosts did not listen while they joined, and the server may have noticed that.
+	wait_until 120 all_hosts_answer
 	HOST_PORT=$HOST_PORT scenario large-system
 }
