@@ -88,7 +88,7 @@ said() { grep -q "$2" "$H/$1/log/server.log"; }
 		rm -rf "$H/$i/scm0/control_raft"
 		on $i start_server
 		wait_until 20 level 3
-		votes $i
+		wait_until 20 votes $i # the leader promotes a replica only after it has sent the data
 	done
 	[ "$(dmg_json system query | jq -c '[.response.members[] | {rank, uuid, addr}]')" = "$before" ]
 }
