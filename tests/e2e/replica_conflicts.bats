@@ -327,6 +327,7 @@ withholds_format() { [[ $(dmg system replica add "$1" 2>&1) == *"is not formatte
 	wait_until 20 has_event system_set_attr chosen
 	on 3 start_server
 	wait_until 20 conflict
+	on 1 wait_until 20 logged 'have different system databases'
 	dmg system replica choose "$NET.1"
 	wait_until 30 converged 3
 
