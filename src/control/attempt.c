@@ -402,7 +402,7 @@ end_of_waiting(const struct ctl_attempt *a)
 }
 
 static void
-record_success(struct target *t, const ProtobufCMessage *resp)
+record_success(struct target *t, const struct rpc_status *status, const ProtobufCMessage *resp)
 {
 	struct ctl_attempt *a       = t->attempt;
 	const uint64_t     *version = ctl_message_data_version(resp);
@@ -410,6 +410,7 @@ record_success(struct target *t, const ProtobufCMessage *resp)
 
 	end_target(t);
 	rpc_status_fini(&t->status); /* which leaves RPC_OK */
+	t->status.unconfirmed = status->unconfirmed;
 	if (is_change(a))
 		ctl_change_note(a->opts.change, &t->status);
 	if (a->resp != NULL && *version <= *ctl_message_data_version(a->resp)) {
@@ -435,7 +436,7 @@ on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *a
 	const struct rpc_request *r = TAKE_PTR(t->request);
 
 	if (status->code == RPC_OK) {
-		record_success(t, resp);
+		record_success(t, status, resp);
 		return;
 	}
 	if (is_change(t->attempt) && status->local && !rpc_request_may_have_run(r)) {

@@ -241,6 +241,7 @@ struct ms_wait {
 	struct daosctl_error       *e;
 	int                         r;
 	bool                        done;
+	bool                        unconfirmed;
 	struct ctl_monitor          monitor;
 };
 
@@ -304,6 +305,7 @@ ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 		(void)rpc_status_copy(w->opts->ret_status,
 				      status); /* without memory the code alone must do */
 	if (status->code == RPC_OK) {
+		w->unconfirmed = status->unconfirmed;
 		ctl_report_pool_warnings(w->c, resp);
 		w->r = w->opts->take ? w->opts->take(resp, w->opts->arg) : 0;
 		if (w->r != 0)
@@ -349,7 +351,7 @@ call_and_wait(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosct
 		ctl_ms_abort(w.monitor.call, &cause);
 	rpc_status_fini(&cause);
 	if (w.r == 0)
-		ctl_check_stale(c, opts);
+		ctl_check_stale(c, opts, w.unconfirmed);
 	else if (e != NULL)
 		ctl_explain_refusal(c, e);
 	sec_tls_save(c->tls);

@@ -241,30 +241,34 @@ diagnose_last_replica(struct daosctl *c, struct ctl_diagnosis *ret, uint64_t *re
 }
 
 static void
-warn_if_stale(struct daosctl *c, const struct ctl_diagnosis *diagnosis, uint64_t age_ms)
+warn_stale(struct daosctl *c, const struct ctl_diagnosis *diagnosis)
 {
-	char text[sizeof(diagnosis->text) + 320];
+	char        text[sizeof(diagnosis->text) + 320];
+	const char *cause = "no leader confirmed it in time";
 
-	if (c->on_stale == NULL ||
-	    (diagnosis->outlook < CTL_OUTLOOK_NO_QUORUM && age_ms < RPC_STALE_MS))
-		return;
+	if (diagnosis != NULL)
+		cause = diagnosis->outlook == CTL_OUTLOOK_HEALTHY
+			    ? "this replica has no contact with the leader"
+			    : diagnosis->text;
 	(void)marks_snprintf(text, sizeof(text), "the answer from %s may be stale: %s",
-			     ctl_client_preferred(c->client),
-			     diagnosis->outlook == CTL_OUTLOOK_HEALTHY
-				 ? "this replica has no contact with the leader"
-				 : diagnosis->text);
+			     ctl_client_preferred(c->client), cause);
 	c->on_stale(text, c->on_stale_arg);
 }
 
+/* Older servers flag no answer, so the replica's present state counts too. */
 void
-ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request)
+ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request, bool unconfirmed)
 {
 	struct ctl_diagnosis diagnosis;
 	uint64_t             age_ms;
 
-	if (c->on_stale != NULL && may_be_stale(request) &&
-	    diagnose_last_replica(c, &diagnosis, &age_ms))
-		warn_if_stale(c, &diagnosis, age_ms);
+	if (c->on_stale == NULL || !may_be_stale(request))
+		return;
+	if (diagnose_last_replica(c, &diagnosis, &age_ms) &&
+	    (diagnosis.outlook >= CTL_OUTLOOK_NO_QUORUM || age_ms >= RPC_STALE_MS))
+		warn_stale(c, &diagnosis);
+	else if (unconfirmed)
+		warn_stale(c, NULL);
 }
 
 int
@@ -277,7 +281,9 @@ ctl_check_database(struct daosctl *c, struct daosctl_error *e)
 		return 0;
 	if (diagnosis.outlook == CTL_OUTLOOK_PERMANENT)
 		return ctl_error_set(e, -EREMOTEIO, "%s", diagnosis.text);
-	warn_if_stale(c, &diagnosis, 0); /* an election alone is not reported here */
+	/* An election alone is not reported here. */
+	if (c->on_stale != NULL && diagnosis.outlook >= CTL_OUTLOOK_NO_QUORUM)
+		warn_stale(c, &diagnosis);
 	return 0;
 }
 

@@ -38,7 +38,7 @@ void ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_err
 void ctl_diagnose_service(struct daosctl *c, const char *first, enum ctl_need need,
 			  struct ctl_diagnosis *ret);
 /* After a successful request: calls the stale-answer callback if that applies. */
-void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request);
+void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request, bool unconfirmed);
 /* For requests that servers answer without a database: fails if it cannot be opened, warns without a quorum. */
 int ctl_check_database(struct daosctl *c, struct daosctl_error *e);
 /* After a refusal: names the dead engine, if the request failed for lack of ranks. */

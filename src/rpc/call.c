@@ -186,6 +186,12 @@ rpc_call_was_deferred(const struct rpc_call *c)
 }
 
 void
+rpc_call_set_unconfirmed(struct rpc_call *c)
+{
+	c->unconfirmed = true;
+}
+
+void
 rpc_call_resume(struct rpc_call *c)
 {
 	assert(!c->replied && c->req != NULL);

@@ -16,6 +16,8 @@
  * the answer: it does. Marks from any other peer, and in requests, are users' text.
  */
 #define RPC_MARKS_HEADER "x-daos-marks"
+/* A trailer: see rpc_call_set_unconfirmed(). */
+#define RPC_UNCONFIRMED_HEADER "x-daos-unconfirmed"
 
 #define RPC_FRAME_PREFIX 5 /* compression flag and length in front of a message */
 

@@ -98,6 +98,8 @@ read_response(nghttp2_session *h2, int32_t stream_id, uint8_t *buf, size_t size,
 	static const nghttp2_nv trailer[] = {
 	    {(uint8_t *)"grpc-status", (uint8_t *)"0", 11, 1,
 	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
+	    {(uint8_t *)RPC_UNCONFIRMED_HEADER, (uint8_t *)"1", sizeof(RPC_UNCONFIRMED_HEADER) - 1, 1,
+	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
 	};
 	struct rpc_call *c = source->ptr;
 	size_t           n = MIN(size, c->resp->len - c->sent);
@@ -107,7 +109,7 @@ read_response(nghttp2_session *h2, int32_t stream_id, uint8_t *buf, size_t size,
 	c->progress_ms = rpc_now_ms();
 	if (c->sent == c->resp->len) {
 		*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-		if (nghttp2_submit_trailer(h2, stream_id, trailer, 1) < 0)
+		if (nghttp2_submit_trailer(h2, stream_id, trailer, c->unconfirmed ? 2 : 1) < 0)
 			return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 	}
 	return (ssize_t)n;

@@ -159,6 +159,8 @@ on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name, 
 		r->body.gzip = accepts_gzip(r->ch) && is_name(value, len, "gzip");
 	else if (is_name(name, name_len, RPC_MARKS_HEADER))
 		r->has_marks = marks_enabled();
+	else if (is_name(name, name_len, RPC_UNCONFIRMED_HEADER))
+		r->status.unconfirmed = true;
 	else if (is_name(name, name_len, "grpc-status"))
 		r->grpc_status = parse_small(value, len);
 	else if (is_name(name, name_len, "grpc-message"))

@@ -82,6 +82,7 @@ struct rpc_status {
 	enum rpc_code   code;
 	enum rpc_detail detail;
 	bool            local;       /* made on this side, not received */
+	bool            unconfirmed; /* RPC_OK: a follower answered without a leader's confirmation */
 	char           *message;     /* owned; may be NULL */
 	struct fault    fault;       /* DETAIL_FAULT; the reason of DETAIL_DAOS_STATUS, if set */
 	int32_t         daos_status; /* DETAIL_DAOS_STATUS, negative */

@@ -143,6 +143,7 @@ struct rpc_call {
 	ProtobufCMessage         *req;
 	struct rpc_arena         *arena;
 	struct rpc_encoded       *resp; /* NULL: status only */
+	bool                      unconfirmed;
 	struct rpc_status_headers status;
 	uint64_t                  dispatched_ns;
 

@@ -289,6 +289,18 @@ has_event() { [[ $(dmg system events --severity error) == *"$1"* ]]; }
 
 answers_stale() { [[ $(dmg system get-attr 2>&1) == *'may be stale'* ]]; }
 
+@test "an answer that no leader confirmed has its warning, also if the follower hears a leader" {
+	routed_system 3 3
+	leader=$(leader_host)
+	follower=$((leader % 3 + 1))
+	# The follower can ask nobody, but the leader's own connection still brings heartbeats.
+	ip rule add pref 3 from "$NET.$follower" ipproto tcp dport "$PORT" blackhole
+	on "$follower" answers_stale
+	delete_rules 3
+	answers_fresh() { output=$(dmg system get-attr 2>&1) && [[ $output != *'may be stale'* ]]; }
+	on "$follower" wait_until 60 answers_fresh
+}
+
 @test "a stale list of pools has its warning, also if the leader is back before the pools answer" {
 	routed_system 3 3
 	leader=$(leader_host)

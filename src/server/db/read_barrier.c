@@ -2,11 +2,13 @@
  * Lets a follower's reads show all completed writes. The follower asks the leader for its applied
  * index and defers the reads until it has applied that index too. No log entry is written.
  * Without a leader it waits for the election, and answers from its own copy only if that takes long.
+ * Such an answer is flagged, because a leader may be there by the time the client asks for one.
  */
 #include <stdio.h>
 
 #include "common/str.h"
 #include "control/fanout.h"
+#include "rpc/deferred.h"
 #include "rpc/policy.h"
 #include "server/db/db_private.h"
 #include "server/db/peer_poll.h"
@@ -173,12 +175,21 @@ start_batch(struct srv_read_barrier *b)
 }
 
 static void
+finish_unconfirmed(struct srv_read_barrier *b)
+{
+	for (size_t i = 0; i < b->n_covered; i++)
+		if (b->calls.v[i].call != NULL)
+			rpc_call_set_unconfirmed(b->calls.v[i].call);
+	finish_batch(b, false);
+}
+
+static void
 await_leader(struct srv_read_barrier *b)
 {
 	uint64_t now = loop_now_ms(b->s->loop);
 
 	if (now >= b->search_end_ms)
-		finish_batch(b, false);
+		finish_unconfirmed(b);
 	else if (now < b->retry_ms)
 		loop_timer_start(b->timer, b->retry_ms - now, 0);
 	else
