@@ -118,3 +118,27 @@ begun() {
 	wait_until 20 pool_ready
 	dmg pool query tank
 }
+
+# report_service RANKS: as an engine of this host does when the service of pool $U1 has changed.
+report_service() {
+	"$LIB/srv_upcall" "$H/run/daos_server.sock" 304 \
+		"{\"event\": {\"id\": 10, \"type\": 1, \"pool_uuid\": \"$U1\", \"pool_svc_info\": {\"svc_reps\": [$1]}}}"
+}
+service_is() { [ "$(dmg_json pool list --no-query | jq -c '.response.pools[0].svc_reps')" = "[$1]" ]; }
+
+@test "the next leader gets the latest service ranks that the previous one could not store" {
+	each_host script_engine
+	bring_up
+	each_host answer PoolCreate '{"svc_reps": [0], "tgt_ranks": [0, 1, 2]}'
+	create $U1 tank
+	service_is 0
+	kill -KILL "${HOSTS[was % 3 + 1]}" "${HOSTS[(was + 1) % 3 + 1]}"
+	for ranks in 0,1 0,1,2 0,2 1,2; do on "$was" report_service $ranks; done
+	# The others elect a leader whose log lacks the reports.
+	kill -STOP "${HOSTS[was]}"
+	others stop_server KILL
+	others start_server
+	others wait_until 30 has_leader "$was"
+	kill -CONT "${HOSTS[was]}"
+	wait_until 30 service_is 1,2
+}

@@ -5,13 +5,19 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/str.h"
 #include "control/ms.h"
 #include "rpc/message.h"
 #include "server/discovery/discovery.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
 
-/* So many state changes may wait for a leader; more are dropped. */
+#define EVENT_PATH "/mgmt.MgmtSvc/ClusterEvent"
+
+/*
+ * So many state changes may wait for a leader; more are dropped. Reports of pool services do not
+ * count: all pools can report at once, and only the latest report of each is forwarded.
+ */
 #define WAITING_MAX 256
 #define FORWARD_MS  (60 * 60 * 1000ULL)
 
@@ -24,6 +30,8 @@ struct srv_state_change {
 	struct rpc_call          *call; /* of the sender; NULL: it arose here */
 	Shared__ClusterEventReq  *req;
 	struct ctl_ms_call       *sent; /* to the leader */
+	bool                      is_pool_report;
+	bool                      is_outdated; /* its pool has reported again */
 	struct srv_state_change  *next;
 	struct srv_state_change **link;
 };
@@ -34,7 +42,8 @@ change_free(struct srv_state_change *c)
 	*c->link = c->next;
 	if (c->next != NULL)
 		c->next->link = c->link;
-	c->s->changes_waiting--;
+	if (!c->is_pool_report)
+		c->s->changes_waiting--;
 	if (c->req != NULL)
 		shared__cluster_event_req__free_unpacked(c->req, NULL);
 	free(c);
@@ -91,7 +100,7 @@ change_failed(struct srv_state_change *c, int err, const struct fault *f)
 	struct fault why = FAULT_INIT;
 	char         text[1200];
 
-	if (c->call == NULL && srv_gate_is_repeated("/mgmt.MgmtSvc/ClusterEvent", err)) {
+	if (c->call == NULL && srv_gate_is_repeated(EVENT_PATH, err)) {
 		forward(c);
 		return;
 	}
@@ -120,6 +129,48 @@ verdict_done(int err, const struct fault *f, enum sys_event_verdict verdict, voi
 		change_done(arg);
 }
 
+/* An engine does not repeat its report. One that no leader could store is only logged. */
+static void
+pool_report_done(int err, const struct fault *f, void *arg)
+{
+	struct srv_state_change *c = arg;
+	char                     text[1200];
+
+	if (!c->is_outdated && srv_gate_is_repeated(EVENT_PATH, err)) {
+		change_failed(c, err, f);
+		return;
+	}
+	if (!c->is_outdated && err < 0)
+		log_notice("the ranks a pool service reported were not stored: %s",
+			   f != NULL ? fault_format(f, text, sizeof(text)) : strerror(-err));
+	change_done(c);
+}
+
+static void
+store_pool_report(struct srv_state_change *c, const struct srv_event *e)
+{
+	int r = srv_pool_reported(c->s->pools, e, pool_report_done, c);
+
+	if (r < 0)
+		pool_report_done(r, NULL, c);
+}
+
+/* Otherwise the retry of an earlier report could overwrite the latest one. */
+static void
+cancel_pool_reports(struct srv_mgmt *s, const char *pool)
+{
+	for (struct srv_state_change *c = s->changes, *next; c != NULL; c = next) {
+		next = c->next;
+		if (!c->is_pool_report || c->call != NULL || !str_eq(c->req->event->pool_uuid, pool))
+			continue;
+		c->is_outdated = true;
+		if (c->sent != NULL) {
+			(void)ctl_ms_cancel(c->sent); /* always NULL */
+			change_free(c);
+		}
+	}
+}
+
 static int
 report_dead_rank(const struct srv_state_change *c, const struct srv_event *e)
 {
@@ -138,13 +189,15 @@ act_as_leader(struct srv_state_change *c)
 	int              r = 1;
 
 	srv_event_from_pb(c->req->event, &e);
+	if (c->is_pool_report) {
+		store_pool_report(c, &e);
+		return;
+	}
 	if (e.id == SRV_EVENT_ENGINE_DIED && e.rank != DAOS_RANK_NIL)
 		r = sys_db_engine_died(srv_db_get(s->database), e.rank, e.incarnation, e.msg,
 				       verdict_done, c);
 	else if (e.id == SRV_EVENT_SWIM_RANK_DEAD)
 		r = report_dead_rank(c, &e);
-	else if (e.id == SRV_EVENT_POOL_REPLICAS_UPDATED)
-		srv_pool_reported(s->pools, &e);
 	if (r > 0)
 		change_done(c); /* it changes no member */
 	else if (r < 0)
@@ -154,16 +207,19 @@ act_as_leader(struct srv_state_change *c)
 static struct srv_state_change *
 change_new(struct srv_mgmt *s, struct rpc_call *call, const Shared__ClusterEventReq *req)
 {
+	bool is_pool_report = req->event->id == SRV_EVENT_POOL_REPLICAS_UPDATED;
 	struct srv_state_change *c =
-	    s->changes_waiting < WAITING_MAX ? calloc(1, sizeof(*c)) : NULL;
+	    is_pool_report || s->changes_waiting < WAITING_MAX ? calloc(1, sizeof(*c)) : NULL;
 
 	if (c == NULL)
 		return NULL;
-	s->changes_waiting++;
+	if (!is_pool_report)
+		s->changes_waiting++;
 	*c =
 	    (struct srv_state_change){.s    = s,
 				      .call = call,
 				      .req = rpc_message_copy(&req->base),
+				      .is_pool_report = is_pool_report,
 				      .next = s->changes,
 				      .link = &s->changes};
 	if (c->next != NULL)
@@ -225,6 +281,8 @@ srv_submit_event(struct srv_mgmt *s, const struct srv_event *e)
 	if ((e->type != SRV_EVENT_STATE_CHANGE && !leader) ||
 	    (e->id == SRV_EVENT_ENGINE_DIED && e->rank == DAOS_RANK_NIL))
 		return;
+	if (e->id == SRV_EVENT_POOL_REPLICAS_UPDATED && e->pool_uuid != NULL)
+		cancel_pool_reports(s, e->pool_uuid);
 	srv_event_to_pb(e, &pb, &info);
 	req.sequence =
 	    ++s->event_sequence | SRV_EVENT_SEQUENCE_REPORTED | SRV_EVENT_SEQUENCE_POLLABLE;

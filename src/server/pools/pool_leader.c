@@ -31,23 +31,19 @@ replicas_stored(int err, const struct fault *f, void *arg)
 			   fault_format(f, text, sizeof(text)));
 }
 
-void
-srv_pool_reported(struct srv_pools *s, const struct srv_event *e)
+int
+srv_pool_reported(struct srv_pools *s, const struct srv_event *e, sys_done_cb cb, void *arg)
 {
 	struct sys_pool_change c = {
 	    .by_service = true, .replicas = e->svc_reps, .n_replicas = e->n_svc_reps};
 	struct uuid pool;
-	int         r;
 
 	if (!e->has_svc || e->n_svc_reps == 0 ||
 	    uuid_from_text(e->pool_uuid == NULL ? "" : e->pool_uuid, &pool) < 0) {
 		log_notice("an event of a pool service says neither pool nor ranks");
-		return;
+		return -EINVAL;
 	}
-	r = sys_db_pool_update(srv_db_get(s->database), &pool, &c, replicas_stored, s);
-	if (r < 0)
-		log_error("the service ranks of pool %s were not stored: %s",
-			  srv_pool_name(srv_db_get(s->database), &pool).s, strerror(-r));
+	return sys_db_pool_update(srv_db_get(s->database), &pool, &c, cb, arg);
 }
 
 /* ---- leftovers ---- */
