@@ -12,7 +12,7 @@ if bats.found()
     endif
     test('e2e/' + t, isolated, args: [bats.full_path(), '--tap', files(t + '.bats')], suite: 'e2e', protocol: 'tap', timeout: 900,
       priority: t == 'previous_release' ? 9 : 1, # the longest first; the unit tests fill the end of the run
-      depends: bin_targets + stand_in + [api_example, storm, steady_load, crash_injector, disk_steps],
+      depends: bin_targets + stand_in + reference_host + [api_example, storm, steady_load, crash_injector, disk_steps],
       env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
   endforeach
 endif
