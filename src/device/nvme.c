@@ -248,9 +248,27 @@ missing(const struct strbuf *names, size_t n, bool vmd, struct fault *f)
 	return r;
 }
 
-/* Drives behind a VMD vanish from the kernel's view when the VMD gets a driver for user space. */
+/* Whether one of the addresses is the VMD's, or that of a drive behind it. */
+static bool
+names_vmd(char *const *addrs, size_t n, const struct pci_addr *vmd)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct pci_addr addr, owner;
+
+		if (pci_addr_parse(addrs[i], &addr, NULL) == 0 &&
+		    pci_addr_compare(pci_addr_vmd(&addr, &owner) ? &owner : &addr, vmd) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Drives behind a VMD vanish from the kernel's view when the VMD gets a driver for user space. SPDK
+ * takes a VMD that it searches, so it gets only those of the request: the others may be an engine's.
+ */
 static int
-add_behind_vmds(const struct dev_env *env, dev_drives *all, struct fault *f)
+add_behind_vmds(const struct dev_env *env, char *const *addrs, size_t n, dev_drives *all,
+		struct fault *f)
 {
 	const struct dev_user_ops *user;
 	struct pci_set             vmds = PCI_SET_INIT, ours = PCI_SET_INIT;
@@ -260,7 +278,7 @@ add_behind_vmds(const struct dev_env *env, dev_drives *all, struct fault *f)
 		char text[PCI_ADDR_TEXT_MAX], driver[32];
 
 		dev_driver_read(env, pci_addr_format(&vmds.v[i], text), driver, sizeof(driver));
-		if (dev_is_user_driver(driver))
+		if (dev_is_user_driver(driver) && (n == 0 || names_vmd(addrs, n, &vmds.v[i])))
 			r = pci_set_add(&ours, &vmds.v[i]);
 	}
 	if (r == 0 && ours.n > 0 && dev_has_user(env)) {
@@ -284,7 +302,7 @@ dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_d
 	int           r         = dev_drives_read(env, &all);
 
 	if (r == 0)
-		r = add_behind_vmds(env, &all, f);
+		r = add_behind_vmds(env, addrs, n, &all, f);
 	if (n == 0) {
 		*ret = all;
 		return r;

@@ -15,7 +15,10 @@
  * memory will do. Calls for different drives may come from different threads.
  */
 struct dev_user_ops {
-	/* Appends the drives behind volume management devices that the driver for user space has. */
+	/*
+	 * Appends the drives behind volume management devices that the driver for user space has. The first
+	 * call precedes open() and names all VMDs of the request, which stay open until the process ends.
+	 */
 	int (*find)(const struct pci_set *vmds, dev_drives *drives, struct fault *f);
 	/* -EBUSY: another process has it. */
 	int (*open)(const struct dev_drive *d, void **ret_ctrl, struct fault *f);

@@ -33,42 +33,12 @@ static bool            env_ready, vmd_ready;
 
 /* ---- the environment ---- */
 
-/* DPDK looks at every device of the host unless it is told which: drives and VMDs for user space. */
+/*
+ * A search for VMDs opens every device that DPDK is allowed, and an empty list allows all. So the
+ * list has only the request's VMDs, or its first drive. Attaching a drive by address ignores the list.
+ */
 static int
-list_devices(struct spdk_pci_addr **ret, size_t *ret_n)
-{
-	struct pci_set        vmds   = PCI_SET_INIT;
-	dev_drives            drives = {0};
-	struct spdk_pci_addr *list   = NULL;
-	size_t                n      = 0;
-	int                   r      = dev_vmds_read(NULL, &vmds);
-
-	if (r == 0)
-		r = dev_drives_read(NULL, &drives);
-	if (r == 0) {
-		list = calloc(drives.n + vmds.n + 1, sizeof(*list));
-		r    = list ? 0 : -ENOMEM;
-	}
-	vec_foreach (&drives, d) {
-		if (r == 0 && dev_is_user_driver(d->driver))
-			r = spdk_pci_addr_parse(&list[n++], d->text);
-	}
-	for (size_t i = 0; r == 0 && i < vmds.n; i++) {
-		char text[PCI_ADDR_TEXT_MAX];
-
-		r = spdk_pci_addr_parse(&list[n++], pci_addr_format(&vmds.v[i], text));
-	}
-	pci_set_fini(&vmds);
-	vec_fini(&drives);
-	if (r < 0)
-		free(list);
-	else
-		*ret = list, *ret_n = n;
-	return r;
-}
-
-static int
-start_env(struct fault *f)
+start_env(const struct pci_addr *allowed, size_t n, struct fault *f)
 {
 	struct spdk_env_opts opts = {0};
 	int                  r, rc;
@@ -80,9 +50,15 @@ start_env(struct fault *f)
 	opts.name        = "daos_server_helper";
 	opts.env_context = (char *)(uintptr_t) "--log-level=lib.*:error";
 	spdk_log_set_print_level(SPDK_LOG_ERROR);
-	r = list_devices(&opts.pci_allowed, &opts.num_pci_addr);
-	if (r < 0)
-		return r;
+	opts.num_pci_addr = n;
+	opts.pci_allowed  = calloc(n, sizeof(*opts.pci_allowed));
+	if (opts.pci_allowed == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		opts.pci_allowed[i] = (struct spdk_pci_addr){.domain = allowed[i].domain,
+							     .bus    = allowed[i].bus,
+							     .dev    = allowed[i].device,
+							     .func   = allowed[i].function};
 	rc = spdk_env_init(&opts);
 	free(opts.pci_allowed);
 	if (rc == 0) {
@@ -131,7 +107,7 @@ find(const struct pci_set *vmds, dev_drives *drives, struct fault *f)
 	int           r;
 
 	(void)pthread_mutex_lock(&lock);
-	r = start_env(f);
+	r = start_env(vmds->v, vmds->n, f);
 	if (r == 0 && !vmd_ready) {
 		r         = spdk_vmd_init();
 		vmd_ready = r == 0;
@@ -164,7 +140,7 @@ attach(const struct dev_drive *d, void **ret_ctrl, struct fault *f)
 {
 	struct spdk_nvme_transport_id trid = {0};
 	struct spdk_nvme_ctrlr       *ctrl;
-	int                           r = start_env(f);
+	int                           r = start_env(&d->addr, 1, f);
 
 	if (r < 0)
 		return r;

@@ -476,7 +476,7 @@ a_query_leaves_out_what_is_absent(void **state)
 
 static struct {
 	int      open_error;
-	int      opened, closed;
+	int      opened, closed, searches;
 	uint64_t zeroed[2]; /* where */
 	size_t   n_zeroed;
 } played;
@@ -486,7 +486,9 @@ played_find(const struct pci_set *vmds, dev_drives *drives, struct fault *f)
 {
 	struct dev_drive d = {.text = BEHIND, .driver = DEV_DRIVER_VFIO};
 
+	played.searches++;
 	assert_int_equal(vmds->n, 1);
+	assert_int_equal(vmds->v[0].bus, 0x5d);
 	assert_int_equal(pci_addr_parse(d.text, &d.addr, NULL), 0);
 	return vec_push(drives, d);
 }
@@ -598,6 +600,38 @@ spdk_reaches_what_the_kernel_does_not(void **state)
 }
 
 static void
+scan_one(struct machine *m, const char *addr)
+{
+	char                      *list[] = {TEXT(addr)};
+	struct pbin_bdev_scan_req  req    = {.devices = {.v = list, .n = 1}};
+	struct pbin_bdev_scan_resp resp   = {0};
+
+	assert_int_equal(dev_nvme_scan(&m->env, &req, &resp, NULL), 0);
+	assert_int_equal(resp.ctrlrs.n, 1);
+	assert_int_equal(resp.ctrlrs.v[0].namespaces.n, 1);
+	assert_int_equal(resp.ctrlrs.v[0].namespaces.v[0].size, NS_SIZE);
+	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+}
+
+static void
+spdk_gets_only_the_vmds_of_the_request(void **state)
+{
+	struct machine m;
+
+	init_played(&m);
+	mac_device(&m, "0000:d7:05.5", "0x010400\n", DEV_DRIVER_VFIO);
+	mac_write(&m, "/sys/bus/pci/devices/0000:d7:05.5/vendor", "0x8086\n");
+	mac_write(&m, "/sys/bus/pci/devices/0000:d7:05.5/device", "0x201d\n");
+	scan_one(&m, ADDR);
+	scan_one(&m, USER_ADDR);
+	assert_int_equal(played.searches, 0);
+	scan_one(&m, VMD_ADDR);
+	scan_one(&m, BEHIND);
+	assert_int_equal(played.searches, 2);
+	mac_fini(&m);
+}
+
+static void
 spdk_erases_drives(void **state)
 {
 	static const struct {
@@ -662,6 +696,7 @@ main(void)
 	    cmocka_unit_test(a_broken_drive_does_not_hide_the_others),
 	    cmocka_unit_test(a_query_leaves_out_what_is_absent),
 	    cmocka_unit_test(spdk_reaches_what_the_kernel_does_not),
+	    cmocka_unit_test(spdk_gets_only_the_vmds_of_the_request),
 	    cmocka_unit_test(spdk_erases_drives),
 	    cmocka_unit_test(spdk_updates_firmware),
 	};
