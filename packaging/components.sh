@@ -3,6 +3,11 @@
 
 components() { grep -v '^#' "$top/packaging/components"; }
 
+# The rows of the components that have files in $stage. Only a build with SPDK has `spdk`.
+staged_components() {
+	if [ -d "$stage/spdk" ]; then components; else components | grep -v '^spdk|'; fi
+}
+
 # split_components PREFIX: moves each file from $stage/all to $stage/COMPONENT.
 split_components() {
 	local component patterns pattern file left

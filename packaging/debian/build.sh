@@ -95,5 +95,5 @@ build_deb() {
 			;;
 		esac
 		dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$output" >/dev/null
-	done < <(components)
+	done < <(staged_components)
 }

@@ -3,9 +3,10 @@
 
 rpm_prefix=/opt/$name
 rpm_glibc=2.34
-# These come from the target host: they follow its kernel, drivers or security updates. All others are
+rpm_spdk=26.01 # the version of daos-spdk in DAOS 2.8.0
+# These come from the target host: they follow its kernel, drivers, engine or security updates. All others are
 # bundled, because EL9 lacks them or has an older version than the build host.
-host_libraries='^(ld-linux.*|lib(c|m|pthread|crypto|ssl|gnutls|blkid|mount|uuid|fabric|hwloc|ndctl))\.so'
+host_libraries='^(ld-linux.*|lib(c|m|pthread|crypto|ssl|gnutls|blkid|mount|uuid|fabric|hwloc|ndctl|spdk_.*|rte_.*))\.so'
 
 # bundle_library SONAME: copies a library, its copyright file and the libraries that it needs.
 bundle_library() {
@@ -76,7 +77,9 @@ rpm_subpackage() {
 rpm_subpackages() {
 	local component required summary
 	while IFS='|' read -r component required summary _; do
+		[ "$component" != spdk ] || printf '\n%%if %%{with spdk}'
 		rpm_subpackage "$component" "$required" "$summary"
+		[ "$component" != spdk ] || echo %endif
 	done < <(components)
 }
 
@@ -89,7 +92,7 @@ bundled_capabilities() {
 
 build_rpm() {
 	local bundled capabilities
-	stage_install "$rpm_prefix" lib64
+	stage_install "$rpm_prefix" lib64 ${spdk:+enabled}
 	bundle_libraries
 	bundled=$(find "$stage/all" -name '*.so.*' -printf '%f\n' | paste -s -d '|')
 	capabilities=$(bundled_capabilities)
@@ -98,7 +101,7 @@ build_rpm() {
 	logged rpmbuild -bb "$stage/$name.spec" -D "_topdir $stage/rpmbuild" -D "_rpmdir $output" -D "lists $stage" \
 		-D "staged $stage/buildroot" -D "package_version $version" -D "package_release $release" \
 		-D "package_epoch $epoch" -D "packager $maintainer" -D "bundled $bundled" \
-		-D "libs_dependencies Provides: $capabilities"
+		-D "libs_dependencies Provides: $capabilities" -D "spdk_version $rpm_spdk" ${spdk:+--with spdk}
 }
 
 # Leaves the spec file and its sources beside the source RPM, as OBS takes them.
@@ -115,6 +118,8 @@ build_srpm() {
 	{
 		printf '%%global %s %s\n' package_epoch "$epoch" package_version "$version" package_release "$release" \
 			package_maintainer "$maintainer" raft_version "$raft_version" ${raft:+raft_source "$tarball"}
+		echo "%{!?spdk_version: %global spdk_version $rpm_spdk}"
+		echo "%bcond_with${spdk:+out} spdk"
 		cat "$top/packaging/rpm/source.spec"
 		rpm_subpackages
 		printf '\n%%changelog\n* %s %s - %s\n- See docs/upgrade.md.\n' \

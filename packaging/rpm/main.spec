@@ -1,4 +1,5 @@
 # The start of the spec file for a tree that was built on Debian. build.sh defines the macros and appends one subpackage per component.
+%bcond_with spdk
 %global __os_install_post %{nil}
 %global debug_package %{nil}
 %global _build_id_links none
@@ -7,7 +8,7 @@
 %define _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
 # Bundled libraries are private: no other package may depend on them.
 %global __provides_exclude ^(%{bundled})
-%global __requires_exclude ^(%{bundled}|pkgconfig|/usr/bin/pkg-config)
+%global __requires_exclude ^(%{bundled}|libspdk_|librte_|pkgconfig|/usr/bin/pkg-config)
 # For the triggers. A test moves them.
 %{!?local_unit_dir: %global local_unit_dir /etc/systemd/system}
 %{!?service_state_dir: %global service_state_dir /run/daos-control-plane-rpm}

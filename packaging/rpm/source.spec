@@ -2,6 +2,7 @@
 # package_*, this part, and the subpackages.
 #
 # `--with bundled_raft` links the libraft of Source1 statically. That is the default on SUSE if there is a Source1.
+# `--with spdk` also builds the package with the SPDK module, for the daos-spdk that the macro spdk_version names.
 # The macro meson_options has further options of `meson setup`, and check_tests the arguments of `meson test`.
 %if 0%{?suse_version} && %{defined raft_source}
 %bcond_without bundled_raft
@@ -13,7 +14,7 @@
 %{!?packager: %global packager %{package_maintainer}}
 # Upstream's packages have a library of the same name, which ours must not replace.
 %global __provides_exclude ^(libdaos_|pkgconfig)
-%global __requires_exclude ^(libdaos_|pkgconfig|/usr/bin/pkg-config)
+%global __requires_exclude ^(libdaos_|libspdk_|librte_|pkgconfig|/usr/bin/pkg-config)
 # Unit tests replace functions with `ld --wrap`, which link-time optimization defeats.
 %global _lto_cflags %{nil}
 %{!?check_tests: %global check_tests --suite unit --no-suite tools}
@@ -70,6 +71,9 @@ BuildRequires: pkgconfig(openssl) >= 3.0
 BuildRequires: pkgconfig(uuid) >= 2.36
 BuildRequires: pkgconfig(yaml-0.1) >= 0.1.7
 BuildRequires: pkgconfig(zlib) >= 1.2.11
+%if %{with spdk}
+BuildRequires: daos-spdk-devel = %{spdk_version}
+%endif
 %if %{with bundled_raft}
 %global raft_dependency Provides: bundled(raft) = %{raft_version}
 BuildRequires: autoconf
@@ -108,7 +112,8 @@ raft=$PWD/bundled-raft/installed
 sed -i 's/-lraft/& -llz4 -luv/' "$raft/lib/pkgconfig/raft.pc"
 %endif
 meson setup build --prefix /opt/%{name} --libdir lib64 --sysconfdir /etc --buildtype plain -Db_pie=true -Dwerror=false \
-	-Dtests=false -Dspdk=disabled ${raft:+"--pkg-config-path=$raft/lib/pkgconfig"} %{?meson_options}
+	-Dtests=false -Dspdk=%{?with_spdk:enabled}%{!?with_spdk:disabled} \
+	${raft:+"--pkg-config-path=$raft/lib/pkgconfig"} %{?meson_options}
 ninja -C build %{?_smp_mflags}
 
 %install

@@ -42,8 +42,8 @@ int pbin_check(const struct pbin_opts *o, struct pbin_ping_resp *ret, struct fau
 /* Path of a helper in fresh memory; fault 4 when there is none. */
 int pbin_find(const char *name, char **ret, struct fault *f);
 /*
- * The last place of that search, or NULL. The RPM keeps its helper there, so that upstream's, which
- * has SPDK, is found first.
+ * The last place of that search, or NULL. The RPM keeps its helper there, so that upstream's is
+ * found first. The package with the SPDK module adds a link beside the server, which precedes both.
  */
 char *pbin_find_in_libexec(const char *name);
 

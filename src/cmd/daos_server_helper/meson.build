@@ -11,13 +11,7 @@ bin_targets += custom_target('daos_firmware_helper_bin', output: 'daos_firmware_
 # The module for SPDK, which the helper loads when it needs it (src/device/module.h). SPDK's libraries find each other
 # through the module, so all are linked, used or not, and all their symbols have to be there; what we link statically is
 # hidden from them.
-spdk = []
-have_spdk = true
-foreach name : ['spdk_nvme', 'spdk_vmd', 'spdk_env_dpdk', 'spdk_syslibs']
-  lib = dependency(name, required: get_option('spdk'))
-  have_spdk = have_spdk and lib.found()
-  spdk += lib
-endforeach
+subdir('spdk')
 if have_spdk
   module = shared_module('daos_helper_spdk-' + daos_version, '../../device/spdk.c', name_prefix: '',
     dependencies: [room_headers['common'], room_headers['pbin'], room_headers['device'], room_link['device'], spdk],
