@@ -15,6 +15,7 @@
 #include "sysfs.h"
 
 #define CONTROLLER_WAIT_MS 5000
+#define SPDK_LOCK_FILE     "/var/tmp/spdk_pci_lock_%s"
 
 struct namespace_walk {
 	enum blk_protect  protect;
@@ -56,10 +57,19 @@ dev_spdk_lock_held(const struct dev_env *env, const char *addr)
 	struct flock          lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char                  path[SYSFS_PATH_MAX];
 	_cleanup_(closep) int fd =
-	    open(dev_sysfs_path(env, path, "/var/tmp/spdk_pci_lock_%s", addr),
+	    open(dev_sysfs_path(env, path, SPDK_LOCK_FILE, addr),
 		 O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 	return fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+void
+dev_spdk_lock_remove_stale(const struct dev_env *env, const char *addr)
+{
+	char path[SYSFS_PATH_MAX];
+
+	if (!dev_spdk_lock_held(env, addr))
+		(void)unlink(dev_sysfs_path(env, path, SPDK_LOCK_FILE, addr)); /* usually absent */
 }
 
 /* An engine or a virtual machine uses a device through one of its VFIO or UIO files. */

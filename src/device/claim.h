@@ -42,3 +42,9 @@ char *dev_claim_refusal(const char *kind, const char *addr, const char *driver,
 
 /* Whether a process holds SPDK's lock file of a PCI address. */
 bool dev_spdk_lock_held(const struct dev_env *env, const char *addr);
+
+/*
+ * Removes that file if no process holds it. A killed engine leaves it behind, and with the sysctl
+ * fs.protected_regular even root's SPDK cannot open another user's file in /var/tmp.
+ */
+void dev_spdk_lock_remove_stale(const struct dev_env *env, const char *addr);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "claim.h"
 #include "common/str.h"
 #include "module.h"
 #include "sysfs.h"
@@ -63,8 +64,10 @@ dev_session_open(const struct dev_env *env, const struct dev_drive *d, struct de
 		const struct dev_user_ops *user;
 
 		r = dev_user(env, &user, f);
-		if (r == 0)
-			r = user->open(d, &s->ctrl, f);
+		if (r < 0)
+			return r;
+		dev_spdk_lock_remove_stale(env, d->text);
+		r = user->open(d, &s->ctrl, f);
 		if (r == 0)
 			s->user = user;
 		return r;

@@ -632,6 +632,27 @@ spdk_gets_only_the_vmds_of_the_request(void **state)
 }
 
 static void
+only_a_stale_lock_file_is_removed(void **state)
+{
+	struct flock           lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	_cleanup_(freep) char *path = NULL;
+	struct machine         m;
+	int                    engine;
+
+	init_played(&m);
+	mac_write(&m, "/var/tmp/spdk_pci_lock_" USER_ADDR, "");
+	path   = mac_path(&m, "/var/tmp/spdk_pci_lock_" USER_ADDR);
+	engine = open(path, O_RDWR | O_CLOEXEC);
+	assert_int_equal(fcntl(engine, F_OFD_SETLK, &lock), 0);
+	scan_one(&m, USER_ADDR);
+	assert_true(fs_exists(path));
+	closep(&engine);
+	scan_one(&m, USER_ADDR);
+	assert_false(fs_exists(path));
+	mac_fini(&m);
+}
+
+static void
 spdk_erases_drives(void **state)
 {
 	static const struct {
@@ -697,6 +718,7 @@ main(void)
 	    cmocka_unit_test(a_query_leaves_out_what_is_absent),
 	    cmocka_unit_test(spdk_reaches_what_the_kernel_does_not),
 	    cmocka_unit_test(spdk_gets_only_the_vmds_of_the_request),
+	    cmocka_unit_test(only_a_stale_lock_file_is_removed),
 	    cmocka_unit_test(spdk_erases_drives),
 	    cmocka_unit_test(spdk_updates_firmware),
 	};
