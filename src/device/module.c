@@ -56,11 +56,30 @@ dev_module_exists(void)
 	return path != NULL;
 }
 
+int
+dev_module_open(const char *path, const struct dev_user_ops **ret, struct fault *f)
+{
+	void *handle = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+	void *ops    = handle ? dlsym(handle, DEV_MODULE_SYMBOL) : NULL;
+	int   r;
+
+	if (ops != NULL) {
+		*ret = ops;
+		return 0;
+	}
+	r = fault_plain(f, -ELIBACC, "the helper's module does not fit the installed SPDK: %s",
+			dlerror());
+	fault_resolve(f,
+		      "rebuild the module (%s) for the installed SPDK, whose libraries ldconfig must "
+		      "know; or remove daos-control-plane-spdk to use upstream's helper",
+		      path);
+	return r;
+}
+
 static int
 load(const struct dev_user_ops **ret, struct fault *f)
 {
 	_cleanup_(freep) char *path = find_module();
-	void                  *handle, *ops;
 	int                    r;
 
 	if (path == NULL)
@@ -72,16 +91,7 @@ load(const struct dev_user_ops **ret, struct fault *f)
 		    f, "make it and every directory above it root's, and writable for root only");
 		return r;
 	}
-	handle = dlopen(path, RTLD_NOW | RTLD_LOCAL);
-	ops    = handle ? dlsym(handle, DEV_MODULE_SYMBOL) : NULL;
-	if (ops == NULL) {
-		r = fault_plain(f, -ELIBACC, "SPDK cannot be loaded: %s", dlerror());
-		fault_resolve(
-		    f, "install the SPDK that daos_server_helper was built with, and run ldconfig");
-		return r;
-	}
-	*ret = ops;
-	return 0;
+	return dev_module_open(path, ret, f);
 }
 
 int
@@ -98,4 +108,12 @@ dev_module_load(const struct dev_user_ops **ret, struct fault *f)
 		*ret = loaded;
 	(void)pthread_mutex_unlock(&lock);
 	return r;
+}
+
+int
+dev_module_check(const struct dev_env *env, struct fault *f)
+{
+	const struct dev_user_ops *ops;
+
+	return env == NULL && dev_module_exists() ? dev_module_load(&ops, f) : 0;
 }

@@ -17,6 +17,16 @@ bool dev_module_exists(void);
  * -ELIBACC when SPDK's libraries are not as they were when it was built.
  */
 int dev_module_load(const struct dev_user_ops **ret, struct fault *f);
+/*
+ * The same errors, for a request that is about to touch drives. 0 without a module, and for a
+ * test's `env`. It does not start SPDK.
+ */
+int dev_module_check(const struct dev_env *env, struct fault *f);
+/*
+ * Loads that file and resolves all its symbols, or fails with -ELIBACC. That also detects another
+ * version of SPDK, whose libraries have their major and minor ABI version in their names.
+ */
+int dev_module_open(const char *path, const struct dev_user_ops **ret, struct fault *f);
 
 /* Whether a file and all directories above it are root's, and writable for nobody else. */
 bool dev_only_root_changes(const char *path);

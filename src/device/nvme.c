@@ -11,6 +11,7 @@
 
 #include "common/log.h"
 #include "common/str.h"
+#include "module.h"
 #include "session.h"
 #include "sysfs.h"
 
@@ -291,6 +292,17 @@ add_behind_vmds(const struct dev_env *env, char *const *addrs, size_t n, dev_dri
 	return r;
 }
 
+/* A module that cannot be loaded fails the request. It must not look like broken drives. */
+static int
+check_module(const struct dev_env *env, const dev_drives *drives, struct fault *f)
+{
+	vec_foreach (drives, d) {
+		if (dev_is_user_driver(d->driver))
+			return dev_module_check(env, f);
+	}
+	return 0;
+}
+
 int
 dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_drives *ret,
 		  struct fault *f)
@@ -304,8 +316,8 @@ dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_d
 	if (r == 0)
 		r = add_behind_vmds(env, addrs, n, &all, f);
 	if (n == 0) {
-		*ret = all;
-		return r;
+		out = all;
+		all = (dev_drives){0};
 	}
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		size_t          found = out.n;
@@ -328,6 +340,8 @@ dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_d
 	}
 	if (r == 0 && n_missing > 0)
 		r = missing(&names, n_missing, vmd, f);
+	if (r == 0)
+		r = check_module(env, &out, f);
 	strbuf_fini(&names);
 	vec_fini(&all);
 	if (r < 0)
@@ -354,6 +368,8 @@ dev_nvme_scan(const struct dev_env *env, const struct pbin_bdev_scan_req *req,
 	dev_drives drives;
 	int        r = dev_drives_select(env, req->devices.v, named, &drives, f);
 
+	if (r == 0 && req->for_format && named > 0)
+		r = dev_module_check(env, f);
 	if (r == 0)
 		r = vec_reserve(&resp->ctrlrs, drives.n);
 	vec_foreach (&drives, d) {

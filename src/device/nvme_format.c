@@ -9,6 +9,7 @@
 
 #include "claim.h"
 #include "common/str.h"
+#include "module.h"
 #include "nvme.h"
 #include "session.h"
 
@@ -140,7 +141,10 @@ dev_nvme_format(const struct dev_env *env, const struct pbin_bdev_tier *tier,
 
 	if (tier->devices.n == 0)
 		return 0; /* nothing named is nothing touched */
-	r = dev_drives_select(env, tier->devices.v, tier->devices.n, &drives, f);
+	/* Also for drives of the kernel: they may be there only because the prepare has failed. */
+	r = dev_module_check(env, f);
+	if (r == 0)
+		r = dev_drives_select(env, tier->devices.v, tier->devices.n, &drives, f);
 	if (r < 0)
 		return r;
 	jobs = calloc(drives.n, sizeof(*jobs));

@@ -13,6 +13,7 @@
 #include "claim.h"
 #include "common/fs.h"
 #include "common/str.h"
+#include "module.h"
 #include "nvme.h"
 #include "owner.h"
 #include "sysfs.h"
@@ -206,7 +207,9 @@ bind_one(struct request *q, const struct pci_addr *addr, const struct dev_drive 
 	      : dev_claim_vmd(q->env, addr, &q->named, &claim, &why);
 	if (r < 0)
 		return str_eq(now, driver) ? 0 : skip(q, d ? "drive" : "VMD", text, now, &why);
-	r = dev_bind(q->env, text, driver, f);
+	r = q->req->reset ? 0 : dev_module_check(q->env, f);
+	if (r == 0)
+		r = dev_bind(q->env, text, driver, f);
 	if (r == 0 && !str_eq(driver, DEV_DRIVER_UIO) &&
 	    dev_vfio_file(q->env, text, group, sizeof(group)))
 		r = owner_fault(group, change_owner(q->env, group, q), f);

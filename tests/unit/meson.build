@@ -19,6 +19,7 @@ foreach r : rooms
   unit_tests = [] # names without _test.c
   unit_extra = [] # further external libraries, by name
   unit_rooms = [] # further rooms used
+  unit_depends = [] # further targets that the tests load
   unit_wraps = {} # by test: functions whose calls go to its __wrap_NAME
   if import('fs').is_dir(room_dir[room])
     subdir(room_dir[room])
@@ -39,7 +40,7 @@ foreach r : rooms
       override_options: ['optimization=0'], # half the time to compile; the modules are optimized
       link_args: wraps.length() > 0 ? wraps : quick_linker, include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
-      suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk, fake_engine],
+      suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + unit_depends + [played_spdk, fake_engine],
       env: {'TEST_DATA_DIR': meson.project_source_root() / 'tests' / 'data',
         'BIN_DIR': bin_dir, 'FAKE_ENGINE_PATH': fake_engine.full_path()})
   endforeach
