@@ -2,6 +2,7 @@ room_sources = files(
   'claim.c',
   'hugepages.c',
   'in_use.c',
+  'intel_smart.c',
   'ipmctl.c',
   'module.c',
   'nvme.c',

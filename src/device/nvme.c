@@ -11,11 +11,13 @@
 
 #include "common/log.h"
 #include "common/str.h"
+#include "intel_smart.h"
 #include "module.h"
 #include "session.h"
 #include "sysfs.h"
 
 #define BLOCKS_WAIT_MS 10000
+#define VENDOR_INTEL   0x8086
 
 /* ---- describing one ---- */
 
@@ -169,6 +171,8 @@ dev_drive_describe(const struct dev_env *env, const struct dev_drive *d,
 			r = describe_namespaces(&c, ret);
 		if (r == 0)
 			r = describe_health(env, d, &c, ret);
+		if (ret->health != NULL && le16toh(id->vid) == VENDOR_INTEL)
+			dev_intel_smart_read(&c, ret->health);
 		if (r == -EIO)
 			r = fault_plain(f, r, "drive %s does not tell its namespaces", d->text);
 	}

@@ -133,6 +133,12 @@ dev_smart_log(const struct dev_session *s, struct nvme_smart_log *ret)
 }
 
 int
+dev_vendor_log(const struct dev_session *s, uint8_t id, void *data, uint32_t len)
+{
+	return get_log(s, (enum nvme_cmd_get_log_lid)id, data, len);
+}
+
+int
 dev_firmware_slot_log(const struct dev_session *s, struct nvme_firmware_slot *ret)
 {
 	return get_log(s, NVME_LOG_LID_FW_SLOT, ret, sizeof(*ret));

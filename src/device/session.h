@@ -57,6 +57,7 @@ void dev_session_close(struct dev_session *s);
 int dev_identify(const struct dev_session *s, enum nvme_identify_cns cns, uint32_t nsid,
 		 void *data);
 int dev_smart_log(const struct dev_session *s, struct nvme_smart_log *ret);
+int dev_vendor_log(const struct dev_session *s, uint8_t id, void *data, uint32_t len);
 int dev_firmware_slot_log(const struct dev_session *s, struct nvme_firmware_slot *ret);
 int dev_firmware_download(const struct dev_session *s, size_t at, void *data, size_t len);
 int dev_firmware_commit(const struct dev_session *s, enum nvme_fw_commit_ca action);

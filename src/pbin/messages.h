@@ -231,6 +231,26 @@ struct pbin_nvme_health {
 	int64_t link_max_width;
 	double  link_neg_speed;
 	int64_t link_neg_width;
+	/* Only Intel's drives have these. */
+	int64_t program_fail_cnt_norm;
+	int64_t program_fail_cnt_raw;
+	int64_t erase_fail_cnt_norm;
+	int64_t erase_fail_cnt_raw;
+	int64_t wear_leveling_cnt_norm;
+	int64_t wear_leveling_cnt_min;
+	int64_t wear_leveling_cnt_max;
+	int64_t wear_leveling_cnt_avg;
+	int64_t endtoend_err_cnt_raw;
+	int64_t crc_err_cnt_raw;
+	int64_t media_wear_raw;
+	int64_t host_reads_raw;
+	int64_t workload_timer_raw;
+	int64_t thermal_throttle_status;
+	int64_t thermal_throttle_event_cnt;
+	int64_t retry_buffer_overflow_cnt;
+	int64_t pll_lock_loss_cnt;
+	int64_t nand_bytes_written;
+	int64_t host_bytes_written;
 };
 
 struct pbin_nvme_namespace {

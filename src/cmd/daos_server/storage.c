@@ -169,6 +169,26 @@ fill_health(const struct pbin_nvme_health *h, struct daosctl_nvme_health *ret)
 	    .link_max_width       = (uint32_t)h->link_max_width,
 	    .link_neg_speed       = (float)h->link_neg_speed,
 	    .link_neg_width       = (uint32_t)h->link_neg_width,
+
+	    .program_fail_norm       = (uint32_t)h->program_fail_cnt_norm,
+	    .program_fail_raw        = (uint64_t)h->program_fail_cnt_raw,
+	    .erase_fail_norm         = (uint32_t)h->erase_fail_cnt_norm,
+	    .erase_fail_raw          = (uint64_t)h->erase_fail_cnt_raw,
+	    .wear_norm               = (uint32_t)h->wear_leveling_cnt_norm,
+	    .wear_min                = (uint32_t)h->wear_leveling_cnt_min,
+	    .wear_max                = (uint32_t)h->wear_leveling_cnt_max,
+	    .wear_avg                = (uint32_t)h->wear_leveling_cnt_avg,
+	    .endtoend_err_raw        = (uint64_t)h->endtoend_err_cnt_raw,
+	    .crc_err_raw             = (uint64_t)h->crc_err_cnt_raw,
+	    .media_wear_raw          = (uint64_t)h->media_wear_raw,
+	    .host_reads_raw          = (uint64_t)h->host_reads_raw,
+	    .workload_timer_raw      = (uint64_t)h->workload_timer_raw,
+	    .thermal_throttle_status = (uint32_t)h->thermal_throttle_status,
+	    .thermal_throttle_events = (uint64_t)h->thermal_throttle_event_cnt,
+	    .retry_buffer_overflows  = (uint64_t)h->retry_buffer_overflow_cnt,
+	    .pll_lock_losses         = (uint64_t)h->pll_lock_loss_cnt,
+	    .nand_bytes_written      = (uint64_t)h->nand_bytes_written,
+	    .host_bytes_written      = (uint64_t)h->host_bytes_written,
 	};
 }
 

@@ -222,6 +222,26 @@ put_health(const struct pbin_nvme_health *from, Ctl__BioHealthResp *h)
 	h->link_max_width       = (uint32_t)from->link_max_width;
 	h->link_neg_speed       = (float)from->link_neg_speed;
 	h->link_neg_width       = (uint32_t)from->link_neg_width;
+
+	h->program_fail_cnt_norm      = (uint32_t)from->program_fail_cnt_norm;
+	h->program_fail_cnt_raw       = (uint64_t)from->program_fail_cnt_raw;
+	h->erase_fail_cnt_norm        = (uint32_t)from->erase_fail_cnt_norm;
+	h->erase_fail_cnt_raw         = (uint64_t)from->erase_fail_cnt_raw;
+	h->wear_leveling_cnt_norm     = (uint32_t)from->wear_leveling_cnt_norm;
+	h->wear_leveling_cnt_min      = (uint32_t)from->wear_leveling_cnt_min;
+	h->wear_leveling_cnt_max      = (uint32_t)from->wear_leveling_cnt_max;
+	h->wear_leveling_cnt_avg      = (uint32_t)from->wear_leveling_cnt_avg;
+	h->endtoend_err_cnt_raw       = (uint64_t)from->endtoend_err_cnt_raw;
+	h->crc_err_cnt_raw            = (uint64_t)from->crc_err_cnt_raw;
+	h->media_wear_raw             = (uint64_t)from->media_wear_raw;
+	h->host_reads_raw             = (uint64_t)from->host_reads_raw;
+	h->workload_timer_raw         = (uint64_t)from->workload_timer_raw;
+	h->thermal_throttle_status    = (uint32_t)from->thermal_throttle_status;
+	h->thermal_throttle_event_cnt = (uint64_t)from->thermal_throttle_event_cnt;
+	h->retry_buffer_overflow_cnt  = (uint64_t)from->retry_buffer_overflow_cnt;
+	h->pll_lock_loss_cnt          = (uint64_t)from->pll_lock_loss_cnt;
+	h->nand_bytes_written         = (uint64_t)from->nand_bytes_written;
+	h->host_bytes_written         = (uint64_t)from->host_bytes_written;
 }
 
 static Ctl__BioHealthResp *

@@ -12,6 +12,7 @@
 
 static struct {
 	bool            no_discard;  /* the drive refuses a discard */
+	bool            other_vendor, intel_smart;
 	uint8_t         fwug, afi;
 	unsigned        fail_opcode; /* this command ends with status fail_status */
 	unsigned        fail_status;
@@ -32,7 +33,7 @@ identify(const struct nvme_passthru_cmd *c)
 	memset((void *)(uintptr_t)c->addr, 0, c->data_len);
 	switch (c->cdw10 & 0xff) {
 	case NVME_IDENTIFY_CNS_CTRL:
-		ctrl->vid  = htole16(0x8086);
+		ctrl->vid  = htole16(drive.other_vendor ? 0x144d : 0x8086);
 		ctrl->oacs = htole16(NVME_CTRL_OACS_FORMAT);
 		ctrl->fwug = drive.fwug;
 		memcpy(ctrl->mn, "Fast Drive                              ", sizeof(ctrl->mn));
@@ -54,6 +55,25 @@ identify(const struct nvme_passthru_cmd *c)
 	}
 }
 
+/* Intel's directory of log pages, and its SMART attributes. */
+static void
+vendor_log(unsigned id, uint8_t *page)
+{
+	static const uint8_t attributes[][12] = {
+	    {0xad, 0, 0, 97, 0, 1, 1, 2, 2, 3, 3},
+	    {0xea, 0, 0, 100, 0, 25, 7, 0, 0, 1, 0xff},
+	    {0xf5, 0, 0, 100, 0, 1, 2, 3, 4, 5, 6},
+	};
+
+	assert_false(drive.other_vendor);
+	if (id == 0xc0) {
+		page[404] = drive.intel_smart;
+		return;
+	}
+	assert_true(id == 0xca && drive.intel_smart);
+	memcpy(page, attributes, sizeof(attributes));
+}
+
 static int
 admin(const struct nvme_passthru_cmd *c)
 {
@@ -68,6 +88,10 @@ admin(const struct nvme_passthru_cmd *c)
 
 		if ((c->cdw10 & 0xff) == NVME_LOG_LID_FW_SLOT) {
 			((struct nvme_firmware_slot *)log)->afi = drive.afi;
+			break;
+		}
+		if ((c->cdw10 & 0xff) >= 0xc0) {
+			vendor_log(c->cdw10 & 0xff, (uint8_t *)log);
 			break;
 		}
 		assert_int_equal(c->cdw10 & 0xff, NVME_LOG_LID_SMART);
@@ -133,6 +157,7 @@ static void
 reset_drive(void)
 {
 	drive.no_discard  = false;
+	drive.other_vendor = drive.intel_smart = false;
 	drive.fwug = drive.afi = 0;
 	drive.fail_opcode = drive.fail_status = 0;
 	drive.resets = drive.downloads = drive.commits = drive.discards = drive.firmware_bytes = 0;
@@ -169,6 +194,35 @@ a_scan_describes_drives(void **state)
 	assert_true(c->health->link_max_speed > 7.9e9 && c->health->link_max_speed < 8.1e9);
 	assert_int_equal(c->health->link_neg_width, 4);
 	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+	mac_fini(&m);
+}
+
+static void
+only_intels_drives_are_asked_for_their_attributes(void **state)
+{
+	struct pbin_bdev_scan_req      req  = {0};
+	struct pbin_bdev_scan_resp     resp = {0}, other = {0};
+	const struct pbin_nvme_health *h;
+	struct machine                 m;
+
+	reset_drive();
+	drive.intel_smart = true;
+	mac_init(&m);
+	mac_drive(&m, ADDR, 0);
+	assert_int_equal(dev_nvme_scan(&m.env, &req, &resp, NULL), 0);
+	h = resp.ctrlrs.v[0].health;
+	assert_int_equal(h->wear_leveling_cnt_norm, 97);
+	assert_int_equal(h->wear_leveling_cnt_min, 0x101);
+	assert_int_equal(h->wear_leveling_cnt_max, 0x202);
+	assert_int_equal(h->wear_leveling_cnt_avg, 0x303);
+	assert_int_equal(h->thermal_throttle_status, 25);
+	assert_int_equal(h->thermal_throttle_event_cnt, 0x1000007);
+	assert_int_equal(h->host_bytes_written, 0x060504030201);
+	drive.other_vendor = true;
+	assert_int_equal(dev_nvme_scan(&m.env, &req, &other, NULL), 0);
+	assert_int_equal(other.ctrlrs.v[0].health->host_bytes_written, 0);
+	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+	pbin_fini(&PBIN_BDEV_SCAN_RESP, &other);
 	mac_fini(&m);
 }
 
@@ -709,6 +763,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_scan_describes_drives),
+	    cmocka_unit_test(only_intels_drives_are_asked_for_their_attributes),
 	    cmocka_unit_test(files_in_place_of_drives_choose_none),
 	    cmocka_unit_test(what_cannot_be_scanned_is_named),
 	    cmocka_unit_test(drives_are_erased_as_they_allow),
