@@ -115,7 +115,7 @@ describe_namespaces(const struct dev_session *c, struct pbin_nvme_ctrlr *ret)
 
 	if (list == NULL || ns == NULL)
 		return -ENOMEM;
-	if (dev_identify(c, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, list) != 0)
+	if (dev_list_namespaces(c, list) != 0)
 		return -EIO;
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(list->ns) && list->ns[i] != 0; i++) {
 		struct pbin_nvme_namespace n = {.id = le32toh(list->ns[i])};
@@ -228,7 +228,7 @@ has_all_blocks(void *arg)
 	int r = dev_session_open(a->env, a->drive, &c, NULL);
 
 	if (r == 0)
-		r = dev_identify(&c, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, &list);
+		r = dev_list_namespaces(&c, &list);
 	if (r == 0)
 		r = dev_drive_blocks(a->env, a->drive, count_block, &n);
 	return r != 0 ? r != -EAGAIN : n >= ARRAY_SIZE(list.ns) || list.ns[n] == 0;

@@ -87,7 +87,7 @@ format_drive(const struct dev_env *env, const struct dev_drive *d, struct fault 
 		return r;
 	if (dev_session_open(env, d, &c, &why) < 0)
 		return refused(d, &why, f);
-	r = dev_identify(&c, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, &list);
+	r = dev_list_namespaces(&c, &list);
 	while (n < ARRAY_SIZE(list.ns) && list.ns[n] != 0)
 		n++;
 	if (r == 0 && n == 0)

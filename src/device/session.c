@@ -114,6 +114,28 @@ dev_identify(const struct dev_session *s, enum nvme_identify_cns cns, uint32_t n
 	return admin(s, &cmd);
 }
 
+int
+dev_list_namespaces(const struct dev_session *s, struct nvme_ns_list *list)
+{
+	struct nvme_id_ctrl ctrl = {0};
+	struct nvme_id_ns   ns   = {0};
+	size_t              n    = 0;
+	int                 r    = dev_identify(s, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, list);
+
+	if (r <= 0 || dev_identify(s, NVME_IDENTIFY_CNS_CTRL, 0, &ctrl) != 0 ||
+	    le32toh(ctrl.nn) > ARRAY_SIZE(list->ns))
+		return r;
+	memset(list, 0, sizeof(*list));
+	for (uint32_t id = 1; id <= le32toh(ctrl.nn); id++) {
+		r = dev_identify(s, NVME_IDENTIFY_CNS_NS, id, &ns);
+		if (r != 0)
+			return r;
+		if (ns.nsze != 0)
+			list->ns[n++] = htole32(id);
+	}
+	return 0;
+}
+
 static int
 get_log(const struct dev_session *s, enum nvme_cmd_get_log_lid id, void *data, uint32_t len)
 {

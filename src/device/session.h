@@ -56,6 +56,8 @@ void dev_session_close(struct dev_session *s);
 /* data has 4096 bytes. */
 int dev_identify(const struct dev_session *s, enum nvme_identify_cns cns, uint32_t nsid,
 		 void *data);
+/* The active namespaces, also of a drive with NVMe 1.0, which has no such list. */
+int dev_list_namespaces(const struct dev_session *s, struct nvme_ns_list *list);
 int dev_smart_log(const struct dev_session *s, struct nvme_smart_log *ret);
 int dev_vendor_log(const struct dev_session *s, uint8_t id, void *data, uint32_t len);
 int dev_firmware_slot_log(const struct dev_session *s, struct nvme_firmware_slot *ret);

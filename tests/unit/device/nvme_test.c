@@ -13,6 +13,7 @@
 static struct {
 	bool            no_discard;  /* the drive refuses a discard */
 	bool            other_vendor, intel_smart;
+	bool            no_namespace_list;
 	uint8_t         fwug, afi;
 	unsigned        fail_opcode; /* this command ends with status fail_status */
 	unsigned        fail_status;
@@ -35,6 +36,7 @@ identify(const struct nvme_passthru_cmd *c)
 	case NVME_IDENTIFY_CNS_CTRL:
 		ctrl->vid  = htole16(drive.other_vendor ? 0x144d : 0x8086);
 		ctrl->oacs = htole16(NVME_CTRL_OACS_FORMAT);
+		ctrl->nn   = htole32(1);
 		ctrl->fwug = drive.fwug;
 		memcpy(ctrl->mn, "Fast Drive                              ", sizeof(ctrl->mn));
 		memcpy(ctrl->sn, "SN1                 ", sizeof(ctrl->sn));
@@ -81,6 +83,8 @@ admin(const struct nvme_passthru_cmd *c)
 		return (int)drive.fail_status;
 	switch (c->opcode) {
 	case nvme_admin_identify:
+		if (drive.no_namespace_list && c->cdw10 == NVME_IDENTIFY_CNS_NS_ACTIVE_LIST)
+			return NVME_SC_INVALID_FIELD;
 		identify(c);
 		break;
 	case nvme_admin_get_log_page: {
@@ -157,7 +161,7 @@ static void
 reset_drive(void)
 {
 	drive.no_discard  = false;
-	drive.other_vendor = drive.intel_smart = false;
+	drive.other_vendor = drive.intel_smart = drive.no_namespace_list = false;
 	drive.fwug = drive.afi = 0;
 	drive.fail_opcode = drive.fail_status = 0;
 	drive.resets = drive.downloads = drive.commits = drive.discards = drive.firmware_bytes = 0;
@@ -707,6 +711,24 @@ only_a_stale_lock_file_is_removed(void **state)
 }
 
 static void
+a_drive_with_nvme_1_0_is_scanned_and_erased(void **state)
+{
+	char                        *list[] = {TEXT(USER_ADDR)};
+	struct pbin_bdev_tier        tier   = {.devices = {.v = list, .n = 1}};
+	struct pbin_bdev_format_resp resp   = {0};
+	struct machine               m;
+
+	init_played(&m);
+	drive.no_namespace_list = true;
+	scan_one(&m, USER_ADDR);
+	assert_int_equal(dev_nvme_format(&m.env, &tier, &resp, NULL), 0);
+	assert_true(resp.devices.v[0].formatted);
+	assert_int_equal(played.n_zeroed, 2);
+	pbin_fini(&PBIN_BDEV_FORMAT_RESP, &resp);
+	mac_fini(&m);
+}
+
+static void
 spdk_erases_drives(void **state)
 {
 	static const struct {
@@ -774,6 +796,7 @@ main(void)
 	    cmocka_unit_test(spdk_reaches_what_the_kernel_does_not),
 	    cmocka_unit_test(spdk_gets_only_the_vmds_of_the_request),
 	    cmocka_unit_test(only_a_stale_lock_file_is_removed),
+	    cmocka_unit_test(a_drive_with_nvme_1_0_is_scanned_and_erased),
 	    cmocka_unit_test(spdk_erases_drives),
 	    cmocka_unit_test(spdk_updates_firmware),
 	};
