@@ -1,4 +1,4 @@
-# The README's test command for each change, and all tests nightly. This workflow has never run on GitHub.
+# The gate for each change, and the campaign nightly. This workflow has never run on GitHub.
 name: test
 
 on:
@@ -19,11 +19,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     container:
       image: debian:12
-      # The tests create namespaces and mounts, and need their orphans reaped.
-      options: --privileged --init
+      # The tests create namespaces and mounts.
+      options: --privileged
     steps:
       # Without git, the checkout has no history, from which the tests of upgrades build the earlier releases.
       - name: Install git
@@ -35,15 +35,19 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - name: Everyday tests
+      - name: Gate
         if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: scripts/test
-      - name: All tests
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: .ci/run
+      - name: Campaign
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: scripts/campaign
+      # The names of the fault cases have colons, which an artifact's files may not have.
+      - name: Pack the logs
+        if: failure()
+        run: tar --ignore-failed-read -czf logs.tar.gz build*/meson-logs build-faults/failed build-faults/defect*.log
       - name: Keep the logs
         if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: logs
-          path: build*/meson-logs/
+          path: logs.tar.gz

@@ -17,6 +17,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -514,6 +515,8 @@ main(int argc, char **argv)
 		str_to_u32(argv[3], 10, &engines) < 0 || str_to_u32(argv[4], 10, &all.bytes) < 0 ||
 		all.bytes >= NOTE_MAX || str_to_u32(argv[5], 10, &all.pause_ms) < 0;
 
+	if (r == 0 && getenv("FAULTS_SEED") != NULL)
+		r = str_to_u64(getenv("FAULTS_SEED"), 10, &all.random);
 	for (int i = 6; r == 0 && i < argc; i++)
 		r = add_server(&all, argv[i]);
 	if (r != 0) {

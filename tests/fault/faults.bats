@@ -3,8 +3,9 @@
 # join; `check` judges what the clients saw. scripts/faults runs this, the default tests do not.
 load ../e2e/lib
 load network
+load seed
 
-setup() { H=; SERVER_PID=; N_HOSTS=0; CLIENTS_PID=; }
+setup() { H=; SERVER_PID=; N_HOSTS=0; CLIENTS_PID=; use_seed; }
 teardown() {
 	[ -z "$CLIENTS_PID" ] || kill "$CLIENTS_PID" 2>/dev/null || true
 	connect_all
@@ -40,6 +41,7 @@ find_leader() {
 # begin [PREPARE]: a system under load; PREPARE is run for each host before its server starts.
 begin() {
 	set +o functrace # bats would follow each command of all these functions
+	unshare --net --mount true || skip "needs root and namespaces"
 	open_networks 4 # the last is that of the clients
 	new_hosts 3
 	export DAOS_FAULT_STEP=$H/step
@@ -476,8 +478,6 @@ calm() {
 @test "service: one after the other" {
 	local kinds=(kill stop cut mute)
 	begin
-	RANDOM=${FAULTS_SEED:=$RANDOM}
-	echo "# seed $FAULTS_SEED" >&3
 	for _ in 1 2 3 4 5 6 7 8; do
 		host=$((RANDOM % 3 + 1)) kind=${kinds[RANDOM % 4]}
 		disturb $host $kind
@@ -507,6 +507,6 @@ replica() { dmg system replica "$1" "$NET.$2" >"$H/replica.out" 2>&1; }
 }
 
 @test "service: replicas alone" {
-	"$BUILD_DIR/tests/fault/storm" 10 >"$BATS_TEST_TMPDIR/out" 2>&1 || { cat "$BATS_TEST_TMPDIR/out"; return 1; }
+	"$BUILD_DIR/tests/fault/storm" 10 "$FAULTS_SEED" >"$BATS_TEST_TMPDIR/out" 2>&1 || { cat "$BATS_TEST_TMPDIR/out"; return 1; }
 	grep '^# ' "$BATS_TEST_TMPDIR/out" >&3
 }

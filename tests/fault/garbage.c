@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "common/str.h"
@@ -44,16 +43,24 @@ over(struct loop_timer *t, void *arg)
 	*(bool *)arg = true;
 }
 
+static void
+seed_noise(void)
+{
+	const char *text = getenv("FAULTS_SEED");
+	uint32_t    seed;
+
+	srandom(text != NULL && str_to_u32(text, 10, &seed) == 0 ? seed : (uint32_t)getpid());
+}
+
 /* Sends the bytes and waits until the other side has ended the link; it need not when it waits for more of them. */
 static void
 send_noise(struct loop *l, struct loop_timer *t, bool *is_over, int fd)
 {
 	uint8_t  buf[BYTES_MAX];
-	uint16_t n = 0;
+	uint16_t n = (uint16_t)random();
 
-	if (getrandom(&n, sizeof(n), 0) != sizeof(n) ||
-	    getrandom(buf, sizeof(buf), 0) != sizeof(buf))
-		abort();
+	for (size_t i = 0; i < sizeof(buf); i++)
+		buf[i] = (uint8_t)random();
 	if (write(fd, buf, 1 + n % sizeof(buf)) < 0)
 		perror("garbage: write");
 	*is_over = false;
@@ -81,6 +88,7 @@ main(int argc, char **argv)
 		fputs("usage: garbage CERT_DIR OWN_ADDRESS HOST PORT LINKS\n", stderr);
 		return 2;
 	}
+	seed_noise();
 	(void)signal(SIGPIPE, SIG_IGN);
 	t.ca_cert      = str_format("%s/daosCA.crt", argv[1]);
 	t.cert         = str_format("%s/server.crt", argv[1]);

@@ -6,12 +6,13 @@
 # "At every step" means: an operation is first timed undisturbed; that time is divided by STEPS, and the operation is
 # repeated with the fault at a random moment of each part.
 load ../e2e/lib
+load seed
 
 STEPS=${STEPS:-5}
 DEADLINE=150 # of any command, in seconds; those of pools give up after less
 
 setup_file() { export AGENT_KEY=rsa:2048; }
-setup() { H=; SERVER_PID=; N_HOSTS=0; }
+setup() { H=; SERVER_PID=; N_HOSTS=0; use_seed; }
 teardown() {
 	[ -z "$H" ] || umount --lazy "$H/2/scm0" 2>/dev/null || true
 	end_hosts

@@ -1,14 +1,17 @@
 #!/usr/bin/env bats
-# scripts/test, .ci/run and tests/lint/tiers on a small project of their own. Its tests note in `ran` where they run.
+# scripts/test, scripts/campaign, .ci/run and tests/lint/tiers on a small project of their own. Its tests note in `ran` where they run.
 bats_require_minimum_version 1.5.0
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
-	mkdir -p scripts tests .ci
-	cp "$SOURCE_DIR"/scripts/{test,lib.sh,summary.sh,select-tests,count-results} scripts/
+	mkdir -p scripts tests/fault .ci
+	cp "$SOURCE_DIR"/scripts/{test,campaign,faults,lib.sh,summary.sh,select-tests,count-results} scripts/
 	cp "$SOURCE_DIR/.ci/run" .ci/
 	printf '%s\n' 'install_packages() { echo "$*" >>installed; }' 'use_newer_jq() { :; }' >>scripts/lib.sh
-	install /dev/stdin scripts/test-vm <<<'echo 0 passed, 0 failed, 0 skipped'
+	install /dev/stdin scripts/test-vm <<<'echo "vm$*" >>ran; echo 1 passed, 0 failed, 0 skipped'
+	install -D /dev/null bin/qemu-system-x86_64
+	PATH=$PWD/bin:$PATH
+	printf '@%s\n' 'test "service: one" { :; }' >tests/fault/one.bats
 	install /dev/stdin scripts/test-as-user <<<'[ $# = 0 ] && echo 0 passed, 0 failed, 0 skipped' # --possible fails
 	install /dev/stdin tests/note <<-'END'
 		#!/bin/sh
@@ -29,6 +32,7 @@ setup() {
 		endif
 	END
 	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' 'everyday-twice quick' >tests/tiers.txt
+	printf '%s\n' 'normal compat/*' 'sanitized suite:unit' >tests/gate.txt
 }
 
 teardown() { [ -z "${CLOSED:-}" ] || rm -rf "$CLOSED"; }
@@ -65,22 +69,77 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
 }
 
-@test "without a second user CI runs what --all runs, goes on after a failure, and ends with the times and the failures" {
-	touch fail-quick
+@test "the gate runs its selection and the everyday tier, and no virtual machine" {
+	touch fail-abi
 	run -1 .ci/run
-	[ "${lines[-1]}" = "5 passed, 2 failed, 0 skipped" ]
-	[[ ${lines[-2]} == FAILED*quick*'[both tiers]' && ${lines[-3]} == FAILED*quick* && ${lines[-4]} == '== result' ]]
-	[[ ${output##*== times} == *'s CPU  both tiers'*'s CPU    tests with sanitizers'*'as a user'*'s in total'* ]]
-	all="build-sanitize:long build-sanitize:once build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
-	[ "$(ran)" = "$all" ]
+	[[ ${lines[-1]} = "3 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*abi*'selection]' ]]
+	[ "$(ran)" = "build-sanitize:quick build:abi build:once build:quick" ]
+	run -0 scripts/test --gate --quick --list
+	[[ $output == *$'\nbuild quick\nbuild compat/abi' ]]
+	echo 'sanitized compat/abi' >>tests/gate.txt
+	run -1 scripts/test --gate
+	[[ $output == *"the build with sanitizers has no test compat/abi"* ]]
+}
+
+@test "the gate builds only the latest release" {
+	install /dev/stdin scripts/build-release <<<'echo "$*" >releases'
+	printf '%s\n' '# version commit' '0.1.0 a' '0.2.0 b' '0.3.0 c' >tests/releases.txt
+	printf "test('e2e/%s', note, protocol: 'tap', args: 'old', suite: 'old')\n" previous_release upgrade >>tests/meson.build
+	echo 'normal e2e/upgrade' >tests/gate.txt
+	run -0 scripts/test --gate --quick
+	[ "$(<releases)" = 0.3.0 ]
+	run -0 scripts/test --quick old
+	[ "$(<releases)" = "0.2.0 0.3.0" ]
+}
+
+# The programs that get the campaign's seed note their arguments in `seeded`.
+mock_seeded_programs() {
+	local program
+	for program in scripts/faults tests/e2e/isolated build/tests/sim/{db,availability/availability,eventlog/eventlog}_sim; do
+		install -D /dev/stdin "$program" <<-'END'
+			#!/bin/sh
+			echo "${0##*/} $* $FAULTS_SEED" >>seeded
+			[ ! -e "fail-${0##*/}" ] && echo 1 passed, 0 failed
+		END
+	done
+}
+
+@test "without a second user the campaign runs what --all runs, goes on after a failure, and ends with the times and the failures" {
+	touch fail-quick
+	run -1 scripts/campaign tiers
+	[ "${lines[-1]}" = "6 passed, 2 failed, 0 skipped" ]
+	[[ ${lines[-2]} == FAILED*quick*'[the everyday tier]' && ${lines[-3]} == FAILED*quick*'[both tiers]' && ${lines[-4]} == '== result' ]]
+	[[ ${output##*== times} == *'s CPU  both tiers'*'s CPU    tests with sanitizers'*'the everyday tier'*'s in total'* ]]
+	sanitized="build-sanitize:long build-sanitize:once build-sanitize:quick build-sanitize:twice"
+	[ "$(ran)" = "$sanitized build:abi build:once build:quick build:twice" ]
 	[ -e build/tests/long ] # compiled for its warnings
 	rm fail-quick
 	run -0 scripts/test --all
-	[ "${lines[-1]}" = "7 passed, 0 failed, 0 skipped" ]
-	[ "$(ran)" = "$all" ]
+	[ "${lines[-1]}" = "8 passed, 0 failed, 0 skipped" ]
+	[ "$(ran)" = "$sanitized build:abi build:quick build:twice vm" ]
 }
 
-@test "CI repeats the everyday tier as an ordinary user, below a closed directory and without compiling" {
+@test "the campaign runs all its parts with a new seed, and says how to repeat a failure" {
+	mock_seeded_programs
+	printf "test('%s', note, protocol: 'tap', args: 'random')\n" config/generate_property e2e/check_and_start >>tests/meson.build
+	touch fail-db_sim
+	run -1 scripts/campaign --release
+	[[ ${lines[0]} =~ --seed\ ([0-9]+)\ --release ]]
+	seed=${BASH_REMATCH[1]}
+	[[ ${lines[-1]} == *' passed, 1 failed, 0 skipped' && ${lines[-2]} == "FAILED  build/tests/sim/db_sim seeds 10000 $seed:"* ]]
+	[[ $(ran) == build-sanitize:long*' build:twice vm--release' ]]
+	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated faults faults" ]
+	grep "SEED=$seed" build/meson-logs/testlog-seeds.txt
+
+	run -0 scripts/campaign faults
+	[[ $(tail -n 1 seeded) != *" $seed" ]]
+	run -0 scripts/campaign --seed "$seed" faults
+	[ "$(tail -n 2 seeded | xargs)" = "faults $seed faults --defects $seed" ]
+	run -1 scripts/campaign --seed faults
+	[[ $output == *"--seed takes a number"* ]]
+}
+
+@test "the gate and the campaign run the everyday tier as an ordinary user, below a closed directory and without compiling" {
 	unshare --mount --ipc true || skip "needs root and namespaces"
 	cp "$SOURCE_DIR/scripts/test-as-user" scripts/
 	install -D -t tests/e2e "$SOURCE_DIR/tests/e2e/isolated"
@@ -90,14 +149,16 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 		[ "$(id -un)" != root ] || exec echo ok 1
 		[ "$1" = quick ] && [ tests/quick -ot ../build/meson-logs/testlog-root ] && touch ../mine && echo ok 1 || echo not ok 1
 	END
-	sed -i '/^run_counted.*test-as-user/i touch build/meson-logs/testlog-root' .ci/run
+	sed -i '/run_everyday_tier/i touch build/meson-logs/testlog-root' .ci/run scripts/campaign
 	CLOSED=$(mktemp -d /var/tmp/daos-closed.XXXXXX)
 	cp -a . "$CLOSED/tree"
 	cd "$CLOSED/tree"
 	run -1 .ci/run
+	[[ ${lines[-1]} = "3 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*once*'as a user]' ]]
+	run -1 scripts/campaign tiers
 	[[ ${lines[-1]} = "7 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*once*'as a user]' ]]
 	# Only the user runs an everyday-twice test in the normal build.
-	[ "$(grep -l '/ quick"' build*/meson-logs/testlog.json | xargs)" = "$(echo build-{sanitize,user}/meson-logs/testlog.json)" ]
+	[ "$(grep -l '/ quick"' build*/meson-logs/testlog*.json | xargs)" = "$(echo build-{sanitize,user}/meson-logs/testlog.json)" ]
 	[[ ! -e mine && -e build-user/meson-logs/testlog.txt ]]
 }
 
@@ -139,8 +200,8 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 @test "a run that ends without its count fails CI" {
 	echo broken >>meson.build
 	run -1 .ci/run
-	[ "${lines[-1]}" = "0 passed, 1 failed, 0 skipped" ]
-	[[ ${output##*== failures} == *'FAILED  both tiers'*'meson could not configure'* ]]
+	[ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
+	[[ ${output##*== failures} == *'FAILED  the gate'*'meson could not configure'* ]]
 }
 
 @test "the check names a test file that meson lacks, and a line that decides nothing" {
@@ -153,10 +214,20 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[[ $output == *"not ok 1"*tests/lost.bats*tests/lost_test.c*"not ok 3"*"everyday long"* ]]
 }
 
-@test "the check names a test whose failing allocations CI would skip" {
+@test "the check names a test whose failing allocations the campaign would skip" {
 	: >tests/alloc_fault.h
 	sed -i '1i #include "alloc_fault.h"' tests/{quick,long}_test.c
 	meson setup build
 	run -0 "$SOURCE_DIR/tests/lint/tiers" . build
 	[[ $output == *$'not ok 4'*$'sanitizers\n# long: make it'* && $output != *quick:* ]]
+}
+
+@test "the check names what the gate selects in vain, and cases that the campaign would miss" {
+	printf '%s\n' 'normal gone' 'sanitized suite:none' >>tests/gate.txt
+	printf '@%s\n' 'test "service: two (of three)" { :; }' | tee tests/part.bats >tests/fault/two.bats
+	echo "test('part', note, args: ['--filter', '^renamed', files('part.bats')])" >>tests/meson.build
+	meson setup build
+	run -0 "$SOURCE_DIR/tests/lint/tiers" . build
+	[[ $output == *"not ok 1"*tests/part.bats*"not ok 5"*"normal gone"*"suite:none"* ]]
+	[[ $output == *"not ok 6"*"^renamed matches 0"*"0 cases of two.bats"* ]]
 }

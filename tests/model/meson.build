@@ -1,4 +1,4 @@
-# Seed and number of steps. The sanitizers get other seeds, so that the two runs of CI add up.
+# Seed and number of steps. The sanitizers get other seeds, so that the runs of both builds add up.
 model_runs = get_option('b_sanitize') == 'none' ? {'24': 8, '1': 8, '38': 8} : {'8': 6}
 foreach seed, steps : model_runs
   test('model/' + seed, isolated, suite: 'model', protocol: 'tap', timeout: 900, priority: 5, depends: bin_targets,

@@ -6,6 +6,6 @@ availability_sim = executable('availability_sim',
   files('admin.c', 'check.c', 'database.c', 'drives.c', 'engine_faults.c', 'facts.c', 'hosts.c', 'leader.c', 'main.c',
     'pools.c', 'requests.c', 'reserve.c'),
   dependencies: availability_sim_deps)
-# The sanitizers get other seeds, so that the two runs of CI add up.
+# The sanitizers get other seeds, so that the runs of both builds add up.
 test('model/availability', availability_sim, suite: 'model', protocol: 'tap', timeout: 600, priority: 1,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '1000'] : ['seeds', '500', '1000'])

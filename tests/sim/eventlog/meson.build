@@ -12,6 +12,6 @@ foreach name : ['getrandom', 'loop_now_ms', 'loop_wall_ms', 'loop_timer_new', 'l
 endforeach
 eventlog_sim = executable('eventlog_sim', files('check.c', 'hosts.c', 'main.c', 'network.c', 'raft.c', 'world.c'),
   dependencies: eventlog_sim_deps, link_args: eventlog_sim_wraps)
-# The sanitizers get other seeds, so that the two runs of CI add up.
+# The sanitizers get other seeds, so that the runs of both builds add up.
 test('model/eventlog', eventlog_sim, suite: 'model', protocol: 'tap', timeout: 600,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '150'] : ['seeds', '150', '150'])
