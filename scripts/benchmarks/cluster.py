@@ -130,9 +130,9 @@ engines:
             os.kill(self.pid, signal.SIGCONT)
 
     def engine_pid(self) -> int:
-        """Sockets of earlier engines may have stayed."""
+        """Sockets of earlier engines may have stayed, and so may their zombies."""
         pids = (int(path.stem.rsplit("_", 1)[1]) for path in (self.dir / "run").glob("daos_engine_*.sock"))
-        return next(pid for pid in pids if Path(f"/proc/{pid}").exists())
+        return next(pid for pid in pids if Path(f"/proc/{pid}/exe").exists())
 
 
 class Cluster:

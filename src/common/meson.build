@@ -59,4 +59,5 @@ room_sources = files(
   'user_file.c',
   'uuid.c',
   'vec.c',
+  'zombie.c',
 )

@@ -9,6 +9,7 @@
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "common/zombie.h"
 #include "prepare.h"
 #include "sysfs.h"
 
@@ -257,7 +258,7 @@ is_orphan(const struct dev_env *env, const char *name)
 	int      end = 0;
 
 	return sscanf(name, "spdk_pid%umap%n", &pid, &end) == 1 && end > 0 &&
-	       !fs_exists(dev_sysfs_path(env, path, "/proc/%u", pid));
+	       (!fs_exists(dev_sysfs_path(env, path, "/proc/%u", pid)) || process_is_zombie(path));
 }
 
 int

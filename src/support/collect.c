@@ -9,6 +9,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/user_file.h"
+#include "common/zombie.h"
 #include "config/compare.h"
 #include "config/config.h"
 #include "support_private.h"
@@ -97,13 +98,15 @@ engine_runs(void)
 	glob_t found = {0};
 	bool   any   = false;
 
-	if (glob("/proc/[0-9]*/comm", GLOB_NOSORT, NULL, &found) != 0)
+	if (glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &found) != 0)
 		return false;
 	for (size_t i = 0; !any && i < found.gl_pathc; i++) {
+		_cleanup_(freep) char *path = str_format("%s/comm", found.gl_pathv[i]);
 		_cleanup_(freep) char *name = NULL;
 
-		any = fs_read_file(found.gl_pathv[i], 64, &name, NULL) == 0 &&
-		      str_eq(name, "daos_engine\n");
+		any = path != NULL && fs_read_file(path, 64, &name, NULL) == 0 &&
+		      str_eq(name, "daos_engine\n") &&
+		      !process_is_zombie(found.gl_pathv[i]);
 	}
 	globfree(&found);
 	return any;

@@ -18,7 +18,6 @@ is_unharmed() { [ "$(engine_pids)" = "$ENGINES" ] && [ "$(members)" = "$MEMBERS"
 recoveries() { grep -c 'it recovered and took over' "$H/log/server.log" || true; }
 has_recovered() { [ "$(recoveries)" -gt "$1" ] || ! server_alive; }
 printed() { grep -q "$1" "$H/log/server.out"; }
-has_ended() { [ ! -e "/proc/$1/exe" ]; }
 only_engines_are_children() { [ "$(pgrep -P "$SERVER_PID")" = "$(engine_pids)" ]; }
 
 # survives COMMAND...: the command makes the server crash.

@@ -135,7 +135,7 @@ add_file_device() {
 	mv "$H/2/devices" "$H/2/elsewhere"
 	run -1 dmg storage format --force -l "$NET.2"
 	[[ $output == *"nothing was changed"*"no directory"* ]]
-	kill -0 "$engine"
+	is_running "$engine"
 
 	for command in 'system stop --ranks' 'system stop --rank-hosts' 'system start --ranks' \
 		'pool create -s 64M tank --ranks' 'pool exclude tank --ranks 1 --target-idx'; do

@@ -264,6 +264,10 @@ new_system() {
 	await_ranks "${1:-1}"
 }
 
+# has_ended PID: also true of a zombie, which `kill -0` takes for alive. In some containers, nobody reaps an orphan.
+has_ended() { [ ! -e "/proc/$1/exe" ]; }
+is_running() { ! has_ended "$1"; }
+
 engine_pids() { pgrep -P "$SERVER_PID" -x daos_engine || true; }
 
 # A server survives its crash, so only its log shows one. Tests that cause one set CRASHES_EXPECTED.

@@ -75,10 +75,9 @@ teardown() { end_host; }
 @test "engines die with a killed server" {
 	new_system
 	engine=$(engine_pids)
-	[ -n "$engine" ]
+	is_running "$engine"
 	kill -KILL "$SERVER_PID"
-	engine_gone() { ! kill -0 "$engine" 2>/dev/null; }
-	wait_until 10 engine_gone
+	wait_until 10 has_ended "$engine"
 	SERVER_PID=
 }
 

@@ -29,7 +29,12 @@ exec_with_memory() {
 
 need_sandbox() { unshare --net --mount --pid --fork true 2>/dev/null || skip "needs root and namespaces"; }
 
-has_no_process_in() { ! readlink /proc/[0-9]*/ns/pid 2>/dev/null | grep -qxF "$1"; }
+has_no_process_in() {
+	local link
+	for link in /proc/[0-9]*/ns/pid; do
+		has_ended "${link//[^0-9]/}" || [ "$(readlink "$link")" != "$1" ] || return 1
+	done
+}
 
 @test "a missing engine and a bad output file are refused at once, with a way on" {
 	PATH=$BUILD_DIR/bin:/usr/bin run -1 qualify

@@ -37,7 +37,6 @@ refused_config() {
 upcall() { "$LIB/srv_upcall" "$H/run/daos_server.sock" "$@"; }
 has_events() { [ "$(dmg system events --count all | grep -cw "$2")" = "$1" ]; }
 is_zombie() { grep -q '^State:.Z' "/proc/$1/status"; }
-has_ended() { [ ! -e "/proc/$1/exe" ]; }
 # Without the files of the database, whose number depends on the moment.
 descriptors() { find "/proc/$SERVER_PID/fd" -type l ! -lname "$H/scm0/*" ! -lname 'anon_inode:*' | wc -l; }
 has_descriptors() { [ "$(descriptors)" -le "$1" ]; }

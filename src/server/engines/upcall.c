@@ -2,7 +2,7 @@
  * What engines ask over dRPC (wire-drpc.md §4); what is about pools is in upcall_pools.c. Methods that are
  * not built answer UNKNOWN_METHOD by not being registered.
  */
-#include <signal.h>
+#include <poll.h>
 #include <string.h>
 
 #include "common/der.h"
@@ -20,9 +20,10 @@
 static bool
 sender_has_exited(const struct drpc_call *call)
 {
-	pid_t pid = drpc_call_peer_pid(call);
+	_cleanup_(closep) int pidfd   = drpc_call_open_pidfd(call);
+	struct pollfd         request = {.fd = pidfd, .events = POLLIN};
 
-	return pid > 0 && kill(pid, 0) != 0 && errno == ESRCH;
+	return pidfd == -ESRCH || (pidfd >= 0 && poll(&request, 1, 0) > 0);
 }
 
 static void

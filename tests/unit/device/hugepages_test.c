@@ -135,6 +135,26 @@ files_of_dead_processes_are_removed(void **state)
 	mac_fini(&m);
 }
 
+static void
+files_of_zombies_are_removed_unless_a_thread_runs(void **state)
+{
+	struct machine m;
+	int64_t        n = 0;
+
+	mac_init(&m);
+	mac_write(&m, "/proc/76/status", "Name:\tx\nState:\tS (sleeping)\nThreads:\t1\n");
+	mac_write(&m, "/proc/77/status", "Name:\tx\nState:\tZ (zombie)\nThreads:\t12\n");
+	mac_write(&m, "/proc/78/status", "Name:\tx\nState:\tZ (zombie)\nThreads:\t1\n");
+	mac_write(&m, "/dev/hugepages/spdk_pid76map_0", "");
+	mac_write(&m, "/dev/hugepages/spdk_pid77map_0", "");
+	mac_write(&m, "/dev/hugepages/spdk_pid78map_0", "");
+	assert_int_equal(dev_huge_clean(&m.env, &n), 0);
+	assert_int_equal(n, 1);
+	mac_assert(&m, "/dev/hugepages/spdk_pid76map_0", "");
+	mac_assert(&m, "/dev/hugepages/spdk_pid77map_0", "");
+	mac_fini(&m);
+}
+
 int
 main(void)
 {
@@ -145,6 +165,7 @@ main(void)
 	    cmocka_unit_test(missing_pages_have_a_reason),
 	    cmocka_unit_test(a_node_without_hugepages_is_named),
 	    cmocka_unit_test(files_of_dead_processes_are_removed),
+	    cmocka_unit_test(files_of_zombies_are_removed_unless_a_thread_runs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
