@@ -130,6 +130,61 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	done
 }
 
+# named_helper NAME PATH: a helper that the server rejects with its name.
+named_helper() {
+	install -D /dev/stdin "$2" <<-END
+		#!/bin/sh
+		echo '{"Error":null,"Payload":{"Version":"from-$1"}}'
+	END
+}
+
+# build_rpms RELEASE: the real layout and spec file around this build's server. The module is an empty file.
+# shellcheck disable=SC2034 # the sourced files use the variables
+build_rpms() (
+	top=$TOP name=daos-control-plane description=Test. stage=$PWD/stage$1
+	root=$stage/all/opt/$name
+	mkdir -p "$root"/{bin,lib,lib64/pkgconfig}
+	cp -r "$INSTALLED/share" "$root"
+	cp -r "$INSTALLED"/lib/{sysusers,tmpfiles}.d "$root/lib"
+	touch "$root"/{bin/daos_firmware_helper,lib64/pkgconfig/test.pc,lib64/daos_helper_spdk-2.8.0.so}
+	cp "$BIN/daos_server" "$root/bin"
+	named_helper "release$1" "$root/bin/daos_server_helper"
+	"$top/packaging/rpm/arrange" "$stage" "$stage/root"
+	# shellcheck source=/dev/null
+	. "$top/packaging/components.sh" && . "$top/packaging/rpm/build.sh"
+	{ sed 's/w6.gzdio/w0.gzdio/' "$top/packaging/rpm/main.spec" && rpm_subpackages; } >test.spec
+	rpmbuild --quiet -bb test.spec --with spdk -D "_topdir $stage/rpm" -D "_rpmdir $PWD/$1" -D "lists $stage" \
+		-D "staged $stage/root" -D 'package_epoch 1' -D 'package_version 1' -D "package_release $1" \
+		-D 'spdk_version 26.01' -D 'bundled none' -D 'libs_dependencies %{nil}'
+)
+
+private_rpm() { rpm --dbpath "$PWD/db" --nodeps --noscripts --notriggers --noplugins "$@"; }
+install_rpms() { private_rpm --upgrade --badreloc --relocate "/=$PWD/host" "$@"; }
+
+chosen_helper() {
+	PATH=$PWD/upstream host/opt/daos-control-plane/bin/daos_server nvme scan --ignore-config 2>&1 | grep -om 1 'from-[a-z0-9]*'
+}
+
+@test "our helper is selected while the RPM with the SPDK module is installed" {
+	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
+	cd "$BATS_TEST_TMPDIR"
+	named_helper upstream upstream/daos_server_helper
+	build_rpms 1
+	build_rpms 2
+	install_rpms 1/*-server-*.rpm
+	[ "$(chosen_helper)" = from-upstream ]
+	install_rpms 1/*-spdk-*.rpm
+	[ "$(chosen_helper)" = from-release1 ]
+	install_rpms 2/*-{server,spdk}-*.rpm
+	[ "$(chosen_helper)" = from-release2 ]
+	for dir in bin libexec; do # the server looks in the first, and the helper in the second
+		[[ $(host/opt/daos-control-plane/$dir/daos_firmware_helper) == *from-release2* ]]
+	done
+	private_rpm --erase daos-control-plane-spdk
+	[ "$(chosen_helper)" = from-upstream ]
+	[ -z "$(find host -name daos_firmware_helper -o -name 'daos_helper_spdk*')" ]
+}
+
 @test "the server notifies the service manager when it listens and when it stops" {
 	new_host
 	for address in "$H/notify" "@$H/notify"; do

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The scripts on a system whose package manager they do not know, and the definitions of the RPMs. Nothing is compiled.
+# The scripts on a system whose package manager they do not know, and the definitions of the RPMs. The product is not compiled.
 bats_require_minimum_version 1.5.0
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
@@ -133,4 +133,65 @@ default_formats() {
 	dpkg-query -W libnghttp2-14 libprotobuf-c1 | install -D /dev/stdin "all/opt/$name/share/doc/bundled/versions"
 	[ "$(bundled_capabilities)" = "$(printf 'bundled(nghttp2) = %s,bundled(protobuf-c) = %s' \
 		"$(pkg-config --modversion libnghttp2)" "$(pkg-config --modversion libprotobuf-c)")" ]
+}
+
+@test "only a source RPM that is built with SPDK needs it and has its package" {
+	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
+	git --git-dir "$SOURCE_DIR/.git" rev-parse HEAD || skip "needs a git clone"
+	"$SOURCE_DIR/scripts/package" --output . srpm
+	rpmspec --parse daos-control-plane.spec >without
+	grep -e -Dspdk=disabled without
+	run -1 grep -E '^%package spdk|Requires.*spdk' without
+
+	rpmspec --parse -D '_with_spdk 1' -D 'spdk_version 26.05' daos-control-plane.spec >with
+	grep -e -Dspdk=enabled with
+	grep -x 'BuildRequires: daos-spdk-devel = 26.05' with
+	grep -x 'Requires: daos-spdk = 26.05' with
+
+	"$SOURCE_DIR/scripts/package" --output . --spdk srpm
+	rpmspec --parse daos-control-plane.spec | grep -x '%package spdk'
+}
+
+# find_spdk OPTION: configures the search for SPDK alone, with only the pkg-config files in modules/.
+find_spdk() {
+	cp -r "$SOURCE_DIR"/{meson_options.txt,src/cmd/daos_server_helper/spdk} .
+	cat >meson.build <<-'END'
+		project('search', 'c')
+		cc = meson.get_compiler('c')
+		subdir('spdk')
+		if have_spdk
+		  shared_module('with_spdk', 'empty.c', dependencies: spdk)
+		endif
+	END
+	rm -rf build
+	PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$PWD/modules meson setup build -Dspdk="$1"
+}
+
+# add_module NAME LINE...
+add_module() { printf '%s\n' "Name: $1" Description: 'Version: 1.0.0' "${@:2}" >"modules/$1.pc"; }
+
+@test "the build finds upstream's daos-spdk-devel, and prefers a plain SPDK" {
+	mkdir modules daos_srv
+	: >empty.c
+	run -1 find_spdk enabled
+	[[ $output == *daos_spdk* ]]
+
+	# As upstream's utils/scripts/create_spdk_pkgconfig.sh writes it: directories, but no library.
+	add_module daos_spdk "libdir=$PWD/daos_srv" "Libs: -L$PWD/daos_srv"
+	add_module openssl
+	cc -shared empty.c -o empty.so
+	for name in spdk_{nvme,vmd,env_dpdk,dma,json,jsonrpc,keyring,log,rpc,sock,trace,util} rte_{bus_pci,eal,mempool,mempool_ring,ring}; do
+		cp empty.so "daos_srv/lib$name.so"
+	done
+	find_spdk auto
+	grep -q daos_srv/libspdk_nvme.so build/build.ninja
+	find_spdk disabled
+	run -1 grep with_spdk build/build.ninja
+
+	for name in spdk_{nvme,vmd,env_dpdk,syslibs}; do
+		add_module "$name" "Cflags: -Dplain_$name"
+	done
+	find_spdk enabled
+	grep -q plain_spdk_vmd build/build.ninja
+	run -1 grep daos_srv build/build.ninja
 }
