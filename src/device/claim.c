@@ -56,9 +56,8 @@ dev_spdk_lock_held(const struct dev_env *env, const char *addr)
 {
 	struct flock          lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char                  path[SYSFS_PATH_MAX];
-	_cleanup_(closep) int fd =
-	    open(dev_sysfs_path(env, path, SPDK_LOCK_FILE, addr),
-		 O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	_cleanup_(closep) int fd = open(dev_sysfs_path(env, path, SPDK_LOCK_FILE, addr),
+					O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 	return fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
