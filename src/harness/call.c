@@ -2,6 +2,10 @@
  * dRPC calls to engines. Each instance has a queue before the calls it is given at once; a call
  * checks the instance's state when its turn comes, not when it is made. A harness call
  * is a sequence of instance calls that moves on while instances cannot take it.
+ *
+ * An engine gets one request about drives at a time. Upstream's engine yields while it holds SPDK's
+ * PCI mutex, so a second request can deadlock it. The engine cannot cancel a request, so one that its
+ * caller has given up keeps its turn until the engine answers or exits.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -32,6 +36,7 @@ struct har_call {
 	har_reply_cb                      cb;
 	void                             *arg;
 	struct drpc_request              *request;
+	struct loop_timer                *deadline; /* of a request about drives */
 
 	/* an end that was decided here, on its way through the loop */
 	int          err;
@@ -48,6 +53,7 @@ static void try_next(struct har_call *c);
 static struct har_call *
 call_free(struct har_call *c)
 {
+	(void)loop_timer_free(c->deadline);
 	free(c->body);
 	free(c);
 	return NULL;
@@ -92,6 +98,23 @@ time_left(const struct har_call *c)
 
 /* ---- calls to one instance ---- */
 
+static bool
+is_about_drives(const struct har_call *c)
+{
+	return c->method == DRPC_MGMT_SMD_DEVS || c->method == DRPC_MGMT_SMD_POOLS ||
+	       c->method == DRPC_MGMT_BIO_HEALTH || c->method == DRPC_MGMT_LED_MANAGE ||
+	       c->method == DRPC_MGMT_SET_FAULTY || c->method == DRPC_MGMT_REPLACE_STORAGE;
+}
+
+static bool
+has_drive_request(const struct har_instance *i)
+{
+	vec_foreach (&i->running, c)
+		if (is_about_drives(*c))
+			return true;
+	return false;
+}
+
 /* Takes a call out of those that run. */
 static void
 end_running(struct har_instance *i, const struct har_call *c)
@@ -134,8 +157,9 @@ finish_posted(void *arg)
 static void
 fail_later(struct har_call *c, int err)
 {
-	c->err    = err;
-	c->posted = true;
+	c->err      = err;
+	c->posted   = true;
+	c->deadline = loop_timer_free(c->deadline);
 	if (loop_post(c->h->loop, finish_posted, c) < 0) {
 		log_debug("engine %u: a dRPC call was lost for lack of memory", c->i->idx);
 		end_running(c->i, c);
@@ -152,6 +176,13 @@ not_started(struct fault *f)
 }
 
 static void
+describe_timeout(const struct har_call *c, struct fault *f)
+{
+	fault_plain(f, -ETIMEDOUT, "engine %u gave no answer to dRPC method %d in time", c->i->idx,
+		    (int)c->method);
+}
+
+static void
 replied(int err, Drpc__Status status, const void *body, size_t len, void *arg)
 {
 	struct har_call *c = arg;
@@ -161,8 +192,7 @@ replied(int err, Drpc__Status status, const void *body, size_t len, void *arg)
 	if (err == -ECONNREFUSED || err == -ENOENT)
 		err = not_started(&f);
 	else if (err == -ETIMEDOUT)
-		fault_plain(&f, err, "engine %u gave no answer to dRPC method %d in time",
-			    c->i->idx, (int)c->method);
+		describe_timeout(c, &f);
 	else if (err < 0)
 		fault_plain(&f, err, "dRPC method %d of engine %u failed: %s", (int)c->method,
 			    c->i->idx, strerror(-err));
@@ -200,7 +230,7 @@ start(struct har_call *c)
 	    .method     = c->method,
 	    .sequence   = 1,
 	    .packed     = {.len = c->body_len, .data = c->body},
-	    .timeout_ms = left == UINT64_MAX ? 0 : left,
+	    .timeout_ms = left == UINT64_MAX || c->deadline != NULL ? 0 : left,
 	};
 	r = drpc_call_start(c->h->loop, &opts, replied, c, &c->request);
 	if (r == -ECONNREFUSED || r == -ENOENT)
@@ -223,13 +253,37 @@ places_taken(const struct har_instance *i)
 static void
 pump(struct har_instance *i)
 {
-	while (i->calls.n > 0 && places_taken(i) < HAR_CALLS_AT_ONCE) {
-		struct har_call *c = i->calls.v[0];
+	size_t k = 0;
 
-		vec_remove(&i->calls, 0);
+	while (k < i->calls.n && places_taken(i) < HAR_CALLS_AT_ONCE) {
+		struct har_call *c = i->calls.v[k];
+
+		if (is_about_drives(c) && has_drive_request(i)) {
+			k++;
+			continue;
+		}
+		vec_remove(&i->calls, k);
 		i->running.v[i->running.n++] = c; /* enqueue_take() made room */
 		start(c);
 	}
+}
+
+static void
+on_drive_deadline(struct loop_timer *timer, void *arg)
+{
+	struct har_call *c      = arg;
+	har_reply_cb     cb     = c->cb;
+	void            *cb_arg = c->arg;
+	struct fault     f      = FAULT_INIT;
+
+	if (c->request != NULL)
+		describe_timeout(c, &f);
+	else
+		fault_plain(&f, -ETIMEDOUT,
+			    "engine %u has not answered earlier requests, so dRPC method %d was not sent",
+			    c->i->idx, (int)c->method);
+	har_call_cancel(c);
+	cb(-ETIMEDOUT, &f, NULL, 0, cb_arg);
 }
 
 /* Frees the call on failure. */
@@ -242,6 +296,8 @@ enqueue_take(struct har_instance *i, enum purpose purpose, struct har_call *c, s
 
 	c->i       = i;
 	c->purpose = purpose;
+	if (r == 0 && is_about_drives(c) && c->deadline_ms != 0)
+		r = loop_timer_new(c->h->loop, on_drive_deadline, c, &c->deadline);
 	if (r == 0)
 		r = vec_push(&i->calls, c);
 	if (r < 0) {
@@ -250,6 +306,8 @@ enqueue_take(struct har_instance *i, enum purpose purpose, struct har_call *c, s
 	}
 	if (ret != NULL)
 		*ret = c;
+	if (c->deadline != NULL)
+		loop_timer_start(c->deadline, time_left(c), 0);
 	pump(i);
 	return 0;
 }
@@ -322,10 +380,10 @@ is_query(const struct har_call *c)
 }
 
 bool
-har_calls_have_change(const struct har_instance *i)
+har_calls_must_finish(const struct har_instance *i)
 {
 	vec_foreach (&i->running, c)
-		if (!is_query(*c))
+		if (is_about_drives(*c) ? !(*c)->cancelled : !is_query(*c))
 			return true;
 	vec_foreach (&i->calls, c)
 		if (!is_query(*c))
@@ -480,6 +538,9 @@ har_call_cancel(struct har_call *c)
 {
 	if (c->posted) { /* its end is on its way and frees it */
 		c->cancelled = true;
+	} else if (c->request != NULL && is_about_drives(c)) {
+		c->cancelled = true;
+		c->deadline  = loop_timer_free(c->deadline);
 	} else if (c->i != NULL) {
 		instance_call_cancel(c);
 	} else {

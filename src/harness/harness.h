@@ -278,6 +278,7 @@ typedef void (*har_reply_cb)(int err, const struct fault *f, const void *body, s
  * (a pool's creation) holds up no other; who needs an order waits for the answer. The time limit counts
  * from now. An instance that cannot take a call now fails it later through cb. 0,
  * -ENOMEM, or -ENOBUFS when too many wait. body is packed before return and may be NULL.
+ * Requests about drives are sent one at a time. Other calls overtake those that wait.
  */
 int har_instance_call(struct har_instance *i, enum drpc_mgmt_method method,
 		      const ProtobufCMessage *body, uint64_t timeout_ms, har_reply_cb cb, void *arg,
@@ -289,7 +290,10 @@ int har_instance_call(struct har_instance *i, enum drpc_mgmt_method method,
 int har_harness_call(struct har_harness *h, enum drpc_mgmt_method method,
 		     const ProtobufCMessage *body, uint64_t timeout_ms, har_reply_cb cb, void *arg,
 		     struct har_call **ret);
-/* Ends it without the callback; the engine sees its connection closed. */
+/*
+ * Ends it without the callback. The engine sees its connection closed, unless the request is about
+ * drives: the next such request still waits for the answer.
+ */
 void har_call_cancel(struct har_call *c);
 /* For a call that may wait for minutes: it no longer counts towards HAR_CALLS_AT_ONCE. */
 void har_call_release_place(struct har_call *c);

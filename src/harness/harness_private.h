@@ -221,7 +221,7 @@ void har_set_up_forget(struct har_instance *i);
 int har_instance_setup_call(struct har_instance *i, enum drpc_mgmt_method method,
 			    const ProtobufCMessage *body, uint64_t timeout_ms, har_reply_cb cb,
 			    void *arg);
-/* Whether a call is unanswered that may change something. */
-bool har_calls_have_change(const struct har_instance *i);
+/* Whether a caller waits for a change, or for a request about drives that the engine is working on. */
+bool har_calls_must_finish(const struct har_instance *i);
 /* Ends all calls of an instance with -ECANCELED. */
 void har_calls_drop(struct har_instance *i);

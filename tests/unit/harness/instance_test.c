@@ -819,6 +819,53 @@ test_calls_that_are_given_up_leave_their_places(void **state)
 }
 
 static void
+ask(struct fixture *fx, enum drpc_mgmt_method method, uint64_t timeout_ms)
+{
+	fx->replied = false;
+	assert_int_equal(har_instance_call(har_harness_get(fx->h, 0), method, NULL, timeout_ms,
+					   on_reply, fx, NULL),
+			 0);
+}
+
+static void
+test_an_abandoned_drive_request_keeps_its_turn(void **state)
+{
+	static const enum drpc_mgmt_method requests[] = {
+	    DRPC_MGMT_LED_MANAGE, DRPC_MGMT_SMD_DEVS,   DRPC_MGMT_SMD_POOLS,
+	    DRPC_MGMT_BIO_HEALTH, DRPC_MGMT_SET_FAULTY, DRPC_MGMT_REPLACE_STORAGE};
+
+	for (int is_cancelled = 0; is_cancelled < 2; is_cancelled++) {
+		struct fixture   fx;
+		struct har_call *first;
+
+		set_up(&fx, fake_engine(), "listen; notify; serve 2; mute", 0, 0);
+		har_harness_start(fx.h);
+		run_until_count(&fx, &fx.n_ready, 1);
+		assert_int_equal(har_instance_call(har_harness_get(fx.h, 0), DRPC_MGMT_LED_MANAGE,
+						   NULL, 50, on_reply, &fx, &first),
+				 0);
+		if (is_cancelled)
+			har_call_cancel(first);
+		else
+			run_until(&fx, &fx.replied);
+		for (size_t i = 0; i < ARRAY_SIZE(requests); i++) {
+			ask(&fx, requests[i], 20);
+			run_until(&fx, &fx.replied);
+			assert_int_equal(fx.reply_err, -ETIMEDOUT);
+			assert_non_null(strstr(fx.reply_text, "was not sent"));
+		}
+		ask(&fx, DRPC_MGMT_SMD_DEVS, 0);
+		call(&fx, false, 200); /* a ping overtakes it, and is sent */
+		assert_non_null(strstr(fx.reply_text, "gave no answer"));
+		fx.replied = false;
+		assert_int_equal(har_instance_stop(har_harness_get(fx.h, 0), SIGKILL), 0);
+		run_until(&fx, &fx.replied);
+		assert_true(fx.reply_err < 0);
+		tear_down(&fx);
+	}
+}
+
+static void
 test_released_calls_leave_their_places(void **state)
 {
 	struct fixture   fx;
@@ -909,6 +956,7 @@ main(void)
 	    cmocka_unit_test(test_a_call_that_is_not_answered_times_out),
 	    cmocka_unit_test(test_calls_do_not_wait_for_an_engine_taken_for_dead),
 	    cmocka_unit_test(test_calls_that_are_given_up_leave_their_places),
+	    cmocka_unit_test(test_an_abandoned_drive_request_keeps_its_turn),
 	    cmocka_unit_test(test_released_calls_leave_their_places),
 	    cmocka_unit_test(test_join_records_the_system_id),
 	    cmocka_unit_test(test_running_engine_gets_a_system_id_while_it_is_stopped),
