@@ -14,6 +14,8 @@
 #include "control/pool_notes.h"
 #include "rpc/policy.h"
 #include "security/security.h"
+#include "control/routine.h"
+#include "rpc/routine.h"
 
 #define TEXT_NO_CONTACT "unable to contact the DAOS Management Service"
 #define SCAN_CONNECT_MS 5000 /* a scan reports a hung host after this */
@@ -225,6 +227,12 @@ const char *
 daosctl_host(const struct daosctl *c, size_t i)
 {
 	return ctl_client_host(c->client, i);
+}
+
+void
+ctl_set_routine(struct daosctl *c)
+{
+	rpc_io_set_routine(c->io);
 }
 
 void

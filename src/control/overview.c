@@ -254,6 +254,7 @@ may_have_facts(struct daosctl *c)
 	const char            *address = host;
 	bool                   may     = true;
 
+	req.routine = true;
 	if (!str_empty(address))
 		(void)ctl_hosts_sync_within(c, SUPPORT_MS, "GetHostFacts",
 					    &health__facts_svc__descriptor, &req.base, &address, 1,

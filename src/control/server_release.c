@@ -19,6 +19,7 @@ ctl_add_server_release(struct daosctl *c, const char *address, struct strbuf *ou
 {
 	Health__HostFactsReq req = HEALTH__HOST_FACTS_REQ__INIT;
 
+	req.routine = true;
 	(void)ctl_hosts_sync_within(c, FACTS_MS, "GetHostFacts", &health__facts_svc__descriptor,
 				    &req.base, &address, 1, take_release, out, NULL);
 }

@@ -227,6 +227,7 @@ ctl_survey_new(struct ctl_client *c, const struct ctl_survey_opts *opts, struct 
 	s->replica_status.sys = s->system_query.sys = s->leader_query.sys = sys;
 
 	s->host_facts.unlisted    = opts->unlisted;
+	s->host_facts.routine     = !opts->lists_drives;
 	s->replica_status.routine = true;
 	s->system_query.ranks     = ctl_readonly("0");
 	*ret                      = &s->public;

@@ -24,9 +24,10 @@ struct ctl_survey;
 
 struct ctl_survey_opts {
 	enum ctl_question question;
-	uint64_t          limit_ms; /* for each request; 0: 5 minutes */
-	uint64_t          keep_ms;  /* of the connections; see ctl_fanout_opts */
-	bool              unlisted; /* as in HostFactsReq */
+	uint64_t          limit_ms;     /* for each request; 0: 5 minutes */
+	uint64_t          keep_ms;      /* of the connections; see ctl_fanout_opts */
+	bool              unlisted;     /* as in HostFactsReq */
+	bool              lists_drives; /* the request for facts is not routine */
 	/* When a host has answered or failed. It may ask hosts or free the survey. May be NULL. */
 	void (*on_host)(struct ctl_survey *s, const struct ctl_host_state *h, void *arg);
 	void *arg;

@@ -281,6 +281,12 @@ rpc_call_header(const struct rpc_call *c, const char *name)
 	return NULL;
 }
 
+bool
+rpc_call_is_routine(const struct rpc_call *c)
+{
+	return c->is_routine;
+}
+
 struct rpc_system_id
 rpc_call_system_id(const struct rpc_call *c)
 {

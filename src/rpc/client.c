@@ -108,6 +108,7 @@ fill_request(struct rpc_request *r, struct rpc_channel *ch,
 		r->out  = rpc_message_pack(req, false, &r->out_len);
 		if (r->path == NULL || r->out == NULL)
 			return -ENOMEM;
+		r->is_routine = ch->io->is_routine;
 		if (ch->io->system_id != NULL)
 			r->system_id = ch->io->system_id(r->path, req, ch->io->system_id_arg);
 	}
@@ -194,6 +195,12 @@ rpc_channel_connect(struct rpc_channel *ch)
 	if (!atomic_load(&ch->unwelcome)) /* after a failure, the next call connects */
 		(void)start_request(ch, (struct content){.connect_only = true}, 0, ignore_outcome,
 				    NULL, NULL);
+}
+
+void
+rpc_io_set_routine(struct rpc_io *io)
+{
+	io->is_routine = true;
 }
 
 void

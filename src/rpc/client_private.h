@@ -49,6 +49,7 @@ struct rpc_request {
 	SSL_CTX                         *ctx; /* for a connection that has to be made; owned */
 	uint64_t                         deadline_ms; /* UINT64_MAX: none */
 	struct rpc_system_id             system_id;   /* zero: none is sent */
+	bool                             is_routine;
 
 	/* state loop */
 	struct rpc_request *prev, *next;

@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "rpc/rpc.h"
+#include "rpc/routine.h"
 #include "rpc/system_id.h"
 
 #define RPC_READ_BYTES   65536 /* one read of a socket */
@@ -80,6 +81,7 @@ struct rpc_io {
 	atomic_uint      connections_lost;    /* see rpc_io_connections_lost() */
 	rpc_system_id_fn system_id;           /* may be NULL */
 	void            *system_id_arg;
+	bool             is_routine;
 	struct rpc_loop *loops[RPC_IO_THREADS_MAX];
 };
 

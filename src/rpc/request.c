@@ -276,6 +276,8 @@ keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint
 	} else if (is_name(name, name_len, "x-daos-version")) {
 		keep(c->version, sizeof(c->version), value, len);
 		c->has_version = true;
+	} else if (is_name(name, name_len, RPC_ROUTINE_HEADER)) {
+		c->is_routine = true;
 	} else if (is_name(name, name_len, RPC_SYSTEM_ID_HEADER)) {
 		keep_system_id(c, value, len);
 	} else if (is_name(name, name_len, RPC_DATABASE_HEADER)) {

@@ -56,7 +56,7 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	nghttp2_data_provider provider = {.read_callback = read_request};
 	char                  authority[300], timeout[RPC_TIMEOUT_TEXT_SIZE], system_id[17];
 	char                  database[DB_REF_TEXT_SIZE];
-	nghttp2_nv            nv[15];
+	nghttp2_nv            nv[16];
 	size_t                n   = 0;
 	uint64_t              now = rpc_now_ms();
 
@@ -72,6 +72,8 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 		nv[n++] = RPC_NV("x-daos-component", role, strlen(role));
 		nv[n++] = RPC_NV_LITERAL("x-daos-version", DAOS_VERSION);
 	}
+	if (r->is_routine)
+		nv[n++] = RPC_NV_LITERAL(RPC_ROUTINE_HEADER, "1");
 	if (r->system_id.system_id != 0) {
 		(void)snprintf(system_id, sizeof(system_id), "%016" PRIx64, r->system_id.system_id);
 		nv[n++] = RPC_NV(RPC_SYSTEM_ID_HEADER, system_id, strlen(system_id));

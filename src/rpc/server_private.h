@@ -138,6 +138,7 @@ struct rpc_call {
 	char                      version[32];
 	bool                      has_component, has_version;
 	struct rpc_system_id      system_id;
+	bool                      is_routine;
 	bool                      accepts_gzip;
 	bool                      accepts_marks;
 	ProtobufCMessage         *req;

@@ -35,7 +35,8 @@ targets_are() {
 		\"total_engines\": 1, \"disabled_ranks\": \"0\", \"rebuild\": {\"state\": \"DONE\"}}"
 	answer PoolQueryTarget "{\"infos\": [{\"state\": \"$1\"}, {\"state\": \"$2\"}]}"
 }
-problem() { dmg_json system health 2>/dev/null | jq -r ".response.problems[] | select(.id == \"$1\") | .$2"; }
+# This engine sends no event when its drives change, so health must ask for their list.
+problem() { dmg_json system health --refresh 2>/dev/null | jq -r ".response.problems[] | select(.id == \"$1\") | .$2"; }
 reports() { [[ $(problem DEVICE_FAULTY summary) == *"$1" ]]; }
 has_no_faulty_drive() { [[ -n $(problem RANK_NOT_JOINED id) && -z $(problem DEVICE_FAULTY id) ]]; }
 is_recorded() { reports '' && grep -qs $DATA "$H/scm0/superblock.drives"; }

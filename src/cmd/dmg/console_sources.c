@@ -18,6 +18,7 @@
 #include "common/pasted.h"
 #include "common/timestamp.h"
 #include "common/unknown_space.h"
+#include "control/routine.h"
 #include "control/server_release.h"
 #include "event_text.h"
 #include "health.h"
@@ -347,6 +348,7 @@ write_devices(const struct daosctl_options *options, const char *hosts, struct c
 	if (r == 0) {
 		req.health = daosctl_host_count(c) <= DEVICES_AUTO_HOSTS; /* it triples the size */
 		daosctl_set_timeout(c, req.health ? 2 * TIMEOUT_MS : DEVICES_TIMEOUT_MS);
+		ctl_set_routine(c);
 		r = daosctl_smd_query(c, &req, &resp, e);
 	}
 	if (r == 0) {
@@ -495,6 +497,7 @@ scan_usage(const struct daosctl_options *options, const struct hostset *hosts,
 		r = daosctl_set_hosts(c, text, e);
 	if (r == 0) {
 		daosctl_set_timeout(c, DEVICES_TIMEOUT_MS);
+		ctl_set_routine(c);
 		r = daosctl_storage_scan(c, &(struct daosctl_storage_scan_req){.usage = true}, ret,
 					 e);
 	}

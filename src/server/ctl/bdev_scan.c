@@ -50,6 +50,7 @@ srv_bdev_scan_start(struct srv_ctl *s, const struct srv_bdev_scan_req *req, srv_
 	struct srv_smd_req    smd  = {.devices     = true,
 				      .health      = req->health || req->meta,
 				      .link        = req->link,
+				      .routine     = req->routine,
 				      .deadline_ms = req->deadline_ms};
 	int                   r;
 

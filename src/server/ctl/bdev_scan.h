@@ -16,6 +16,7 @@ struct srv_bdev_scan_req {
 	bool     link;    /* health with the figures of the PCIe link */
 	bool     basic;   /* leave out device tables, serial, model, firmware */
 	bool     several; /* other engines have block devices too */
+	bool     routine; /* a recent table of devices is enough */
 	float    mem_ratio;
 	uint64_t scm_usable_bytes[HAR_INSTANCES_MAX]; /* per engine, for meta */
 	uint64_t deadline_ms;                         /* for each call to an engine */
@@ -24,8 +25,8 @@ struct srv_bdev_scan_req {
 typedef void (*srv_bdev_scan_cb)(void *arg);
 
 /* Asks every ready engine that has block devices. cb runs later, once; 0 or -ENOMEM. */
-int srv_bdev_scan_start(struct srv_ctl *s, const struct srv_bdev_scan_req *req,
-			srv_bdev_scan_cb cb, void *arg, struct srv_bdev_scan **ret);
+int srv_bdev_scan_start(struct srv_ctl *s, const struct srv_bdev_scan_req *req, srv_bdev_scan_cb cb,
+			void *arg, struct srv_bdev_scan **ret);
 /*
  * After cb: puts the controllers into resp, borrowed from the scan. An error of one engine of
  * several goes into the state; of a single one it is returned, with f, and as *ret_status when it is a DAOS error.

@@ -8,6 +8,7 @@
 #include "common/str.h"
 #include "ctl/smd.pb-c.h"
 #include "loop/job.h"
+#include "rpc/routine.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/hw_scan.h"
 #include "server/ctl/smd.h"
@@ -172,6 +173,7 @@ query_engines(void *arg)
 	want.devices     = op->devices;
 	want.pools       = op->pools;
 	want.health      = req->include_bio_health && op->devices;
+	want.routine     = rpc_call_is_routine(op->base.call);
 	want.uuid        = op->uuid;
 	want.deadline_ms = srv_op_time_left_ms(&op->base);
 	return srv_op_wait(srv_smd_start(op->s, &want, srv_op_on_done, op, &op->smd));

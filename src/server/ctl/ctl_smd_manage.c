@@ -175,8 +175,6 @@ manage_read_tables_done(void *arg, const struct srv_outcome *outcome)
 
 		if (e->f.set)
 			return srv_smd_fail(op->smd, k, &op->base);
-		if (e->asked)
-			srv_drives_note(op->s->engines, k, e->devices);
 	}
 	if (str_empty(op->ids) && led)
 		r = match_all(op);
@@ -288,6 +286,7 @@ target_done(struct target *t, int err)
 	struct manage_op *op = t->op;
 
 	assert(op->pending > 0);
+	srv_drives_note_change(op->s->engines, t->engine);
 	if (op->err == 0)
 		op->err = err;
 	op->pending--;

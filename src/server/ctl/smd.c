@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "server/ctl/ctl_private.h"
+#include "server/engines/drives.h"
 #include "server/events/events.h"
 
 struct engine_call {
@@ -150,24 +151,44 @@ ask_health(struct srv_smd *q, unsigned idx, Ctl__SmdDevice *device)
 /* ---- tables ---- */
 
 static void
+take_devices(struct srv_smd *q, unsigned idx, Ctl__SmdDevResp *resp)
+{
+	q->engines[idx].devices = resp;
+	if (resp->status != 0)
+		failed_status(q, idx, "scan smd: ListSmdDevices failed", resp->status);
+	for (size_t i = 0; i < resp->n_devices; i++)
+		if (resp->devices[i]->ctrlr == NULL)
+			failed(q, idx, "scan smd: a device without controller", -EPROTO, NULL);
+	for (size_t i = 0; !q->engines[idx].f.set && q->req.health && i < resp->n_devices; i++)
+		ask_health(q, idx, resp->devices[i]);
+}
+
+static void
 devices_answered(int err, const struct fault *f, const void *body, size_t len, void *arg)
 {
 	struct engine_call *c    = arg;
 	struct srv_smd     *q    = c->q;
 	Ctl__SmdDevResp    *resp = err == 0 ? ctl__smd_dev_resp__unpack(NULL, len, body) : NULL;
 
-	q->engines[c->idx].devices = resp;
-	if (resp == NULL)
+	if (resp == NULL) {
 		failed(q, c->idx, "scan smd", err < 0 ? err : -EPROTO, f);
-	else if (resp->status != 0)
-		failed_status(q, c->idx, "scan smd: ListSmdDevices failed", resp->status);
-	for (size_t i = 0; resp != NULL && i < resp->n_devices; i++)
-		if (resp->devices[i]->ctrlr == NULL)
-			failed(q, c->idx, "scan smd: a device without controller", -EPROTO, NULL);
-	for (size_t i = 0; !q->engines[c->idx].f.set && q->req.health && i < resp->n_devices; i++)
-		ask_health(q, c->idx, resp->devices[i]);
+	} else {
+		srv_drives_note(q->s->engines, c->idx, resp);
+		take_devices(q, c->idx, resp);
+	}
 	free(c);
 	done_one(q);
+}
+
+static int
+ask_devices(struct srv_smd *q, unsigned idx)
+{
+	Ctl__SmdDevResp *recent = q->req.routine ? srv_drives_dup_recent(q->s->engines, idx) : NULL;
+
+	if (recent == NULL)
+		return call(q, idx, DRPC_MGMT_SMD_DEVS, NULL, NULL, devices_answered);
+	take_devices(q, idx, recent);
+	return 0;
 }
 
 static void
@@ -212,7 +233,7 @@ srv_smd_start(struct srv_ctl *s, const struct srv_smd_req *req, srv_smd_cb cb, v
 		if (!req->engines[i])
 			continue;
 		q->engines[i].asked = true;
-		r = req->devices ? call(q, i, DRPC_MGMT_SMD_DEVS, NULL, NULL, devices_answered) : 0;
+		r                   = req->devices ? ask_devices(q, i) : 0;
 		if (r == 0 && req->pools)
 			r = call(q, i, DRPC_MGMT_SMD_POOLS, NULL, NULL, pools_answered);
 		if (r < 0)

@@ -14,9 +14,10 @@ struct srv_smd;
 struct srv_smd_req {
 	bool        engines[HAR_INSTANCES_MAX]; /* which to ask; they should be ready */
 	bool        devices, pools;
-	bool        health; /* of each device that can tell (states NORMAL and EVICTED) */
-	const char *uuid;   /* health of this device only; borrowed; NULL: of all */
-	bool        link;   /* with the figures of the PCIe link */
+	bool        routine; /* a recent table of devices is enough */
+	bool        health;  /* of each device that can tell (states NORMAL and EVICTED) */
+	const char *uuid;    /* health of this device only; borrowed; NULL: of all */
+	bool        link;    /* with the figures of the PCIe link */
 	uint64_t meta_size[HAR_INSTANCES_MAX]; /* goes with the question for health, per engine */
 	uint64_t rdb_size[HAR_INSTANCES_MAX];
 	uint64_t deadline_ms; /* for each call to an engine */

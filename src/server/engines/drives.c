@@ -202,7 +202,8 @@ static void
 forget_list(struct srv_drives *d)
 {
 	ctl__smd_dev_resp__free_unpacked(TAKE_PTR(d->list), NULL);
-	d->failed[0] = '\0';
+	d->failed[0]     = '\0';
+	d->age.listed_ms = 0;
 }
 
 void
@@ -216,8 +217,33 @@ srv_drives_note(struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devi
 	load_record(d);
 	forget_list(d);
 	d->list = rpc_message_copy(&devices->base);
-	if (d->list != NULL && !d->is_embedded && update_record(d) == 0)
+	if (d->list == NULL || d->is_embedded)
+		return;
+	d->age.listed_ms = loop_now_ms(s->loop);
+	if (update_record(d) == 0)
 		store_record(d);
+}
+
+/* The embedded engine sends no events about drives, so its lists have no age and are always due. */
+bool
+srv_drives_need_list(const struct srv_engines *s, unsigned idx, bool is_routine)
+{
+	return cfg_engine_has_bdevs(&s->cfg->engines[idx]) &&
+	       srv_list_is_due(&s->drives[idx].age, loop_now_ms(s->loop), is_routine);
+}
+
+Ctl__SmdDevResp *
+srv_drives_dup_recent(const struct srv_engines *s, unsigned idx)
+{
+	if (s->drives[idx].list == NULL || srv_drives_need_list(s, idx, true))
+		return NULL;
+	return rpc_message_copy(&s->drives[idx].list->base);
+}
+
+void
+srv_drives_note_change(struct srv_engines *s, unsigned idx)
+{
+	s->drives[idx].age.listed_ms = 0;
 }
 
 static void
@@ -234,7 +260,7 @@ on_listed(int err, const struct fault *f, const void *body, size_t len, void *ar
 void
 srv_drives_list(struct srv_engines *s, unsigned idx)
 {
-	/* Each health check and each command for a drive asks again. */
+	/* After a failure, the next health check asks again. */
 	if (cfg_engine_has_bdevs(&s->cfg->engines[idx]))
 		(void)har_instance_call(har_harness_get(s->harness, idx), DRPC_MGMT_SMD_DEVS, NULL,
 					LIST_MS, on_listed, &s->drives[idx], NULL);
@@ -291,12 +317,31 @@ complete_uuid(const struct srv_drives *d, const char *start)
 	return start;
 }
 
+/* The list shows the failure without another request. */
+static void
+apply_failure(struct srv_drives *d)
+{
+	for (size_t i = 0; d->list != NULL && i < d->list->n_devices; i++) {
+		Ctl__SmdDevice *device = d->list->devices[i];
+
+		if (device->ctrlr == NULL || !str_eq_nocase(device->uuid, d->failed))
+			continue;
+		if (state_of(device) != STATE(UNPLUGGED))
+			device->ctrlr->dev_state =
+			    d->is_unplugged ? STATE(UNPLUGGED) : STATE(EVICTED);
+		d->age.failed_ms = loop_now_ms(d->s->loop);
+	}
+}
+
 void
 srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event *e)
 {
 	struct srv_drives *d = &s->drives[idx];
 	char               start[UUID_TEXT_LEN + 1];
 
+	if (e->id == SRV_EVENT_DEVICE_SET_FAULTY || e->id == SRV_EVENT_DEVICE_UNPLUGGED ||
+	    e->id == SRV_EVENT_DEVICE_PLUGGED || e->id == SRV_EVENT_DEVICE_REPLACE)
+		d->age.changed_ms = loop_now_ms(s->loop);
 	if (e->id == SRV_EVENT_DEVICE_REPLACE)
 		srv_drives_list(s, idx);
 	if (e->id != SRV_EVENT_DEVICE_UNPLUGGED &&
@@ -309,6 +354,7 @@ srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event 
 	load_record(d);
 	srv_drives_note_failure(s, idx, complete_uuid(d, start));
 	d->is_unplugged = e->id == SRV_EVENT_DEVICE_UNPLUGGED;
+	apply_failure(d);
 }
 
 void
@@ -326,6 +372,7 @@ srv_drives_reset(struct srv_engines *s, unsigned idx)
 	struct srv_drives *d = &s->drives[idx];
 
 	forget_list(d);
+	d->age       = (struct srv_list_age){0};
 	d->s         = s;
 	d->idx       = idx;
 	d->is_loaded = d->start_failed = false;
@@ -410,14 +457,16 @@ report_listed(const struct srv_drives *d, const Ctl__SmdDevice *device, bool unp
             add_targets(device, &targets) == 0 ? rank_set_text(&targets) : NULL;
 	Health__FaultyDevice fact = describe(d, device->uuid, unplugged);
 
-	fact.has_targets  = text != NULL;
-	fact.targets      = text ?: TEXT("");
-	fact.roles        = device->role_bits;
-	fact.is_system    = srv_drive_is_system(device);
-	fact.serial       = device->ctrlr != NULL ? device->ctrlr->serial : TEXT("");
-	fact.needs_format = srv_drive_aborts_replacement(d->s, d->idx, device) ||
-			    srv_drive_is_unopened(d->s, d->idx, device);
+	fact.has_targets = text != NULL;
+	fact.targets     = text ?: TEXT("");
+	fact.roles       = device->role_bits;
+	fact.is_system   = srv_drive_is_system(device);
+	fact.serial      = device->ctrlr != NULL ? device->ctrlr->serial : TEXT("");
 	add_spare(d, device, &fact);
+	/* Without hotplug, the engine knows only the drives that it has started with. */
+	fact.needs_format = srv_drive_aborts_replacement(d->s, d->idx, device) ||
+			    srv_drive_is_unopened(d->s, d->idx, device) ||
+			    (!d->s->cfg->engines[d->idx].hotplug && str_empty(fact.spare_uuid));
 	fn(&fact, arg);
 }
 

@@ -13,6 +13,12 @@ struct srv_engines;
 
 /* Records a list that a ready engine has just given. */
 void srv_drives_note(struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devices);
+/* Whether the engine should list its drives now. A routine caller accepts a list of some minutes ago. */
+bool srv_drives_need_list(const struct srv_engines *s, unsigned idx, bool is_routine);
+/* For a routine caller: a copy of the latest list, or NULL if the engine must be asked. */
+Ctl__SmdDevResp *srv_drives_dup_recent(const struct srv_engines *s, unsigned idx);
+/* A command may have changed a drive or its LED, so the next caller gets a new list. */
+void srv_drives_note_change(struct srv_engines *s, unsigned idx);
 /* The faulty drive is about to be replaced. The engine's list of pools can make it unopened. */
 int srv_drives_note_pools(struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device,
 			  const Ctl__SmdPoolResp *pools);

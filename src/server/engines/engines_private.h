@@ -9,6 +9,7 @@
 #include "server/engines/blocked.h"
 #include "server/engines/drive_record.h"
 #include "server/engines/engines.h"
+#include "server/engines/list_age.h"
 #include "server/engines/pace.h"
 #include "server/engines/sockets.h"
 #include "server/events/events.h"
@@ -49,6 +50,7 @@ struct srv_drives {
 	struct srv_engines *s;
 	unsigned            idx;
 	Ctl__SmdDevResp    *list; /* NULL: none yet */
+	struct srv_list_age age;
 	/* The drive that an event or a command has named after that list. Empty: none. */
 	char failed[UUID_TEXT_LEN + 1];
 	bool is_unplugged, start_failed;

@@ -6,6 +6,7 @@ room_sources = files(
   'engines.c',
   'handover.c',
   'keepalive.c',
+  'list_age.c',
   'module.c',
   'pace.c',
   'restart.c',

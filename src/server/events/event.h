@@ -20,6 +20,7 @@ enum srv_event_id {
 	SRV_EVENT_SYSTEM_STOP_FAILED      = 19,
 	SRV_EVENT_DEVICE_SET_FAULTY       = 20,
 	SRV_EVENT_DEVICE_UNPLUGGED        = 22,
+	SRV_EVENT_DEVICE_PLUGGED          = 23,
 	SRV_EVENT_DEVICE_REPLACE          = 24,
 	SRV_EVENT_FABRIC_PROVIDER_CHANGED = 25,
 	SRV_EVENT_ENGINE_JOIN_FAILED      = 26,
@@ -42,26 +43,26 @@ enum srv_event_severity { SRV_SEV_UNKNOWN, SRV_SEV_ERROR, SRV_SEV_WARNING, SRV_S
 
 /* Strings are borrowed; NULL or "" when not known. */
 struct srv_event {
-	uint32_t    id;
-	uint32_t    type;
-	uint32_t    severity;
-	const char *msg;
-	const char *timestamp;
-	const char *hostname;
-	const char *hw_id;
-	const char *job_id;
-	const char *pool_uuid;
-	const char *cont_uuid;
-	const char *obj_id;
-	const char *ctl_op;
-	const char *str_info;
-	uint32_t    rank; /* DAOS_RANK_NIL: unknown */
-	uint64_t    incarnation;
-	uint64_t    proc_id;
-	uint64_t    thread_id;
-	bool        has_engine; /* engine_state_info */
-	uint32_t    engine_idx;
-	const char *engine_error;
+	uint32_t        id;
+	uint32_t        type;
+	uint32_t        severity;
+	const char     *msg;
+	const char     *timestamp;
+	const char     *hostname;
+	const char     *hw_id;
+	const char     *job_id;
+	const char     *pool_uuid;
+	const char     *cont_uuid;
+	const char     *obj_id;
+	const char     *ctl_op;
+	const char     *str_info;
+	uint32_t        rank; /* DAOS_RANK_NIL: unknown */
+	uint64_t        incarnation;
+	uint64_t        proc_id;
+	uint64_t        thread_id;
+	bool            has_engine; /* engine_state_info */
+	uint32_t        engine_idx;
+	const char     *engine_error;
 	bool            has_svc; /* pool_svc_info */
 	const uint32_t *svc_reps;
 	size_t          n_svc_reps;

@@ -63,6 +63,7 @@ struct srv_health_host {
 	uint32_t           index; /* in the table */
 	Health__Host__Role role;
 	bool in_use; /* it has a replica, a refused engine or a rank that is not AdminExcluded */
+	bool wants_drives; /* its next probe has the engines list their drives */
 	struct srv_refresh_state check;
 	struct ctl_survey       *probe;
 	Health__Host            *result;      /* NULL: none */
@@ -182,7 +183,7 @@ void srv_client_certs_fini(struct srv_client_certs *certs);
 
 typedef void (*srv_local_cb)(const Health__HostFacts *facts, void *arg);
 /* Examines this host. On success cb runs once, later and within a second. */
-int  srv_local_examine(struct srv_health *s, srv_local_cb cb, void *arg);
+int  srv_local_examine(struct srv_health *s, bool is_routine, srv_local_cb cb, void *arg);
 void srv_local_progress(struct srv_health *s);
 void srv_local_take_pool_dirs(struct srv_health *s, struct srv_pool_dirs *dirs);
 /* Answers those who wait with what is known. */

@@ -218,15 +218,17 @@ srv_host_probe(struct srv_health_host *host)
 	struct ctl_survey_opts opts = {.question = replica ? CTL_ASK_FACTS_OR_ROLE : CTL_ASK_FACTS,
 				       .limit_ms = PROBE_MS,
 				       .keep_ms  = replica ? REPLICA_KEEP_MS : 0,
-				       .on_host  = on_reply,
-				       .arg      = host};
+				       .lists_drives = host->wants_drives,
+				       .on_host      = on_reply,
+				       .arg          = host};
 	int                    r;
 
 	srv_refresh_begin(s, &host->check);
 	srv_inventory_watch(s);
-	host->probe_epoch = s->pools_epoch;
+	host->probe_epoch  = s->pools_epoch;
+	host->wants_drives = false;
 	if (is_this_host(host))
-		r = srv_local_examine(s, on_local_facts, s);
+		r = srv_local_examine(s, !opts.lists_drives, on_local_facts, s);
 	else
 		r = ctl_survey_start(s->deps.client, &opts, &address, 1, &host->probe, NULL);
 	if (r < 0)

@@ -518,9 +518,9 @@ on_engine_reply(int err, const struct fault *f, const void *body, size_t len, vo
 	srv_local_progress(q->owner);
 }
 
-/* An engine without devices is pinged, so that one that hangs is noticed all the same. */
+/* An engine that need not list its drives is pinged, so that one that hangs is noticed all the same. */
 static void
-query_engine(struct srv_health *s, size_t index)
+query_engine(struct srv_health *s, size_t index, bool is_routine)
 {
 	struct har_instance *instance = har_harness_get(s->deps.harness, index);
 	struct engine_query *q        = &s->local_probe->engines[index];
@@ -537,7 +537,7 @@ query_engine(struct srv_health *s, size_t index)
 		(void)snprintf(q->error, sizeof(q->error), "a file system that it needs hangs");
 		return;
 	}
-	q->for_devices = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
+	q->for_devices = srv_drives_need_list(s->deps.engines, q->index, is_routine);
 	r = har_instance_call(instance, q->for_devices ? DRPC_MGMT_SMD_DEVS : DRPC_MGMT_PING_RANK,
 			      q->for_devices ? NULL : &ping.base, 2ULL * PROBE_MS, on_engine_reply,
 			      q, &q->call);
@@ -546,7 +546,7 @@ query_engine(struct srv_health *s, size_t index)
 }
 
 static int
-start_probe(struct srv_health *s)
+start_probe(struct srv_health *s, bool is_routine)
 {
 	struct srv_local_probe *probe = calloc(1, sizeof(*probe));
 
@@ -558,18 +558,42 @@ start_probe(struct srv_health *s)
 	s->local_probe = probe;
 	loop_timer_start(probe->timer, PROBE_MS, 0);
 	for (size_t i = 0; i < har_harness_count(s->deps.harness); i++)
-		query_engine(s, i);
+		query_engine(s, i, is_routine);
 	probe->awaits_pools = srv_pool_dirs_list(s);
 	srv_client_certs_scan(s);
 	srv_local_progress(s);
 	return 0;
 }
 
-int
-srv_local_examine(struct srv_health *s, srv_local_cb cb, void *arg)
+/* A caller that needs new lists has joined a routine probe. */
+static void
+add_lists(struct srv_health *s)
 {
-	int r = s->detached ? -ESHUTDOWN : s->local_probe == NULL ? start_probe(s) : 0;
+	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
+		struct engine_query *q = &s->local_probe->engines[i];
 
+		if (q->for_devices || !str_empty(q->error) ||
+		    !srv_drives_need_list(s->deps.engines, i, false))
+			continue;
+		if (q->call != NULL)
+			har_call_cancel(TAKE_PTR(q->call));
+		query_engine(s, i, false);
+		if (q->call != NULL)
+			loop_timer_start(s->local_probe->timer, PROBE_MS, 0);
+	}
+}
+
+int
+srv_local_examine(struct srv_health *s, bool is_routine, srv_local_cb cb, void *arg)
+{
+	int r = 0;
+
+	if (s->detached)
+		return -ESHUTDOWN;
+	if (s->local_probe == NULL)
+		r = start_probe(s, is_routine);
+	else if (!is_routine)
+		add_lists(s);
 	if (r < 0)
 		return r;
 	if (s->local_probe->waiters.n == WAITERS_MAX)

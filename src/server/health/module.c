@@ -10,12 +10,13 @@ reply_with_host_facts(const Health__HostFacts *facts, void *arg)
 }
 
 static void
-get_host_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+get_host_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct fault f = FAULT_INIT;
-	int          r = srv_local_examine(arg, reply_with_host_facts, call);
+	const Health__HostFactsReq *req = (const Health__HostFactsReq *)msg;
+	struct fault                f   = FAULT_INIT;
+	int r = srv_local_examine(arg, req->routine, reply_with_host_facts, call);
 
-	if (((const Health__HostFactsReq *)req)->unlisted)
+	if (req->unlisted)
 		srv_discovery_check_in(((struct srv_health *)arg)->deps.discovery);
 	if (r < 0)
 		srv_call_fail(call, r, &f);

@@ -143,6 +143,7 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 	vec_foreach (&s->hosts, entry) {
 		struct srv_health_host *host = *entry;
 
+		host->wants_drives |= all && !hosts_only;
 		if (host->in_use &&
 		    (all || s->hosts.n <= SMALL_HOSTS || host->role != HEALTH__HOST__ROLE__MEMBER ||
 		     !srv_refresh_is_current(s, &host->check) ||
