@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 
 #include "claim.h"
+#include "common/advice.h"
 #include "common/str.h"
 #include "prepare.h"
 #include "sysfs.h"
@@ -119,6 +120,64 @@ sort_drives(const struct dev_env *env, const struct pbin_bdev_prepare_req *req,
 	resp->unused = pci_set_text(&s.unused, ' ');
 	resp->used   = pci_set_text(&s.used, ' ');
 	return resp->unused && resp->used ? 0 : -ENOMEM;
+}
+
+/* ---- after a change of drivers ---- */
+
+/* SPDK's setup script leaves a drive with any signature or partition table alone, and reports success. */
+static int
+report_if_unbound(const struct dev_env *env, const struct pci_addr *addr, const struct dev_drive *d,
+		  struct pbin_in_use_resp *resp)
+{
+	const struct pci_set   none     = PCI_SET_INIT;
+	struct fault           why      = FAULT_INIT;
+	_cleanup_(freep) char *refusal  = NULL;
+	char                  *sentence = NULL;
+	char                   text[PCI_ADDR_TEXT_MAX], driver[32];
+
+	dev_driver_read(env, pci_addr_format(addr, text), driver, sizeof(driver));
+	if (dev_is_user_driver(driver) || str_eq(driver, "igb_uio"))
+		return 0;
+	if (check_one(env, addr, d, &none, &why) == 0) {
+		(void)fault_plain(&why, -EBUSY, "SPDK has not given it a user-space driver");
+		fault_resolve(
+		    &why,
+		    "SPDK takes no drive with a signature, so look for one "
+		    "with " CMD("lsblk --fs") ". Only if its data is not needed, "
+					      "run " CMD_HARM(ERASE_DEVICE, "wipefs --all DEVICE"));
+	}
+	refusal = dev_claim_refusal(d ? "drive" : "VMD", text, driver, &why);
+	if (refusal != NULL)
+		sentence = str_format(
+		    "%s; then, if the server runs: " CMD("dmg storage nvme-rebind -l HOST -a %s"),
+		    refusal, text);
+	if (sentence == NULL || vec_push(&resp->skipped, sentence) < 0) {
+		free(sentence);
+		return -ENOMEM;
+	}
+	return 0;
+}
+
+static int
+report_unbound(const struct dev_env *env, const char *list, struct pbin_in_use_resp *resp,
+	       struct fault *f)
+{
+	_cleanup_(bus_fini) struct bus         bus       = {0};
+	_cleanup_(pci_set_fini) struct pci_set named     = PCI_SET_INIT;
+	_cleanup_(pci_set_fini) struct pci_set endpoints = PCI_SET_INIT;
+	int                                    r         = pci_set_parse(&named, list, ' ', f);
+
+	if (r == 0)
+		r = pci_set_backing_to_vmd(&named, &endpoints);
+	if (r == 0)
+		r = bus_read(env, &bus, f);
+	vec_foreach (&bus.vmds, vmd)
+		if (r == 0 && pci_set_has(&endpoints, vmd))
+			r = report_if_unbound(env, vmd, NULL, resp);
+	vec_foreach (&bus.drives, d)
+		if (r == 0 && pci_set_has(&endpoints, &d->addr))
+			r = report_if_unbound(env, &d->addr, d, resp);
+	return r;
 }
 
 /* ---- erasing ---- */
@@ -250,6 +309,8 @@ dev_in_use(const struct dev_env *env, const struct pbin_in_use_req *req,
 
 	if (r == 0 && req->drives.n > 0)
 		r = check_drives(env, req->drives.v, req->drives.n, f);
+	if (r == 0 && !str_empty(req->for_spdk))
+		r = report_unbound(env, req->for_spdk, resp, f);
 	if (r == 0 && req->device.set)
 		r = check_device(env, (dev_t)req->device.value, f);
 	if (r == 0 && req->pmem_reset != NULL)

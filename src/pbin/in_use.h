@@ -14,9 +14,11 @@ struct pbin_in_use_req {
 	VEC(char *) drives;                      /* PCI addresses that are to be erased */
 	struct pbin_opt_int          device;     /* a dev_t that is to get a file system */
 	struct pbin_scm_prepare_req *pmem_reset; /* namespaces are to be removed */
+	char *
+	    for_spdk; /* addresses, separated by blanks, that must have a user-space driver by now */
 };
 
-/* The result for `prepare`. For the other members, a device in use fails the request. */
+/* The result for `prepare` and `for_spdk`. Otherwise a device in use fails the request. */
 struct pbin_in_use_resp {
 	char *unused; /* addresses of drives or VMDs, separated by blanks */
 	char *used;

@@ -490,6 +490,7 @@ static const struct pbin_field in_use_req_fields[] = {
     FIELD(PBIN_TEXTS, pbin_in_use_req, drives, "Drives"),
     FIELD(PBIN_OPT_INT, pbin_in_use_req, device, "Device"),
     NESTED(PBIN_PTR, pbin_in_use_req, pmem_reset, "PMemReset", PBIN_SCM_PREPARE_REQ),
+    FIELD(PBIN_TEXT, pbin_in_use_req, for_spdk, "ForSPDK"),
 };
 const struct pbin_message PBIN_IN_USE_REQ =
     MESSAGE(pbin_in_use_req, "in-use check", in_use_req_fields);

@@ -9,26 +9,8 @@
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
 #include "storage/device.h"
+#include "storage/drivers.h"
 #include "storage_private.h"
-
-/* There, not in use, and with a driver that lets the helper look at it. */
-static int
-nvme_check(const struct stor_host *h, const struct stor_tier *t, const char *device,
-	   struct fault *f)
-{
-	struct pbin_bdev_scan_req  req = {
-	     .forwarded = true, .vmd_enabled = h->prep.vmd_prepared, .for_format = true};
-	struct pbin_bdev_scan_resp resp;
-	int                        r = vec_push(&req.devices, (char *)(uintptr_t)device);
-
-	if (r == 0)
-		r = h->ops->helper(h->ops, PBIN_HELPER, PBIN_BDEV_SCAN, &PBIN_BDEV_SCAN_REQ, &req,
-				   &PBIN_BDEV_SCAN_RESP, &resp, f);
-	if (r == 0)
-		pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
-	vec_fini(&req.devices);
-	return r;
-}
 
 bool
 stor_drive_is(const char *listed, const char *result)
@@ -85,7 +67,8 @@ nvme_format_tier(const struct stor_host *h, const struct stor_tier *t, struct fa
 		for (size_t i = 0; r == 0 && i < n; i++) {
 			if (!results[i].set)
 				take_result(&resp, t->devices[i], &results[i]);
-			if (!results[i].set && h->prep.skipped) /* a failure is the drive's result */
+			/* It was in use at the server's start. A failure is the drive's result. */
+			if (!results[i].set && stor_drive_is_unprepared(h, t->devices[i]))
 				(void)stor_nvme_rebind(h, t->devices[i], &results[i]);
 		}
 		if (r == 0)
@@ -103,8 +86,7 @@ unknown_refuse(const struct stor_host *h, const struct stor_tier *t, const char 
 			 "format of %s: bdev class is not known", device);
 }
 
-const struct stor_bdev_provider        stor_bdev_nvme    = {.check       = nvme_check,
-							    .format_tier = nvme_format_tier};
+const struct stor_bdev_provider        stor_bdev_nvme    = {.format_tier = nvme_format_tier};
 static const struct stor_bdev_provider stor_bdev_unknown = {.check  = unknown_refuse,
 							    .format = unknown_refuse};
 

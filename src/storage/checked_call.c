@@ -110,6 +110,49 @@ check(const struct pbin_in_use_req *req, struct pbin_in_use_resp *resp, struct f
 	return pbin_call(&opts, PBIN_IN_USE, &PBIN_IN_USE_REQ, req, &PBIN_IN_USE_RESP, resp, f);
 }
 
+static int
+move_skipped(struct pbin_in_use_resp *from, struct pbin_bdev_prepare_resp *to)
+{
+	int r = 0;
+
+	vec_foreach (&from->skipped, why) {
+		if (r == 0 && (r = vec_push(&to->skipped, *why)) == 0)
+			*why = NULL;
+	}
+	return r;
+}
+
+static int
+add_unbound(char *prepared, struct pbin_bdev_prepare_resp *resp, struct fault *f)
+{
+	struct pbin_in_use_resp unbound = {0};
+	int r = check(&(struct pbin_in_use_req){.for_spdk = prepared}, &unbound, f);
+
+	if (r == 0)
+		r = move_skipped(&unbound, resp);
+	pbin_fini(&PBIN_IN_USE_RESP, &unbound);
+	return r;
+}
+
+/* To SPDK, a drive with the kernel's driver is missing. */
+static void
+explain_missing_drives(const struct pbin_bdev_scan_req *req, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf list    = STRBUF_INIT;
+	struct pbin_in_use_resp              unbound = {0};
+	struct fault                         ignored = FAULT_INIT;
+
+	vec_foreach (&req->devices, d)
+		strbuf_addf(&list, "%s%s", list.len > 0 ? " " : "", *d);
+	if (check(&(struct pbin_in_use_req){.for_spdk = list.s}, &unbound, &ignored) == 0 &&
+	    unbound.skipped.n > 0) {
+		struct fault missing = *f;
+
+		(void)fault_plain(f, -ENODEV, "%s: %s", missing.description, unbound.skipped.v[0]);
+	}
+	pbin_fini(&PBIN_IN_USE_RESP, &unbound);
+}
+
 /*
  * A prepare names exactly the devices that were found unused. A reset keeps its allow list, because
  * only an empty one reaches the drives that a VMD left without a driver.
@@ -133,10 +176,10 @@ prepare_unused(const struct pbin_opts *o, const struct pbin_bdev_prepare_req *re
 	}
 	r = pbin_call(o, PBIN_BDEV_PREPARE, &PBIN_BDEV_PREPARE_REQ, &own, &PBIN_BDEV_PREPARE_RESP,
 		      resp, f);
-	vec_foreach (&found->skipped, why) {
-		if (r == 0 && (r = vec_push(&resp->skipped, *why)) == 0)
-			*why = NULL;
-	}
+	if (r == 0)
+		r = move_skipped(found, resp);
+	if (r == 0 && !req->reset && !str_empty(found->unused))
+		r = add_unbound(found->unused, resp, f);
 	if (r < 0)
 		pbin_fini(&PBIN_BDEV_PREPARE_RESP, resp);
 	else
@@ -165,16 +208,22 @@ stor_checked_call(const struct pbin_opts *o, const char *method,
 {
 	struct pbin_in_use_req  at_risk = {0};
 	struct pbin_in_use_resp found   = {0};
+	bool                    is_ours = false;
 	bool                    safe    = !describe(method, (void *)(uintptr_t)req, &at_risk);
 	int                     r       = safe ? 0 : helper_is_ours(o, &safe, f);
 
 	memset(resp, 0, resp_type->size);
+	if (str_eq(method, PBIN_IN_USE))
+		return check(req, resp, f);
 	if (r == 0 && !safe)
 		r = check(&at_risk, &found, f);
 	if (r == 0 && !safe && at_risk.prepare != NULL)
 		r = prepare_unused(o, req, &found, resp, f);
 	else if (r == 0)
 		r = pbin_call(o, method, req_type, req, resp_type, resp, f);
+	if (r == -EREMOTEIO && f != NULL && str_eq(method, PBIN_BDEV_SCAN) &&
+	    helper_is_ours(o, &is_ours, NULL) == 0 && !is_ours)
+		explain_missing_drives(req, f);
 	pbin_fini(&PBIN_IN_USE_RESP, &found);
 	return r;
 }

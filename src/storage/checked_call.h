@@ -10,7 +10,8 @@
 
 /*
  * BLOCKING. pbin_call(), but a helper that is not ours gets no device that is in use. Such drives
- * are taken out of a prepare or reset and listed in the answer; any other request fails.
+ * are taken out of a prepare or reset and listed in the answer; any other request fails. A drive that
+ * such a helper has not bound is reported likewise. PBIN_IN_USE runs the check alone.
  */
 int stor_checked_call(const struct pbin_opts *o, const char *method,
 		      const struct pbin_message *req_type, const void *req,

@@ -10,6 +10,7 @@
 #include "common/str.h"
 #include "pbin/pbin.h"
 #include "storage/checked_call.h"
+#include "storage/drivers.h"
 #include "storage_private.h"
 
 static int
@@ -43,21 +44,39 @@ configured(const struct stor_host *h, const bool *engines, struct pbin_bdev_scan
 	return r;
 }
 
+static int
+scan_configured(const struct stor_host *h, const bool *engines, bool for_format,
+		struct pbin_bdev_scan_resp *ret, struct fault *f)
+{
+	struct pbin_bdev_scan_req req = {
+	    .forwarded = true, .vmd_enabled = h->prep.vmd_prepared, .for_format = for_format};
+	int r = configured(h, engines, &req);
+
+	memset(ret, 0, sizeof(*ret));
+	if (r == 0 && req.devices.n > 0)
+		r = ask(h, PBIN_BDEV_SCAN, &PBIN_BDEV_SCAN_REQ, &req, &PBIN_BDEV_SCAN_RESP, ret, f);
+	vec_fini(&req.devices);
+	return r;
+}
+
 int
 stor_nvme_scan_engines(const struct stor_host *h, const bool engines[STOR_MAX_ENGINES],
 		       struct pbin_bdev_scan_resp *ret, struct fault *f)
 {
-	struct pbin_bdev_scan_req req = {.forwarded = true, .vmd_enabled = h->prep.vmd_prepared};
-	int                       r   = configured(h, engines, &req);
-	bool                      any = false;
-
 	for (unsigned i = 0; i < h->n_engines; i++)
-		any = any || engines[i];
-	memset(ret, 0, sizeof(*ret));
-	if (r == 0 && (any ? req.devices.n > 0 : hw_count_nvme(h->hw) > 0))
-		r = ask(h, PBIN_BDEV_SCAN, &PBIN_BDEV_SCAN_REQ, &req, &PBIN_BDEV_SCAN_RESP, ret, f);
-	vec_fini(&req.devices);
-	return r;
+		if (engines[i])
+			return scan_configured(h, engines, false, ret, f);
+	return stor_nvme_discover(h, ret, f);
+}
+
+int
+stor_nvme_check(const struct stor_host *h, const struct stor_engine *e,
+		struct pbin_bdev_scan_resp *ret, struct fault *f)
+{
+	bool engines[STOR_MAX_ENGINES] = {false};
+
+	engines[e->idx] = true;
+	return scan_configured(h, engines, true, ret, f);
 }
 
 int
@@ -65,7 +84,7 @@ stor_nvme_scan_used(const struct stor_host *h, const bool engines[STOR_MAX_ENGIN
 		    struct pbin_bdev_scan_resp *ret, struct fault *f)
 {
 	struct pbin_bdev_scan_req req  = {.forwarded = true, .vmd_enabled = h->prep.vmd_prepared};
-	int                       r    = configured(h, engines, &req);
+	int                       r    = h->prep.spdk ? 0 : configured(h, engines, &req);
 	size_t                    kept = 0;
 	struct hw_nvme            drive;
 
@@ -126,11 +145,11 @@ list_configured(const struct stor_host *h, const bool *engines, struct strbuf *r
 /* ---- preparation ---- */
 
 /*
- * "nodes_hp[0]=2048,…": never fewer pages than a node has now, and no more than those unless an engine works
- * with SPDK. Fresh memory.
+ * "nodes_hp[0]=2048,…": never fewer pages than a node has now, and no more than those unless they are
+ * for SPDK. Fresh memory.
  */
 static int
-huge_nodes(const struct stor_host *h, char **ret, struct fault *f)
+huge_nodes(const struct stor_host *h, bool spdk, char **ret, struct fault *f)
 {
 	struct strbuf b = STRBUF_INIT;
 	struct hw_mem mem;
@@ -139,7 +158,7 @@ huge_nodes(const struct stor_host *h, char **ret, struct fault *f)
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < h->prep.n_nodes; i++) {
-		uint64_t pages = h->prep.spdk ? h->prep.pages : 0;
+		uint64_t pages = spdk ? h->prep.pages : 0;
 
 		vec_foreach (&mem.nodes, n) {
 			if (n->node == h->prep.nodes[i])
@@ -154,7 +173,8 @@ huge_nodes(const struct stor_host *h, char **ret, struct fault *f)
 }
 
 static int
-prepare(const struct stor_host *h, const char *allow_list, bool *ret_vmd, struct fault *f)
+prepare(const struct stor_host *h, bool spdk, const char *allow_list, bool *ret_vmd,
+	struct fault *f)
 {
 	_cleanup_(freep) char        *pages = NULL;
 	struct passwd                 pw, *user = NULL;
@@ -164,7 +184,7 @@ prepare(const struct stor_host *h, const char *allow_list, bool *ret_vmd, struct
 	     .forwarded    = true,
 	     .allow_list   = TEXT(allow_list),
 	     .block_list   = h->prep.block_list,
-	     .keep_driver  = !h->prep.spdk,
+	     .keep_driver  = !spdk,
 	     .disable_vfio = h->prep.disable_vfio,
 	     .enable_vmd   = h->prep.vmd,
         };
@@ -172,7 +192,7 @@ prepare(const struct stor_host *h, const char *allow_list, bool *ret_vmd, struct
 
 	if (user == NULL)
 		return fault_plain(f, r < 0 ? r : -ENOENT, "user %u has no name", (unsigned)h->uid);
-	r = huge_nodes(h, &pages, f);
+	r = huge_nodes(h, spdk, &pages, f);
 	if (r < 0)
 		return r;
 	req.huge_nodes  = pages;
@@ -192,10 +212,54 @@ prepare(const struct stor_host *h, const char *allow_list, bool *ret_vmd, struct
 	return r;
 }
 
+/* A request that names a VMD binds nothing but VMDs, so other drives need one of their own. */
+static int
+bind_drives(const struct stor_host *h, const char *list, bool *ret_vmd, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf direct = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf on_vmd = STRBUF_INIT;
+	_cleanup_(freep) char               *copy   = strdup(list);
+	int                                  r      = 0;
+
+	for (char *rest = copy, *addr; !str_empty(rest) && (addr = strsep(&rest, " ")) != NULL;) {
+		struct strbuf *b = stor_is_on_vmd(h, addr) ? &on_vmd : &direct;
+
+		strbuf_addf(b, "%s%s", b->len > 0 ? " " : "", addr);
+	}
+	if (copy == NULL || strbuf_error(&direct) < 0 || strbuf_error(&on_vmd) < 0)
+		return -ENOMEM;
+	if (direct.len > 0 || on_vmd.len == 0)
+		r = prepare(h, true, direct.len > 0 ? direct.s : STOR_NO_DRIVE, ret_vmd, f);
+	if (on_vmd.len > 0)
+		r = prepare(h, true, on_vmd.s, ret_vmd, f) ?: r;
+	return r;
+}
+
+int
+stor_nvme_bind(const struct stor_host *h, const char *list, struct fault *f)
+{
+	bool vmd;
+
+	return bind_drives(h, list, &vmd, f);
+}
+
+static bool
+tier_uses_vmd(const struct stor_host *h, const struct stor_tier *t)
+{
+	for (size_t d = 0; t->class == STOR_CLASS_NVME && d < t->n_devices; d++)
+		if (stor_is_on_vmd(h, t->devices[d]))
+			return true;
+	return false;
+}
+
 void
 stor_host_set_spdk(struct stor_host *h)
 {
 	h->prep.spdk = true;
+	for (unsigned i = 0; h->prep.vmd && i < h->n_engines; i++)
+		for (size_t t = 0; t < h->engines[i].n_bdevs; t++)
+			if (tier_uses_vmd(h, &h->engines[i].bdevs[t]))
+				h->prep.vmd_prepared = true;
 }
 
 static bool
@@ -215,12 +279,12 @@ stor_nvme_prepare(struct stor_host *h, struct fault *f)
 	bool                                 vmd    = false;
 	int                                  r      = list_configured(h, NULL, &drives);
 
-	if (r == 0 && drives.len > 0)
-		r = prepare(h, strbuf_str(&drives), &vmd, f);
-	else if (r == 0 && h->prep.spdk && has_bdevs(h))
-		r = prepare(h, STOR_NO_DRIVE, &vmd, f);
-	h->prep.vmd_prepared = h->prep.spdk && vmd;
-	h->prep.skipped      = r == -EBUSY;
+	if (r == 0 && h->prep.spdk && has_bdevs(h))
+		r = bind_drives(h, strbuf_str(&drives), &vmd, f);
+	else if (r == 0 && drives.len > 0)
+		r = prepare(h, false, strbuf_str(&drives), &vmd, f);
+	if (h->prep.spdk && vmd)
+		h->prep.vmd_prepared = true;
 	return r;
 }
 
@@ -263,9 +327,9 @@ stor_engine_clean(const struct stor_host *h, unsigned idx, struct fault *f)
 	return r;
 }
 
-static int
-check_address(const struct stor_host *h, const char *text, char canonical[PCI_ADDR_TEXT_MAX],
-	      struct fault *f)
+int
+stor_nvme_find(const struct stor_host *h, const char *text, char canonical[PCI_ADDR_TEXT_MAX],
+	       struct fault *f)
 {
 	struct pci_addr addr;
 	int             r = pci_addr_parse(text, &addr, f);
@@ -287,109 +351,9 @@ stor_nvme_rebind(const struct stor_host *h, const char *pci_addr, struct fault *
 {
 	char addr[PCI_ADDR_TEXT_MAX];
 	bool vmd; /* as it was at the start */
-	int  r = check_address(h, pci_addr, addr, f);
+	int  r = stor_nvme_find(h, pci_addr, addr, f);
 
-	return r < 0 ? r : prepare(h, addr, &vmd, f);
-}
-
-/* ---- adding a drive ---- */
-
-static struct stor_tier *
-find_tier(struct stor_engine *e, int tier_idx)
-{
-	for (size_t t = 0; t < e->n_bdevs; t++) {
-		if (tier_idx == -1 || (int)e->bdevs[t].number == tier_idx)
-			return &e->bdevs[t];
-	}
-	return NULL;
-}
-
-/* The entry of the only slot without a drive, or NULL. Upstream's engine does not start with one. */
-static char **
-find_only_empty_slot(const struct stor_host *h, const struct stor_tier *t)
-{
-	char **found = NULL;
-
-	for (size_t i = 0; i < t->n_devices; i++) {
-		struct pci_addr addr;
-
-		if (pci_addr_parse(t->devices[i], &addr, NULL) < 0 || hw_has_drive_at(h->hw, &addr))
-			continue;
-		if (found != NULL)
-			return NULL;
-		found = &t->devices[i];
-	}
-	return found;
-}
-
-/*
- * Readers on other threads see the list with or without the new device: it is written first and
- * counted afterwards.
- */
-static int
-add_to_tier(const struct stor_host *h, struct stor_tier *t, const char *addr, struct fault *f)
-{
-	size_t n        = t->n_devices;
-	char **replaced = h->prep.spdk ? find_only_empty_slot(h, t) : NULL;
-	char  *copy;
-
-	for (size_t i = 0; i < n; i++) {
-		if (str_eq(t->devices[i], addr))
-			return 0; /* repeated: only the file is written again */
-	}
-	if (n == t->cap_devices)
-		return fault_plain(
-		    f, -ENOSPC,
-		    "tier %u has had %u devices added: add them to the configuration and "
-		    "restart daos_server in maintenance (docs/maintenance.md)",
-		    t->number, STOR_TIER_SPARE);
-	copy = strdup(addr);
-	if (copy == NULL)
-		return -ENOMEM;
-	if (replaced != NULL) {
-		t->devices[--t->cap_devices] =
-		    __atomic_exchange_n(replaced, copy, __ATOMIC_RELEASE);
-		t->n_replaced++;
-		return 0;
-	}
-	t->devices[n] = copy;
-	t->n_devices  = n + 1;
-	return 0;
-}
-
-int
-stor_nvme_add_device(struct stor_host *h, unsigned engine_idx, int tier_idx, const char *pci_addr,
-		     bool *ret_added, struct fault *f)
-{
-	struct stor_tier *t;
-	char              addr[PCI_ADDR_TEXT_MAX];
-	int               r;
-
-	*ret_added = false;
-	if (engine_idx >= h->n_engines)
-		return fault_plain(f, -ENOENT, "engine with index %u not found", engine_idx);
-	t = find_tier(&h->engines[engine_idx], tier_idx);
-	if (t == NULL && tier_idx == -1)
-		r = fault_plain(f, -ENOENT, "no bdev storage tiers in config");
-	else if (t == NULL)
-		r = fault_plain(f, -ENOENT, "bdev storage tier with index %d not found in config",
-				tier_idx);
-	else if (t->class != STOR_CLASS_NVME)
-		r = fault_plain(f, -EINVAL, "tier %u is of class %s, not nvme", t->number,
-				stor_class_name(t->class));
-	else
-		r = check_address(h, pci_addr, addr, f);
-	if (r == 0)
-		r = add_to_tier(h, t, addr, f);
-	*ret_added = r == 0;
-	if (r == 0) {
-		r = stor_engine_conf_write(h, &h->engines[engine_idx], f);
-		if (r < 0)
-			fault_wrap(f, "write nvme config for engine %u", engine_idx);
-	} else {
-		fault_wrap(f, "engine %u", engine_idx);
-	}
-	return r;
+	return r < 0 ? r : prepare(h, h->prep.spdk, addr, &vmd, f);
 }
 
 /* ---- firmware ---- */

@@ -14,13 +14,14 @@
 /*
  * Drives with identity, health, link and namespaces: those of the engines that are set, fault 304 when
  * one of them is missing; with no engine set all of the host, which is not asked for when the bus has
- * none. Release: PBIN_BDEV_SCAN_RESP.
+ * none. Upstream's helper must first prepare the unused ones. The caller makes sure that no engine has
+ * the drives. Release: PBIN_BDEV_SCAN_RESP.
  */
 int stor_nvme_scan_engines(const struct stor_host *h, const bool engines[STOR_MAX_ENGINES],
 			   struct pbin_bdev_scan_resp *ret, struct fault *f);
 /*
  * The same for drives that these engines are using: only those that the kernel's driver has, which can
- * be asked at any time. One that is missing is left out.
+ * be asked at any time. One that is missing is left out. Nothing is asked if the engines use SPDK.
  */
 int stor_nvme_scan_used(const struct stor_host *h, const bool engines[STOR_MAX_ENGINES],
 			struct pbin_bdev_scan_resp *ret, struct fault *f);
@@ -39,17 +40,6 @@ int stor_nvme_prepare(struct stor_host *h, struct fault *f);
 
 /* StorageNvmeRebind: one drive, after it was plugged in, gets the driver the engines need. */
 int stor_nvme_rebind(const struct stor_host *h, const char *pci_addr, struct fault *f);
-
-/*
- * StorageNvmeAddDevice: a drive joins a tier (its index in the engine's storage list; -1: the first
- * bdev tier), and daos_nvme.conf is written anew. *ret_added tells whether the request itself was
- * fine: an error without it is one of the request (no such engine, tier or address), an error with it
- * one of writing. The configuration file stays as it is: the drive is to be added there too. One
- * call at a time for a host. With upstream's engine, the drive takes the place of the tier's only
- * empty slot.
- */
-int stor_nvme_add_device(struct stor_host *h, unsigned engine_idx, int tier_idx,
-			 const char *pci_addr, bool *ret_added, struct fault *f);
 
 /*
  * Firmware of drives and of memory modules. req.devices selects by PCI address or module UID, model

@@ -13,8 +13,9 @@
 struct run {
 	struct stor_exec               exec;
 	struct stor_format_resp        resp;
-	const struct stor_engine_plan *engine; /* the current one */
+	struct stor_engine_plan       *engine; /* the current one */
 	bool                           failed; /* it has an error row */
+	struct fault                   unfit;  /* why its NVMe drives are not formatted */
 };
 
 /* ---- rows ---- */
@@ -61,6 +62,24 @@ note_failure(int r, const char *object, struct fault *f)
 
 /* ---- block devices ---- */
 
+/* The NVMe drives of an engine are checked together, unless the plan has done that. */
+static int
+check_device(struct run *run, const struct stor_tier *t, const char *device, struct fault *f)
+{
+	struct stor_engine_plan *p = run->engine;
+
+	if (t->class != STOR_CLASS_NVME)
+		return stor_bdev_provider(t->class)->check(run->exec.host, t, device, f);
+	if (!p->has_checked_drives) {
+		int r = stor_nvme_check(run->exec.host, p->e, &p->drives, &run->unfit);
+
+		p->has_checked_drives = true;
+		note_failure(r, "the drives", &run->unfit);
+	}
+	*f = run->unfit;
+	return f->set ? -EIO : 0;
+}
+
 /* steps: one for each of the first n devices of a tier. */
 static int
 format_tier(struct run *run, const struct stor_step *steps, size_t n)
@@ -76,7 +95,7 @@ format_tier(struct run *run, const struct stor_step *steps, size_t n)
 	t.n_devices = n; /* a drive that was added meanwhile has no proof */
 	for (size_t i = 0; i < n; i++) {
 		assert(steps[i].object == t.devices[i]);
-		r = p->check(run->exec.host, &t, t.devices[i], &results[i]);
+		r = check_device(run, &t, t.devices[i], &results[i]);
 		if (r == 0)
 			r = (p->format_tier ? stor_begin_step : stor_exec_step)(&run->exec, &steps[i],
 										&results[i]);
@@ -115,15 +134,17 @@ format_bdevs(struct run *run)
 /* ---- engines ---- */
 
 static int
-format_engine(struct run *run, const struct stor_engine_plan *p)
+format_engine(struct run *run, struct stor_engine_plan *p)
 {
 	struct stor_step seal = {.kind = STOR_STEP_SCM_SEAL, .engine = p->e, .object = p->e->marker};
 	struct fault f        = p->refusal;
 	bool         has_work = p->scm.steps.n > 0;
 	int          r;
 
-	run->engine = p;
-	run->failed = false;
+	run->engine      = p;
+	run->failed      = false;
+	run->unfit       = (struct fault)FAULT_INIT;
+	run->exec.drives = &p->drives;
 	if (has_work && !p->is_unformatted)
 		stor_ramdisk_report_loss(run->exec.host, p->e, &p->state);
 	note_failure(stor_exec_plan(&run->exec, &p->scm, &f), p->e->scm_mount, &f);

@@ -23,6 +23,12 @@ struct planner {
 	bool                          destroys_metadata;
 };
 
+static bool
+is_preview(const struct planner *x)
+{
+	return x->mode == STOR_PLAN_PREVIEW || x->mode == STOR_PLAN_OFFLINE;
+}
+
 /* ---- the gate and its refusals ---- */
 
 /* A forced format takes all engines of the host, so it is advised only where no other has data. */
@@ -152,16 +158,20 @@ plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 
 /* Whether it can be formatted. A running engine keeps its devices busy, and its drives out of reach. */
 static int
-check_device(const struct planner *x, const struct stor_engine *e, const struct stor_tier *t,
+check_device(const struct planner *x, struct stor_engine_plan *p, const struct stor_tier *t,
 	     const char *device, struct fault *f)
 {
-	bool         is_running = x->req->running[e->idx];
+	bool         is_running = x->req->running[p->e->idx];
 	struct fault why        = FAULT_INIT;
-	int          r;
+	int          r          = 0;
 
-	if (t->class == STOR_CLASS_NVME && (is_running || x->mode == STOR_PLAN_OFFLINE))
-		return 0;
-	r = stor_bdev_provider(t->class)->check(x->h, t, device, &why);
+	if (t->class != STOR_CLASS_NVME) {
+		r = stor_bdev_provider(t->class)->check(x->h, t, device, &why);
+	} else if (!is_running && !p->has_checked_drives &&
+		   (x->mode == STOR_PLAN_FORMAT || x->mode == STOR_PLAN_PREVIEW)) {
+		p->has_checked_drives = true;
+		r                     = stor_nvme_check(x->h, p->e, &p->drives, &why);
+	}
 	if (r == 0 || (is_running && r == -EBUSY))
 		return 0;
 	*f = why;
@@ -186,8 +196,8 @@ plan_bdevs(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 				      stor_inventory_device(x->h, e, &p->state, t, device, &why),
 				      &why, &p->bdevs, f);
 			/* Where nothing is lost by starting, the format reports each device in its row. */
-			if (r == 0 && (p->destroys || x->mode != STOR_PLAN_FORMAT))
-				r = check_device(x, e, t, device, f);
+			if (r == 0 && (p->destroys || is_preview(x)))
+				r = check_device(x, p, t, device, f);
 			if (r == 0)
 				r = stor_plan_add(&p->bdevs, STOR_STEP_BDEV_FORMAT, e, t, device);
 		}
@@ -222,7 +232,7 @@ plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	p->is_unformatted = x->req->reformat || !(superblock || p->state.mountable);
 	if (!p->is_unformatted && !stor_scm_needs_format(&p->state))
 		return 0;
-	if (x->req->running[e->idx] && !(x->req->reformat && x->mode != STOR_PLAN_FORMAT))
+	if (x->req->running[e->idx] && !(x->req->reformat && is_preview(x)))
 		return fault_plain(f, -EBUSY,
 				   "instance %u: can't format storage of running instance", e->idx);
 	r = plan_scm(x, p, f); /* also for a cache, because its start would fail alike */
@@ -309,8 +319,8 @@ stor_format_plan(const struct stor_host *h, const struct stor_format_req *req,
 		struct stor_engine_plan *p = &ret->engines[i];
 
 		p->e   = &h->engines[i];
-		p->err = (mode == STOR_PLAN_FORMAT ? stor_scm_look_inside
-						   : stor_scm_provider(p->e->scm_class)->look)(
+		p->err = (!is_preview(&x) ? stor_scm_look_inside
+					  : stor_scm_provider(p->e->scm_class)->look)(
 		    h, p->e, &p->state, &p->refusal);
 	}
 	if (r == 0)
@@ -342,6 +352,7 @@ stor_format_plan_fini(struct stor_format_plan *p)
 	for (unsigned i = 0; i < STOR_MAX_ENGINES; i++) {
 		stor_plan_fini(&p->engines[i].scm);
 		stor_plan_fini(&p->engines[i].bdevs);
+		pbin_fini(&PBIN_BDEV_SCAN_RESP, &p->engines[i].drives);
 	}
 	stor_names_fini(&p->question.pools);
 }

@@ -220,6 +220,8 @@ fill_prep(const struct cfg_server *cfg, struct stor_host *h, struct fault *f)
 
 	if (r < 0)
 		return r;
+	if (cfg->n_engines == 0) /* nothing was derived, but a scan needs some */
+		h->prep.pages = MAX(h->prep.pages, (uint64_t)CFG_SCAN_MIN_HUGEPAGES);
 
 	for (size_t i = 0; i < cfg->bdev_exclude.n; i++)
 		strbuf_addf(&b, "%s%s", i > 0 ? " " : "", cfg->bdev_exclude.v[i]);

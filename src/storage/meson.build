@@ -1,5 +1,6 @@
 room_sources = files(
   'absent.c',
+  'add_device.c',
   'bdev_file.c',
   'bdev_kdev.c',
   'bdev_nvme.c',
@@ -7,6 +8,8 @@ room_sources = files(
   'checked_call.c',
   'claim.c',
   'device.c',
+  'discover.c',
+  'drivers.c',
   'engine.c',
   'format.c',
   'format_plan.c',

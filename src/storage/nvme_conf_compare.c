@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "leftovers.h"
 #include "path.h"
+#include "pbin/messages.h"
 #include "storage_private.h"
 
 /* The entries of the subsystem bdev, to be released; NULL if the file cannot be read. */
@@ -134,6 +135,26 @@ stor_nvme_conf_names(const char *path, const char *device)
 		found = entry_is(entries, i, device);
 	json_decref(entries);
 	return found;
+}
+
+int
+stor_nvme_conf_read_drives(const char *path, struct pbin_bdev_scan_resp *out)
+{
+	json_t *entries = load_entries(path);
+	int     r       = entries != NULL ? 0 : -EBADMSG;
+
+	for (size_t i = 0; r == 0 && i < json_array_size(entries); i++) {
+		struct pbin_nvme_ctrlr drive = {0};
+
+		if (drive_address(entries, i) == NULL)
+			continue;
+		drive.pci_addr = strdup(drive_address(entries, i));
+		r              = drive.pci_addr != NULL ? vec_push(&out->ctrlrs, drive) : -ENOMEM;
+		if (r < 0)
+			free(drive.pci_addr);
+	}
+	json_decref(entries);
+	return r;
 }
 
 static bool

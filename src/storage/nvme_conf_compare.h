@@ -4,6 +4,7 @@
 #include "common/fault.h"
 
 struct cfg_engine;
+struct pbin_bdev_scan_resp;
 struct stor_engine;
 struct stor_host;
 
@@ -21,3 +22,5 @@ int stor_nvme_conf_check_devices(const struct stor_host *h, const struct stor_en
 				 struct fault *f);
 /* BLOCKING. Whether a daos_nvme.conf names this entry of a bdev_list. path may be NULL. */
 bool stor_nvme_conf_names(const char *path, const char *device);
+/* BLOCKING. Adds the NVMe drives of a daos_nvme.conf to `out`, with only their addresses. */
+int stor_nvme_conf_read_drives(const char *path, struct pbin_bdev_scan_resp *out);

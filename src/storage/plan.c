@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "leftovers.h"
 #include "names.h"
+#include "pbin/messages.h"
 #include "storage_private.h"
 
 static const struct {
@@ -107,8 +108,9 @@ own_mount(const struct stor_host *h, const struct stor_engine *e, struct fault *
 }
 
 static int
-exec_engine(const struct stor_host *h, const struct stor_step *s, struct fault *f)
+exec_engine(const struct stor_exec *x, const struct stor_step *s, struct fault *f)
 {
+	const struct stor_host   *h = x->host;
 	const struct stor_engine *e = s->engine;
 	int                       r;
 
@@ -130,6 +132,8 @@ exec_engine(const struct stor_host *h, const struct stor_step *s, struct fault *
 	case STOR_STEP_BDEV_FORMAT:
 		return stor_bdev_provider(s->tier->class)->format(h, s->tier, s->object, f);
 	case STOR_STEP_NVME_CONF:
+		if (x->drives != NULL && x->drives->ctrlrs.n > 0 && h->prep.vmd_prepared)
+			return stor_vmd_conf_write(h, e, x->drives, f);
 		return stor_engine_conf_write(h, e, f);
 	case STOR_STEP_SCM_PURGE:
 		return stor_leftovers_purge(h, e, f);
@@ -171,7 +175,7 @@ stor_exec_step(const struct stor_exec *x, const struct stor_step *s, struct faul
 
 	if (r < 0)
 		return r;
-	return s->engine ? exec_engine(x->host, s, f) : stor_meta_exec(x, s, f);
+	return s->engine ? exec_engine(x, s, f) : stor_meta_exec(x, s, f);
 }
 
 int

@@ -19,7 +19,7 @@ stor_format_question(const struct stor_host *h, const struct stor_format_req *re
 
 	granted.release = STOR_RELEASE_GRANTED;
 	/* The format reports a refusal. */
-	(void)stor_format_plan(h, &granted, STOR_PLAN_FORMAT, &plan, NULL);
+	(void)stor_format_plan(h, &granted, STOR_PLAN_QUESTION, &plan, NULL);
 	*ret          = plan.question;
 	plan.question = (struct stor_question){0};
 }

@@ -36,6 +36,7 @@ struct stor_tier {
 	uint8_t        bus_end;
 	/* Replaced addresses follow devices[cap_devices - 1], because a reader may still hold one. */
 	unsigned n_replaced;
+	_Atomic bool is_changed; /* the devices differ from the configuration's */
 };
 
 /* What goes into daos_nvme.conf beside the devices. */
@@ -87,9 +88,8 @@ struct stor_prep {
 	bool      disable_vfio;
 	bool      vmd;  /* VMDs may be given to SPDK */
 	bool      spdk; /* an engine works with SPDK */
-	/* VMDs were given to it; written once, by stor_nvme_prepare(), while others may read */
+	/* its drives are behind VMDs; written before the engines start, while others may read */
 	_Atomic bool vmd_prepared;
-	bool     skipped;      /* a drive was in use at the start, and is not prepared */
 };
 
 struct stor_host {
@@ -229,6 +229,7 @@ bool stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e);
 struct stor_exec {
 	const struct stor_host       *host;
 	const struct stor_format_req *req; /* for on_step; may be NULL */
+	const struct pbin_bdev_scan_resp *drives; /* of the engine, for NVME_CONF; NULL: not scanned */
 };
 
 /* Only the first part, for a step that its provider does together with others. */
@@ -297,7 +298,10 @@ int stor_superblock_exists(const struct stor_host *h, const struct stor_engine *
 /* ---- block devices (bdev_*.c) ---- */
 
 struct stor_bdev_provider {
-	/* Refuses before anything is changed: kind of file, rights, space, in use. Reads only. */
+	/*
+	 * Refuses before anything is changed: kind of file, rights, space, in use. Reads only.
+	 * NULL for class nvme, which has stor_nvme_check().
+	 */
 	int (*check)(const struct stor_host *h, const struct stor_tier *t, const char *device,
 		     struct fault *f);
 	int (*format)(const struct stor_host *h, const struct stor_tier *t, const char *device,
@@ -309,6 +313,23 @@ struct stor_bdev_provider {
 	int (*format_tier)(const struct stor_host *h, const struct stor_tier *t,
 			   struct fault *results, struct fault *f);
 };
+
+/*
+ * Whether all NVMe drives of an engine are present, unused and within the helper's reach. It starts SPDK
+ * once, which takes seconds. Release *ret with PBIN_BDEV_SCAN_RESP.
+ */
+int stor_nvme_check(const struct stor_host *h, const struct stor_engine *e,
+		    struct pbin_bdev_scan_resp *ret, struct fault *f);
+/*
+ * Allocates hugepages, and gives these drives and VMDs, separated by blanks, a user-space driver.
+ * -EBUSY if only some of them were left as they are.
+ */
+int stor_nvme_bind(const struct stor_host *h, const char *list, struct fault *f);
+/* Parses the address of a drive. -ENODEV if the bus has none there. */
+int stor_nvme_find(const struct stor_host *h, const char *text, char canonical[PCI_ADDR_TEXT_MAX],
+		   struct fault *f);
+/* stor_nvme_scan_engines() for all drives of the host (discover.c). */
+int stor_nvme_discover(const struct stor_host *h, struct pbin_bdev_scan_resp *ret, struct fault *f);
 
 /* Whether a drive is the one that is listed, or is behind the VMD that is listed. */
 bool stor_drive_is(const char *listed, const char *pci_addr);
@@ -342,6 +363,8 @@ int stor_vmd_conf_write(const struct stor_host *h, const struct stor_engine *e,
 			const struct pbin_bdev_scan_resp *found, struct fault *f);
 /* What fits this host; with VMDs the engine's drives are scanned, which fails while it uses them. */
 int stor_engine_conf_write(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
+/* The same while the engine has its drives: those behind a VMD are taken from the present file. */
+int stor_engine_conf_update(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 
 /* ---- memory (memory.c); pure rules on top of hw ---- */
 

@@ -6,6 +6,8 @@
 #include "common/pci.h"
 #include "common/str.h"
 #include "storage/device.h"
+#include "storage/drivers.h"
+#include "storage/nvme_conf_compare.h"
 #include "storage_private.h"
 
 /* The drives that were found behind a VMD, or the address itself. */
@@ -106,5 +108,43 @@ stor_engine_conf_write(const struct stor_host *h, const struct stor_engine *e, s
 		return r;
 	r = stor_vmd_conf_write(h, e, &found, f);
 	pbin_fini(&PBIN_BDEV_SCAN_RESP, &found);
+	return r;
+}
+
+static int
+check_vmds_are_recorded(const struct stor_host *h, const struct stor_engine *e,
+			const struct stor_tier *t, struct fault *f)
+{
+	for (size_t d = 0; t->class == STOR_CLASS_NVME && d < t->n_devices; d++) {
+		struct pci_addr addr;
+
+		if (pci_addr_parse(t->devices[d], &addr, NULL) == 0 && !addr.behind_vmd &&
+		    stor_is_on_vmd(h, t->devices[d]) &&
+		    !stor_nvme_conf_names(e->nvme_conf, t->devices[d]))
+			return fault_plain(f, -EBUSY,
+					   "the drives behind VMD %s cannot be scanned while the "
+					   "engine runs; " MARK_FIX
+					   "repeat the command while the host is in maintenance "
+					   "(docs/maintenance.md)",
+					   t->devices[d]);
+	}
+	return 0;
+}
+
+int
+stor_engine_conf_update(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+{
+	struct pbin_bdev_scan_resp recorded = {0};
+	int                        r        = 0;
+
+	if (!h->prep.vmd_prepared)
+		return stor_nvme_conf_write(h, e, f);
+	for (size_t t = 0; r == 0 && t < e->n_bdevs; t++)
+		r = check_vmds_are_recorded(h, e, &e->bdevs[t], f);
+	if (r == 0)
+		r = stor_nvme_conf_read_drives(e->nvme_conf, &recorded);
+	if (r == 0)
+		r = stor_vmd_conf_write(h, e, &recorded, f);
+	pbin_fini(&PBIN_BDEV_SCAN_RESP, &recorded);
 	return r;
 }

@@ -9,6 +9,7 @@
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
+#include "storage/add_device.h"
 #include "storage/device.h"
 
 struct drive_op {
@@ -31,7 +32,7 @@ drive_work(void *arg)
 {
 	struct drive_op *op = arg;
 
-	op->err = op->add ? stor_nvme_add_device(op->s->storage, op->engine, op->tier, op->pci_addr,
+	op->err = op->add ? stor_nvme_add_device(op->s->storage, op->engine, false, op->tier, op->pci_addr,
 						 &op->added, &op->f)
 			  : stor_nvme_rebind(op->s->storage, op->pci_addr, &op->f);
 }

@@ -3,6 +3,47 @@
 
 #include "common/log.h"
 #include "server/engines/engines_private.h"
+#include "storage/add_device.h"
+
+static int
+save_tiers(const struct srv_engines *s, unsigned idx, Handover__Engine *e)
+{
+	struct stor_changed_tier from;
+
+	while (stor_nvme_changed_tier(s->storage, idx, e->n_changed_tiers, &from)) {
+		Handover__Tier *tier;
+
+		if (e->changed_tiers == NULL)
+			e->changed_tiers =
+			    calloc(s->cfg->engines[idx].n_storage, sizeof(*e->changed_tiers));
+		tier = e->changed_tiers != NULL ? malloc(sizeof(*tier)) : NULL;
+		if (tier == NULL)
+			return -ENOMEM;
+		handover__tier__init(tier);
+		tier->number                           = from.number;
+		tier->drives                           = from.drives;
+		tier->n_drives                         = from.n_drives;
+		e->changed_tiers[e->n_changed_tiers++] = tier;
+	}
+	return 0;
+}
+
+static int
+restore_tiers(struct srv_engines *s, unsigned idx, const Handover__Engine *e, struct fault *f)
+{
+	for (size_t i = 0; i < e->n_changed_tiers; i++) {
+		const Handover__Tier    *tier = e->changed_tiers[i];
+		struct stor_changed_tier from = {tier->number, tier->drives, tier->n_drives};
+		int                      r    = stor_nvme_restore_tier(s->storage, idx, &from);
+
+		if (r < 0)
+			return fault_plain(f, r,
+					   "the drives that were added to tier %u of engine %u "
+					   "cannot be taken over",
+					   tier->number, idx);
+	}
+	return 0;
+}
 
 int
 srv_engines_save(const struct srv_engines *s, struct srv_engines_saved *ret)
@@ -25,6 +66,8 @@ srv_engines_save(const struct srv_engines *s, struct srv_engines_saved *ret)
 		ret->list[i]->cause   = (char *)s->causes[i].text;
 		ret->list[i]->refused = s->refused[i];
 		ret->n++;
+		if (r == 0)
+			r = save_tiers(s, (unsigned)i, ret->list[i]);
 	}
 	return r;
 }
@@ -32,8 +75,12 @@ srv_engines_save(const struct srv_engines *s, struct srv_engines_saved *ret)
 void
 srv_engines_saved_fini(struct srv_engines_saved *saved)
 {
-	for (size_t i = 0; i < saved->n; i++)
+	for (size_t i = 0; i < saved->n; i++) {
+		for (size_t k = 0; k < saved->list[i]->n_changed_tiers; k++)
+			free(saved->list[i]->changed_tiers[k]);
+		free(saved->list[i]->changed_tiers);
 		har_saved_fini(&saved->instances[i]);
+	}
 }
 
 int
@@ -48,6 +95,8 @@ srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct 
 		struct srv_restart     *to = &s->restarts[i];
 		int r = har_instance_restore(har_harness_get(s->harness, i), e, f);
 
+		if (r == 0)
+			r = restore_tiers(s, (unsigned)i, e, f);
 		if (r < 0)
 			return r;
 		srv_cause_set(&s->causes[i], e->cause);

@@ -1,6 +1,7 @@
 /* What is asked of the helper before the engines start. */
 #include "fixture.h"
 
+#include "storage/add_device.h"
 #include "storage/device.h"
 
 #define DRIVE "0000:81:00.0"
@@ -80,9 +81,11 @@ a_drive_that_is_not_there_is_refused(void **state)
 	fix_tier(&x, fix_engine(&x, STOR_CLASS_DIR), STOR_CLASS_FILE, "/file", 0);
 	assert_int_equal(stor_nvme_rebind(&x.host, "0000:82:00.0", &f), -ENODEV);
 	assert_string_equal(f.description, "there is no drive at 0000:82:00.0");
-	assert_int_equal(stor_nvme_add_device(&x.host, 0, -1, "0000:82:00.0", &added, &f), -ENODEV);
+	assert_int_equal(stor_nvme_add_device(&x.host, 0, false, -1, "0000:82:00.0", &added, &f),
+			 -ENODEV);
 	assert_false(added);
-	assert_int_equal(stor_nvme_add_device(&x.host, 1, -1, "0000:82:00.0", &added, &f), -EINVAL);
+	assert_int_equal(stor_nvme_add_device(&x.host, 1, false, -1, "0000:82:00.0", &added, &f),
+			 -EINVAL);
 	assert_non_null(strstr(f.description, "is of class file, not nvme"));
 	assert_int_equal(asked.calls, 0);
 	dir = fix_path(&x, "hw/sys/bus/pci/devices/0000:82:00.0");
@@ -138,8 +141,10 @@ an_added_drive_takes_the_place_of_the_only_empty_slot(void **state)
 		for (size_t k = 0; k < ARRAY_SIZE(addrs); k++)
 			if (rows[i].is_plugged[k])
 				plug_drive(&x, addrs[k]);
-		assert_int_equal(stor_nvme_add_device(&x.host, 0, -1, addrs[2], &added, NULL), 0);
-		assert_int_equal(stor_nvme_add_device(&x.host, 0, -1, addrs[2], &added, NULL), 0);
+		assert_int_equal(
+		    stor_nvme_add_device(&x.host, 0, false, -1, addrs[2], &added, NULL), 0);
+		assert_int_equal(
+		    stor_nvme_add_device(&x.host, 0, false, -1, addrs[2], &added, NULL), 0);
 		assert_int_equal(fs_read_file(e->nvme_conf, MIB, &text, NULL), 0);
 		for (size_t k = 0; k < ARRAY_SIZE(addrs); k++)
 			assert_int_equal(strstr(text, addrs[k]) != NULL, rows[i].want_named[k]);

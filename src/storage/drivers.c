@@ -1,0 +1,74 @@
+/* The state of the drives is read when it is needed, so that no reexec or hotplug can outdate it. */
+#include "storage/drivers.h"
+
+#include <unistd.h>
+
+#include "device/pci.h"
+#include "storage_private.h"
+
+static struct dev_env
+env_of(const struct stor_host *h)
+{
+	return (struct dev_env){.root = h->hw != NULL ? h->hw->root : NULL};
+}
+
+/* The device that has the driver. */
+static bool
+parse_endpoint(const char *text, struct pci_addr *ret)
+{
+	struct pci_addr addr;
+
+	if (pci_addr_parse(text, &addr, NULL) < 0)
+		return false;
+	if (!pci_addr_vmd(&addr, ret))
+		*ret = addr;
+	return true;
+}
+
+int
+stor_find_vmds(const struct stor_host *h, struct pci_set *out)
+{
+	struct dev_env env = env_of(h);
+
+	return dev_vmds_read(&env, out);
+}
+
+bool
+stor_is_on_vmd(const struct stor_host *h, const char *pci_addr)
+{
+	_cleanup_(pci_set_fini) struct pci_set vmds = PCI_SET_INIT;
+	struct pci_addr                        endpoint;
+
+	return parse_endpoint(pci_addr, &endpoint) && stor_find_vmds(h, &vmds) == 0 &&
+	       pci_set_has(&vmds, &endpoint);
+}
+
+bool
+stor_has_user_driver(const struct stor_host *h, const char *pci_addr)
+{
+	struct dev_env  env = env_of(h);
+	struct pci_addr endpoint;
+	char            text[PCI_ADDR_TEXT_MAX], driver[32];
+
+	if (!parse_endpoint(pci_addr, &endpoint))
+		return false;
+	dev_driver_read(&env, pci_addr_format(&endpoint, text), driver, sizeof(driver));
+	return dev_is_user_driver(driver);
+}
+
+static int
+check_access(const char *path, unsigned namespace_id, void *arg)
+{
+	return access(path, R_OK | W_OK) == 0 ? 0 : -errno;
+}
+
+bool
+stor_drive_is_unprepared(const struct stor_host *h, const char *pci_addr)
+{
+	struct pci_addr addr;
+
+	if (!h->prep.spdk)
+		return hw_nvme_each_block(h->hw, pci_addr, check_access, NULL) == -EACCES;
+	return pci_addr_parse(pci_addr, &addr, NULL) == 0 && hw_has_drive_at(h->hw, &addr) &&
+	       !stor_has_user_driver(h, pci_addr);
+}
