@@ -279,9 +279,10 @@ on_drive_deadline(struct loop_timer *timer, void *arg)
 	if (c->request != NULL)
 		describe_timeout(c, &f);
 	else
-		fault_plain(&f, -ETIMEDOUT,
-			    "engine %u has not answered earlier requests, so dRPC method %d was not sent",
-			    c->i->idx, (int)c->method);
+		fault_plain(
+		    &f, -ETIMEDOUT,
+		    "engine %u has not answered earlier requests, so dRPC method %d was not sent",
+		    c->i->idx, (int)c->method);
 	har_call_cancel(c);
 	cb(-ETIMEDOUT, &f, NULL, 0, cb_arg);
 }

@@ -82,6 +82,20 @@ har_harness_start(struct har_harness *h)
 		har_instance_request_start(&h->instances[i], false);
 }
 
+void
+har_harness_hold_starts(struct har_harness *h)
+{
+	h->holds_starts = true;
+}
+
+void
+har_harness_release_starts(struct har_harness *h)
+{
+	h->holds_starts = false;
+	for (size_t i = 0; i < h->n; i++)
+		har_instance_release_start(&h->instances[i]);
+}
+
 bool
 har_harness_is_started(const struct har_harness *h)
 {

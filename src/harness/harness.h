@@ -147,6 +147,12 @@ struct har_harness *har_harness_free(struct har_harness *h);
 void har_harness_start(struct har_harness *h);
 bool har_harness_is_started(const struct har_harness *h);
 /*
+ * While another process has the drives: an instance that enters HAR_STATE_PREPARING from now on waits
+ * there until the release, before it touches anything.
+ */
+void har_harness_hold_starts(struct har_harness *h);
+void har_harness_release_starts(struct har_harness *h);
+/*
  * Ends all instances with SIGKILL and refuses new starts; done(arg) runs when no process is left
  * and no worker is busy for an instance.
  */

@@ -61,6 +61,7 @@ struct har_instance {
 	bool want_check_mode; /* of that start */
 	bool format_done;     /* a format was reported before the instance asked */
 	bool doubt;           /* whether it needs a format */
+	bool is_held;         /* in PREPARING, until har_harness_release_starts() */
 	bool give_up;         /* a stop came while a worker was busy for the start */
 
 	bool replace;      /* for the join */
@@ -112,6 +113,7 @@ struct har_harness {
 	int                       memory_fd;
 	bool                      started;
 	bool                      stopping;
+	bool                      holds_starts;
 	loop_fn                   stop_done;
 	void                     *stop_arg;
 	struct har_watch         *watches;
@@ -148,6 +150,8 @@ int  har_instance_init(struct har_harness *h, unsigned idx, struct har_instance 
 void har_instance_fini(struct har_instance *i);
 /* After work that began while the engine ran: completes a stop that has waited for it. */
 void har_instance_work_ended(struct har_instance *i);
+/* Continues a start that was held, or ends it if it is no longer wanted. */
+void har_instance_release_start(struct har_instance *i);
 /* Kills the process, gives up waits; a worker that is busy ends later. */
 void har_instance_shut(struct har_instance *i);
 /* Watches a process that the previous program started. Takes its pipes, also on failure. n may be NULL. */

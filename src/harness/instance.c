@@ -389,10 +389,27 @@ har_instance_storage_checked(struct har_instance *i, int err, const struct fault
 static void
 prepare(struct har_instance *i)
 {
-	int r = har_work_start(i, WORK_PREPARE, prepare_done);
+	int r = i->h->holds_starts ? 0 : har_work_start(i, WORK_PREPARE, prepare_done);
 
+	i->is_held     = i->h->holds_starts;
 	i->format_done = false;
 	set_state(i, HAR_STATE_PREPARING);
+	if (r < 0)
+		start_failed_errno(i, r, "storage");
+}
+
+void
+har_instance_release_start(struct har_instance *i)
+{
+	struct har_work nothing = {0};
+	int             r;
+
+	if (!i->is_held)
+		return;
+	i->is_held = false;
+	if (!still_starting(i, &nothing))
+		return;
+	r = har_work_start(i, WORK_PREPARE, prepare_done);
 	if (r < 0)
 		start_failed_errno(i, r, "storage");
 }

@@ -33,7 +33,7 @@ static const char *const owner_names[_SRV_OWNER_MAX] = {
 
 /* ---- events ---- */
 
-/* The only function that writes the state. */
+/* The only function that writes the phase and the owner. */
 static void
 boot_set_state(struct srv_boot *b, enum srv_boot_phase phase, enum srv_boot_owner owner)
 {
@@ -117,6 +117,12 @@ srv_boot_step(struct srv_boot *b, enum srv_boot_event event)
 	case SRV_BOOT_SHUTDOWN:
 		boot_set_state(b, SRV_BOOT_STOPPING, b->owner);
 		return SRV_BOOT_DO_NOTHING;
+	case SRV_BOOT_PROBE_BEGINS:
+	case SRV_BOOT_PROBE_DONE:
+		assert(b->phase >= SRV_BOOT_PREPARED);
+		assert(b->has_probe == (event == SRV_BOOT_PROBE_DONE));
+		b->has_probe = event == SRV_BOOT_PROBE_BEGINS;
+		return SRV_BOOT_DO_NOTHING;
 	}
 	abort();
 }
@@ -143,13 +149,40 @@ admit_find_ranks(const struct srv_boot *b, const struct srv_boot_engine *engines
 	return SRV_BOOT_GO;
 }
 
+/* A start that waits for a probe is in PREPARING, so it precedes the next probe. */
+static enum srv_boot_verdict
+admit_probe(const struct srv_boot *b, const struct srv_boot_engine *engines, size_t n)
+{
+	if (b->phase == SRV_BOOT_STOPPING)
+		return SRV_BOOT_TOO_LATE;
+	if (b->phase < SRV_BOOT_PREPARED || b->owner != SRV_OWNER_NONE || b->has_probe)
+		return SRV_BOOT_WAIT;
+	for (size_t i = 0; i < n; i++)
+		if (engines[i].has_drives && (engines[i].state == HAR_STATE_PREPARING ||
+					      engines[i].state == HAR_STATE_STARTING))
+			return SRV_BOOT_WAIT;
+	return SRV_BOOT_GO;
+}
+
+/* Nobody can read the drives of an engine that is starting or stopping. */
+static bool
+has_engine_in_transition(const struct srv_boot_engine *engines, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (engines[i].has_drives && engines[i].state != HAR_STATE_READY &&
+		    engines[i].state != HAR_STATE_STOPPED &&
+		    engines[i].state != HAR_STATE_AWAIT_FORMAT)
+			return true;
+	return false;
+}
+
 static enum srv_boot_verdict
 admit_begin_format(const struct srv_boot *b)
 {
 	assert(srv_boot_is_formatting(b));
 	if (b->phase == SRV_BOOT_STOPPING)
 		return SRV_BOOT_TOO_LATE;
-	if (b->phase < SRV_BOOT_PREPARED)
+	if (b->phase < SRV_BOOT_PREPARED || b->has_probe)
 		return SRV_BOOT_WAIT;
 	return SRV_BOOT_GO;
 }
@@ -183,6 +216,14 @@ srv_boot_admit(const struct srv_boot *b, enum srv_boot_request request,
 		return admit_find_ranks(b, engines, n_engines);
 	case SRV_BOOT_START_RANKS:
 		return b->owner == SRV_OWNER_NONE ? SRV_BOOT_GO : SRV_BOOT_BUSY;
+	case SRV_BOOT_PROBE:
+		return admit_probe(b, engines, n_engines);
+	case SRV_BOOT_READ_USAGE:
+		return has_engine_in_transition(engines, n_engines) ? SRV_BOOT_WAIT : SRV_BOOT_GO;
+	case SRV_BOOT_SCAN:
+		if (has_engine_in_transition(engines, n_engines))
+			return SRV_BOOT_WAIT;
+		return admit_probe(b, engines, n_engines);
 	case SRV_BOOT_BEGIN_FORMAT:
 		return admit_begin_format(b);
 	case SRV_BOOT_FORMAT_UNUSED:
@@ -193,6 +234,12 @@ srv_boot_admit(const struct srv_boot *b, enum srv_boot_request request,
 }
 
 /* ---- questions ---- */
+
+bool
+srv_boot_engine_owns_drives(enum har_state state)
+{
+	return state == HAR_STATE_PREPARING || har_state_has_process(state);
+}
 
 bool
 srv_boot_is_booting(const struct srv_boot *b)

@@ -1,7 +1,7 @@
 /*
  * A host from its boot to its shutdown, as a pure state machine. It orders the preparation of the
- * drives, --auto-format, formats, an erase and the first start of the engines. It reads no clock and
- * has no effect: startup.c carries out its actions.
+ * drives, --auto-format, formats, an erase, probes and the first start of the engines. It reads no
+ * clock and has no effect: startup.c carries out its actions.
  * docs/ARCHITECTURE.md has the diagram.
  */
 #pragma once
@@ -34,6 +34,8 @@ struct srv_boot {
 	enum srv_boot_phase phase;
 	enum srv_boot_owner owner;
 	bool                has_auto_format;
+	/* A probe is other work of the privileged helper on the drives, such as a scan. */
+	bool has_probe;
 };
 
 enum srv_boot_event {
@@ -48,6 +50,8 @@ enum srv_boot_event {
 	SRV_BOOT_ERASE_CLAIMS,
 	SRV_BOOT_OWNER_DONE,
 	SRV_BOOT_SHUTDOWN,
+	SRV_BOOT_PROBE_BEGINS, /* after the verdict on PROBE, or on BEGIN_FORMAT for the owner */
+	SRV_BOOT_PROBE_DONE,
 };
 
 enum srv_boot_action {
@@ -63,9 +67,12 @@ enum srv_boot_action srv_boot_step(struct srv_boot *b, enum srv_boot_event event
 
 /* What an operation is about to do. */
 enum srv_boot_request {
-	SRV_BOOT_QUEUE_START,    /* Accept StartRanks, which may then wait for FIND_RANKS. */
-	SRV_BOOT_FIND_RANKS,     /* Look up the engines that StartRanks names. */
-	SRV_BOOT_START_RANKS,    /* Start engines, also after the removal of their superblocks. */
+	SRV_BOOT_QUEUE_START, /* Accept StartRanks, which may then wait for FIND_RANKS. */
+	SRV_BOOT_FIND_RANKS,  /* Look up the engines that StartRanks names. */
+	SRV_BOOT_START_RANKS, /* Start engines, also after the removal of their superblocks. */
+	SRV_BOOT_PROBE,       /* Have the helper open or bind drives. */
+	SRV_BOOT_READ_USAGE,  /* Ask the engines about their drives. */
+	SRV_BOOT_SCAN,        /* Both, so that each drive is seen by its engine or by the helper. */
 	SRV_BOOT_BEGIN_FORMAT,   /* The owner takes the first step that has an effect. */
 	SRV_BOOT_FORMAT_UNUSED,  /* The owner formats the storage of engines that do not run. */
 	SRV_BOOT_DESTROY_STORAGE /* The owner has killed the engines, and formats or erases. */
@@ -81,11 +88,14 @@ enum srv_boot_verdict {
 struct srv_boot_engine {
 	enum har_state state;
 	bool           has_rank;
+	bool           has_drives; /* of class nvme */
 };
 
 enum srv_boot_verdict srv_boot_admit(const struct srv_boot *b, enum srv_boot_request request,
 				     const struct srv_boot_engine *engines, size_t n_engines);
 
+/* Whether an engine in this state has its drives, or can open them at any moment. */
+bool srv_boot_engine_owns_drives(enum har_state state);
 /* Whether the first start of the engines is still to come. */
 bool        srv_boot_is_booting(const struct srv_boot *b);
 bool        srv_boot_is_formatting(const struct srv_boot *b);

@@ -7,20 +7,17 @@
 #include "common/advice.h"
 #include "common/str.h"
 #include "ctl/firmware.pb-c.h"
-#include "loop/job.h"
-#include "server/ctl/ctl_private.h"
 #include "server/ctl/hw_scan.h"
+#include "server/ctl/probe.h"
 #include "storage/device.h"
 
 struct firmware_op {
-	struct srv_ctl                *s;
-	struct rpc_call               *call;
+	struct srv_probe_op            probe;
 	bool                           update, nvme, scm;
 	struct pbin_firmware_req       req;
 	struct pbin_nvme_firmware_resp drives;
 	struct pbin_scm_firmware_resp  modules;
 	int                            err;
-	struct fault                   f;
 };
 
 static char *
@@ -33,14 +30,15 @@ static void
 firmware_work(void *arg)
 {
 	struct firmware_op     *op = arg;
-	const struct stor_host *h  = op->s->storage;
+	const struct stor_host *h  = op->probe.s->storage;
+	struct fault           *f  = &op->probe.base.fault;
 
 	if (op->scm)
-		op->err = op->update ? stor_scm_firmware_update(h, &op->req, &op->modules, &op->f)
-				     : stor_scm_firmware_query(h, &op->req, &op->modules, &op->f);
+		op->err = op->update ? stor_scm_firmware_update(h, &op->req, &op->modules, f)
+				     : stor_scm_firmware_query(h, &op->req, &op->modules, f);
 	if (op->err == 0 && op->nvme)
-		op->err = op->update ? stor_nvme_firmware_update(h, &op->req, &op->drives, &op->f)
-				     : stor_nvme_firmware_query(h, &op->req, &op->drives, &op->f);
+		op->err = op->update ? stor_nvme_firmware_update(h, &op->req, &op->drives, f)
+				     : stor_nvme_firmware_query(h, &op->req, &op->drives, f);
 }
 
 /* ---- answers ---- */
@@ -95,8 +93,7 @@ reply_query(struct firmware_op *op)
 	resp.scmresults    = scm_list;
 	resp.n_nvmeresults = n_nvme;
 	resp.nvmeresults   = nvme_list;
-	rpc_call_reply(op->call, &resp.base);
-	return 0;
+	return srv_op_reply(&op->probe.base, &resp.base);
 }
 
 static int
@@ -131,33 +128,82 @@ reply_update(struct firmware_op *op)
 	resp.scmresults    = scm_list;
 	resp.n_nvmeresults = n_nvme;
 	resp.nvmeresults   = nvme_list;
-	rpc_call_reply(op->call, &resp.base);
-	return 0;
+	return srv_op_reply(&op->probe.base, &resp.base);
 }
 
-static void
-op_free(struct firmware_op *op)
+/* ---- the steps ---- */
+
+/* An update is checked again after the wait, because an engine may have started meanwhile. */
+static int
+firmware_check(void *arg)
 {
-	if (op == NULL)
-		return;
+	struct firmware_op   *op = arg;
+	const struct srv_ctl *s  = op->probe.s;
+	struct fault         *f  = &op->probe.base.fault;
+
+	for (size_t k = 0; op->update && k < har_harness_count(s->harness); k++) {
+		struct har_instance *i = har_harness_get(s->harness, k);
+		char                 rank[16];
+
+		if (!har_state_has_process(har_instance_state(i)))
+			continue;
+		fault_set(f, FAULT_SERVER_INSTANCES_NOT_STOPPED,
+			  "firmware update not supported when rank %u is running",
+			  har_instance_rank(i));
+		(void)marks_snprintf(rank, sizeof(rank), "%u", har_instance_rank(i));
+		fault_advise(
+		    f, ADVICE(STOP_RANKS, .ranks = rank),
+		    "stop the rank, which makes its data unavailable: " CMD_HARM(
+			STOP_RANKS, "dmg system stop --ranks " OPT_ARG) "; then repeat the command",
+		    rank);
+		return -EBUSY;
+	}
+	return op->err;
+}
+
+static int
+firmware_ask_helper(void *arg)
+{
+	struct firmware_op *op = arg;
+
+	return srv_probe_start(op->probe.s, firmware_work, &op->probe.base);
+}
+
+static int
+firmware_reply(void *arg)
+{
+	struct firmware_op *op = arg;
+
+	if (op->err < 0)
+		return op->err;
+	return op->update ? reply_update(op) : reply_query(op);
+}
+
+static const struct srv_step firmware_steps[] = {
+    {"check the engines", .start = firmware_check},
+    SRV_STEP_AWAIT_DRIVES(NULL),
+    {"check the engines again", .start = firmware_check},
+    {"ask the helper", .start = firmware_ask_helper},
+    {"reply", .start = firmware_reply},
+};
+
+static void
+firmware_fini(void *arg)
+{
+	struct firmware_op *op = arg;
+
 	pbin_fini(&PBIN_NVME_FIRMWARE_REQ, &op->req);
 	pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &op->drives);
 	pbin_fini(&PBIN_SCM_FIRMWARE_RESP, &op->modules);
-	free(op);
 }
 
-static void
-firmware_done(void *arg)
-{
-	struct firmware_op *op = arg;
-	int                 r  = op->err;
-
-	if (r == 0)
-		r = op->update ? reply_update(op) : reply_query(op);
-	if (r < 0)
-		srv_call_fail(op->call, r, &op->f);
-	op_free(op);
-}
+static const struct srv_op_type firmware_type = {
+    .name    = "firmware request",
+    .size    = sizeof(struct firmware_op),
+    .steps   = firmware_steps,
+    .n_steps = ARRAY_SIZE(firmware_steps),
+    .fini    = firmware_fini,
+};
 
 /* ---- requests ---- */
 
@@ -166,20 +212,20 @@ start(struct srv_ctl *s, struct rpc_call *call, const struct firmware_op *from,
       char *const *devices, size_t n_devices, const char *path, const char *model,
       const char *revision)
 {
-	struct firmware_op *op = calloc(1, sizeof(*op));
-	struct fault        f  = FAULT_INIT;
-	int                 r  = op == NULL ? -ENOMEM : 0;
+	struct firmware_op *op = srv_op_for_call(s->runner, &firmware_type, call);
+	int                 r  = 0;
 
-	if (r == 0) {
-		*op              = *from;
-		op->s            = s;
-		op->call         = call;
-		op->req.path     = strdup(path);
-		op->req.model    = strdup(model);
-		op->req.revision = strdup(revision);
-		if (op->req.path == NULL || op->req.model == NULL || op->req.revision == NULL)
-			r = -ENOMEM;
-	}
+	if (op == NULL)
+		return;
+	op->probe.s      = s;
+	op->update       = from->update;
+	op->nvme         = from->nvme;
+	op->scm          = from->scm;
+	op->req.path     = strdup(path);
+	op->req.model    = strdup(model);
+	op->req.revision = strdup(revision);
+	if (op->req.path == NULL || op->req.model == NULL || op->req.revision == NULL)
+		r = -ENOMEM;
 	for (size_t i = 0; r == 0 && i < n_devices; i++) {
 		char *copy = strdup(devices[i]);
 
@@ -187,12 +233,8 @@ start(struct srv_ctl *s, struct rpc_call *call, const struct firmware_op *from,
 		if (r < 0)
 			free(copy);
 	}
-	if (r == 0)
-		r = loop_job_submit(s->loop, firmware_work, firmware_done, op);
-	if (r == 0)
-		return;
-	srv_call_fail(call, r, &f);
-	op_free(op);
+	op->err = r; /* The first step checks it. */
+	srv_op_start(&op->probe.base);
 }
 
 void
@@ -209,27 +251,8 @@ srv_firmware_update(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 {
 	const Ctl__FirmwareUpdateReq *req = (const Ctl__FirmwareUpdateReq *)msg;
 	struct srv_ctl               *s   = arg;
-	struct fault                  f   = FAULT_INIT;
 	bool nvme = req->type == CTL__FIRMWARE_UPDATE_REQ__DEVICE_TYPE__NVMe;
 
-	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
-		struct har_instance *i = har_harness_get(s->harness, k);
-		char                 rank[16];
-
-		if (!har_state_has_process(har_instance_state(i)))
-			continue;
-		fault_set(&f, FAULT_SERVER_INSTANCES_NOT_STOPPED,
-			  "firmware update not supported when rank %u is running",
-			  har_instance_rank(i));
-		(void)marks_snprintf(rank, sizeof(rank), "%u", har_instance_rank(i));
-		fault_advise(
-		    &f, ADVICE(STOP_RANKS, .ranks = rank),
-		    "stop the rank, which makes its data unavailable: " CMD_HARM(
-			STOP_RANKS, "dmg system stop --ranks " OPT_ARG) "; then repeat the command",
-		    rank);
-		rpc_call_fail_fault(call, &f);
-		return;
-	}
 	start(s, call, &(struct firmware_op){.update = true, .nvme = nvme, .scm = !nvme},
 	      req->deviceids, req->n_deviceids, req->firmwarepath, req->modelid, req->firmwarerev);
 }

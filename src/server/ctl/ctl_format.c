@@ -15,6 +15,7 @@
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/format_report.h"
+#include "server/ctl/probe.h"
 #include "server/ctl/release.h"
 #include "server/db/db.h"
 #include "server/host/orphans.h"
@@ -36,14 +37,6 @@ struct format_op {
 	bool owns_storage;
 	bool has_closed_database;
 };
-
-static void
-format_note_running(struct format_op *op)
-{
-	for (size_t k = 0; k < har_harness_count(op->s->harness); k++)
-		op->req.running[k] =
-		    har_state_has_process(har_instance_state(har_harness_get(op->s->harness, k)));
-}
 
 /* ---- before anything is changed ---- */
 
@@ -113,6 +106,14 @@ format_claim(void *arg)
 	return srv_check_orphaned_helpers(&op->base.fault);
 }
 
+static int
+format_await_drives(void *arg)
+{
+	struct format_op *op = arg;
+
+	return srv_ctl_await(op->s, &op->waiter, SRV_BOOT_BEGIN_FORMAT, &op->base);
+}
+
 /* A format that is going to be refused must not kill engines first. */
 static bool
 format_kills_engines(const void *arg)
@@ -138,7 +139,8 @@ format_check(void *arg)
 {
 	struct format_op *op = arg;
 
-	return srv_op_wait(loop_job_submit(op->s->loop, format_check_job, srv_op_on_done, op));
+	srv_probe_find_owners(op->s, op->req.running);
+	return srv_probe_start(op->s, format_check_job, &op->base);
 }
 
 static int
@@ -147,14 +149,6 @@ format_check_done(void *arg, const struct srv_outcome *outcome)
 	struct format_op *op = arg;
 
 	return op->err;
-}
-
-static int
-format_await_drives(void *arg)
-{
-	struct format_op *op = arg;
-
-	return srv_ctl_await(op->s, &op->waiter, SRV_BOOT_BEGIN_FORMAT, &op->base);
 }
 
 /* ---- the change ---- */
@@ -167,8 +161,7 @@ format_stop_engines(void *arg)
 	enum srv_boot_verdict verdict = srv_startup_admit(s, SRV_BOOT_BEGIN_FORMAT);
 
 	if (verdict == SRV_BOOT_TOO_LATE)
-		return fault_plain(&op->base.fault, -ESHUTDOWN,
-				   "nothing was changed: the server is stopping");
+		return fault_plain(&op->base.fault, -ESHUTDOWN, SRV_TEXT_STOPPING);
 	assert(verdict == SRV_BOOT_GO);
 	if (!op->req.reformat)
 		return srv_ctl_await(s, &op->waiter, SRV_BOOT_FORMAT_UNUSED, &op->base);
@@ -180,7 +173,7 @@ format_announce(void *arg)
 {
 	struct format_op *op = arg;
 
-	format_note_running(op);
+	srv_probe_find_owners(op->s, op->req.running);
 	assert(!format_kills_engines(op)); /* They have all exited. */
 	if (op->s->on_format != NULL)
 		op->s->on_format(op->s->arg);
@@ -339,9 +332,9 @@ format_reply(void *arg)
 static const struct srv_step format_steps[] = {
     {"ask the replicas", .start = format_ask_replicas, .only_if = format_is_plain},
     {"claim the storage", .start = format_claim},
+    {"prepare the drives", .start = format_await_drives},
     {"check the devices", .start = format_check, .done = format_check_done,
      .only_if = format_kills_engines},
-    {"prepare the drives", .start = format_await_drives},
     {"stop the engines", .start = format_stop_engines},
     {"announce the format", .start = format_announce},
     {"close the database", .start = format_close_database, .only_if = format_touches_database},
@@ -432,7 +425,7 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	op->req.no_hugepages = s->cfg->disable_hugepages;
 	op->req.reformat     = req->reformat;
 	op->req.replace      = req->replace;
-	format_note_running(op);
+	srv_probe_find_owners(op->s, op->req.running);
 	srv_op_start(&op->base);
 }
 

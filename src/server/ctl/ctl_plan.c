@@ -10,12 +10,12 @@
 #include "loop/job.h"
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/probe.h"
 #include "server/ctl/release.h"
 #include "server/host/state_paths.h"
 
 struct plan_op {
-	struct srv_op             base;
-	struct srv_ctl           *s;
+	struct srv_probe_op       probe;
 	struct stor_format_req    req;
 	struct stor_plan_text     text;
 	struct srv_release_answer answer;
@@ -38,7 +38,8 @@ plan_ask_replicas(void *arg)
 	struct plan_op *op = arg;
 	int             r;
 
-	r = srv_release_ask(op->s, &op->req, SRV_RELEASE_BRIEFLY, NULL, plan_ask_replicas_cb, op);
+	r = srv_release_ask(op->probe.s, &op->req, SRV_RELEASE_BRIEFLY, NULL, plan_ask_replicas_cb,
+			    op);
 	return srv_op_wait(r);
 }
 
@@ -62,14 +63,24 @@ plan_examine_job(void *arg)
 	struct plan_op        *op        = arg;
 	_cleanup_(freep) char *in_memory = NULL;
 
-	op->err = stor_format_dry_run(op->s->storage, &op->req, &op->text, &op->base.fault);
+	op->err =
+	    stor_format_dry_run(op->probe.s->storage, &op->req, &op->text, &op->probe.base.fault);
 	if (op->err < 0 || !op->text.has_steps)
 		return;
-	op->err = add_warning(op, cfg_volatile_drives_notice(op->s->cfg, har_launch_is_embedded));
+	op->err =
+	    add_warning(op, cfg_volatile_drives_notice(op->probe.s->cfg, har_launch_is_embedded));
 	if (op->err < 0)
 		return;
-	in_memory = srv_state_memory_notice(op->s->cfg);
+	in_memory = srv_state_memory_notice(op->probe.s->cfg);
 	op->err   = add_warning(op, in_memory);
+}
+
+static bool
+plan_probes_drives(const void *arg)
+{
+	const struct plan_op *op = arg;
+
+	return srv_probe_has_idle_drives(op->probe.s);
 }
 
 static int
@@ -77,7 +88,11 @@ plan_examine(void *arg)
 {
 	struct plan_op *op = arg;
 
-	return srv_op_wait(loop_job_submit(op->s->loop, plan_examine_job, srv_op_on_done, op));
+	srv_probe_find_owners(op->probe.s, op->req.running);
+	if (plan_probes_drives(op))
+		return srv_probe_start(op->probe.s, plan_examine_job, &op->probe.base);
+	return srv_op_wait(
+	    loop_job_submit(op->probe.s->loop, plan_examine_job, srv_op_on_done, op));
 }
 
 static int
@@ -98,11 +113,12 @@ plan_reply(void *arg)
 	resp.lines   = op->text.lines.v;
 	resp.content = op->text.has_steps ? PLAN__FORMAT_PLAN_RESP__CONTENT__STEPS
 					  : PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
-	return srv_op_reply(&op->base, &resp.base);
+	return srv_op_reply(&op->probe.base, &resp.base);
 }
 
 static const struct srv_step plan_steps[] = {
     {"ask the replicas", .start = plan_ask_replicas},
+    SRV_STEP_AWAIT_DRIVES(plan_probes_drives),
     {"examine the storage", SRV_NEEDS_SERVER, plan_examine, .done = plan_examine_done},
     {"reply", .start = plan_reply},
 };
@@ -132,12 +148,10 @@ srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void
 
 	if (op == NULL)
 		return;
-	op->s                = s;
+	op->probe.s          = s;
 	op->req.reformat     = req->reformat;
 	op->req.replace      = req->replace;
 	op->req.no_hugepages = s->cfg->disable_hugepages;
-	for (size_t k = 0; k < har_harness_count(s->harness); k++)
-		op->req.running[k] =
-		    har_state_has_process(har_instance_state(har_harness_get(s->harness, k)));
-	srv_op_start(&op->base);
+	srv_probe_find_owners(s, op->req.running);
+	srv_op_start(&op->probe.base);
 }

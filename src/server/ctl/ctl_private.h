@@ -29,6 +29,10 @@ struct srv_ctl {
 	struct srv_ctl_waiter *waiters; /* the oldest first */
 	struct har_watch      *engine_watch;
 	struct srv_links       links; /* of the drives, as last seen */
+	struct {
+		loop_fn        job;
+		struct srv_op *op;
+	} probe; /* while boot.has_probe */
 };
 
 /* ---- startup.c ---- */
@@ -42,7 +46,8 @@ enum srv_boot_verdict srv_startup_admit(const struct srv_ctl *s, enum srv_boot_r
 /* Ends a wait of srv_ctl_await() without resuming its operation. */
 void srv_startup_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w);
 
-#define SRV_TEXT_ERASING "the system is being erased"
+#define SRV_TEXT_ERASING  "the system is being erased"
+#define SRV_TEXT_STOPPING "nothing was changed: the server is stopping"
 
 /* Formats what needs it, without a caller, and reports its end to the state machine. */
 void srv_auto_format(struct srv_ctl *s);

@@ -1,6 +1,6 @@
 /*
  * CtlSvc.StorageScan: SCM and memory from a worker, then the block devices from the engines that
- * use them.
+ * use them. The helper reads the drives of stopped engines, but never for a scan of the usage.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,14 +9,18 @@
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
+#include "rpc/routine.h"
 #include "server/ctl/bdev_scan.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/hw_scan.h"
+#include "server/ctl/probe.h"
 #include "server/ctl/smd.h"
 
+/* How long a scan waits for engines that are starting or stopping, at most. */
+#define ENGINES_WAIT_MS 60000ULL
+
 struct scan_op {
-	struct srv_op            base;
-	struct srv_ctl          *s;
+	struct srv_probe_op      probe;
 	struct stor_scan_req     req;
 	struct stor_scan_resp    scm;
 	int                      scm_err;
@@ -28,7 +32,151 @@ struct scan_op {
 	struct srv_hw_scan_req   hw_req;
 	struct srv_hw_scan       hw;
 	char                     error[1200]; /* of some drives */
+	struct loop_timer       *wait_limit;
 };
+
+static bool
+scan_is_for_usage(const struct scan_op *op)
+{
+	return op->req.usage || op->bdev_req.meta;
+}
+
+/* ---- who has the drives ---- */
+
+static bool
+scan_host_uses_nvme(const void *arg)
+{
+	const struct scan_op *op = arg;
+
+	for (unsigned k = 0; k < har_harness_count(op->probe.s->harness); k++)
+		if (stor_uses_nvme(op->probe.s->storage, k))
+			return true;
+	return false;
+}
+
+static void
+scan_await_engines_limit_cb(struct loop_timer *timer, void *arg)
+{
+	srv_probe_cancel_wait(arg);
+	srv_op_on_done(arg);
+}
+
+static int
+scan_await_engines(void *arg)
+{
+	struct scan_op       *op      = arg;
+	enum srv_boot_request request = scan_is_for_usage(op) ? SRV_BOOT_READ_USAGE : SRV_BOOT_SCAN;
+	int                   r;
+
+	if (srv_startup_admit(op->probe.s, request) != SRV_BOOT_WAIT)
+		return SRV_STEP_NEXT;
+	r = loop_timer_new(op->probe.s->loop, scan_await_engines_limit_cb, op, &op->wait_limit);
+	if (r < 0)
+		return r;
+	loop_timer_start(op->wait_limit,
+			 MIN(srv_op_time_left_ms(&op->probe.base) / 2, ENGINES_WAIT_MS), 0);
+	return srv_ctl_await(op->probe.s, &op->probe.waiter, request, &op->probe.base);
+}
+
+static int
+scan_await_engines_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct scan_op *op = arg;
+
+	op->wait_limit = loop_timer_free(op->wait_limit);
+	return SRV_STEP_NEXT;
+}
+
+/* How much of block devices is used, only their engines know: 0 bytes would be a wrong answer. */
+static int
+scan_check_usage(void *arg)
+{
+	struct scan_op       *op    = arg;
+	const struct srv_ctl *s     = op->probe.s;
+	struct fault         *f     = &op->probe.base.fault;
+	bool                  bdevs = false, started = false;
+
+	for (unsigned k = 0; k < har_harness_count(s->harness); k++) {
+		enum har_state state = har_instance_state(har_harness_get(s->harness, k));
+
+		bdevs   = bdevs || stor_has_bdevs(s->storage, k);
+		started = started || har_state_has_process(state);
+	}
+	if (!op->bdev_req.meta || !bdevs || started || s->cfg->disable_hugepages)
+		return SRV_STEP_NEXT;
+	fault_plain(f, -ENODEV, "no engine runs that could tell the usage of its block devices");
+	fault_resolve(
+	    f, "see why: " CMD("dmg system health") ". " MARK_OR
+						    "If the ranks are stopped, start them: " CMD(
+							"dmg system start"));
+	return -ENODEV;
+}
+
+static unsigned
+count_engines_with_bdevs(const struct srv_ctl *s)
+{
+	unsigned n = 0;
+
+	for (unsigned k = 0; k < har_harness_count(s->harness); k++)
+		n += stor_has_bdevs(s->storage, k);
+	return n;
+}
+
+/* The helper looks for the drives of stopped engines, or for all drives if no engine has any. */
+static bool
+scan_probes_drives(const void *arg)
+{
+	const struct scan_op *op = arg;
+
+	if (op->probe.s->cfg->disable_hugepages || scan_is_for_usage(op))
+		return false;
+	return srv_probe_has_idle_drives(op->probe.s) || count_engines_with_bdevs(op->probe.s) == 0;
+}
+
+static void
+scan_choose_drives(struct scan_op *op)
+{
+	const struct srv_ctl *s          = op->probe.s;
+	bool                  some_ready = false;
+
+	for (unsigned k = 0; k < har_harness_count(s->harness); k++) {
+		const struct har_instance *i     = har_harness_get(s->harness, k);
+		enum har_state             state = har_instance_state(i);
+		bool                       nvme  = stor_uses_nvme(s->storage, k);
+
+		op->req.ready[k]      = state == HAR_STATE_READY;
+		op->req.rank[k]       = har_instance_rank(i);
+		op->hw_req.engines[k] = nvme && !srv_boot_engine_owns_drives(state);
+		op->hw_req.running[k] = nvme && op->req.ready[k];
+		some_ready            = some_ready || op->req.ready[k];
+	}
+	op->hw_req.drives    = scan_probes_drives(op);
+	op->hw_req.several   = some_ready && count_engines_with_bdevs(s) > 1;
+	op->bdev_req.several = op->hw_req.several;
+}
+
+/* Drives that neither the helper nor their engine has shown must not pass for missing ones. */
+static void
+scan_report_unread_drives(struct scan_op *op)
+{
+	const struct srv_ctl *s = op->probe.s;
+
+	for (unsigned k = 0; op->hw.drives_err == 0 && k < har_harness_count(s->harness); k++) {
+		enum har_state state = har_instance_state(har_harness_get(s->harness, k));
+
+		if (!stor_uses_nvme(s->storage, k) || op->hw_req.engines[k] ||
+		    state == HAR_STATE_READY)
+			continue;
+		op->hw_req.several = true; /* the rest is shown */
+		op->hw.drives_err =
+		    fault_plain(&op->hw.drives_fault, -EBUSY,
+				"the drives of engine %u are not shown, because it is %s; " MARK_FIX
+				"repeat the scan, or see " CMD("dmg system health"),
+				k, har_state_name(state));
+	}
+}
+
+/* ---- reading ---- */
 
 /* What pools can use of the SCM decides how much metadata the devices have to hold. */
 static void
@@ -39,7 +187,7 @@ scan_usable(struct scan_op *op)
 	struct stor_scan_resp *scm = op->req.usage ? &op->scm : &own;
 
 	req.usage = true;
-	if (scm == &own && stor_scan_scm(op->s->storage, &req, &own, NULL) < 0)
+	if (scm == &own && stor_scan_scm(op->probe.s->storage, &req, &own, NULL) < 0)
 		return; /* nothing usable */
 	vec_foreach (&scm->namespaces, n)
 		op->bdev_req.scm_usable_bytes[n->engine_idx] = n->usable_bytes;
@@ -51,9 +199,9 @@ scan_host_job(void *arg)
 {
 	struct scan_op *op = arg;
 
-	op->scm_err = stor_scan_scm(op->s->storage, &op->req, &op->scm, &op->scm_fault);
+	op->scm_err = stor_scan_scm(op->probe.s->storage, &op->req, &op->scm, &op->scm_fault);
 	op->mem_err = hw_mem_read(NULL, &op->mem, NULL);
-	srv_hw_scan_read(op->s->storage, &op->hw_req, &op->hw);
+	srv_hw_scan_read(op->probe.s->storage, &op->hw_req, &op->hw);
 	if (op->bdev_req.meta)
 		scan_usable(op);
 }
@@ -63,7 +211,10 @@ scan_host(void *arg)
 {
 	struct scan_op *op = arg;
 
-	return srv_op_wait(loop_job_submit(op->s->loop, scan_host_job, srv_op_on_done, op));
+	scan_choose_drives(op);
+	if (op->hw_req.drives)
+		return srv_probe_start(op->probe.s, scan_host_job, &op->probe.base);
+	return srv_op_wait(loop_job_submit(op->probe.s->loop, scan_host_job, srv_op_on_done, op));
 }
 
 static int
@@ -71,10 +222,13 @@ scan_engines(void *arg)
 {
 	struct scan_op *op = arg;
 
-	if (op->s->cfg->disable_hugepages)
+	if (op->probe.s->cfg->disable_hugepages)
 		return SRV_STEP_NEXT;
+	if (!scan_is_for_usage(op))
+		scan_report_unread_drives(op);
+	op->bdev_req.deadline_ms = srv_op_time_left_ms(&op->probe.base);
 	return srv_op_wait(
-	    srv_bdev_scan_start(op->s, &op->bdev_req, srv_op_on_done, op, &op->bdev));
+	    srv_bdev_scan_start(op->probe.s, &op->bdev_req, srv_op_on_done, op, &op->bdev));
 }
 
 struct scm_rows {
@@ -150,7 +304,7 @@ fill_nvme(struct scan_op *op, Ctl__ScanNvmeResp *nvme, struct fault *f, int32_t 
 		return op->hw.drives_err;
 	}
 	if (r == 0)
-		r = srv_hw_scan_fill_nvme(&op->hw, op->s->storage, &op->hw_req, nvme);
+		r = srv_hw_scan_fill_nvme(&op->hw, op->probe.s->storage, &op->hw_req, nvme);
 	if (r == 0 && op->hw.drives_err < 0 &&
 	    nvme->state->status == CTL__RESPONSE_STATUS__CTL_SUCCESS) {
 		nvme->state->status = CTL__RESPONSE_STATUS__CTL_ERR_NVME;
@@ -214,11 +368,11 @@ scan_reply(void *arg)
 		resp.sys_mem_info = &sys;
 	}
 	if (status != 0)
-		rpc_status_from_daos(&op->base.status, status);
+		rpc_status_from_daos(&op->probe.base.status, status);
 	else if (f.set)
-		rpc_status_from_fault(&op->base.status, &f);
+		rpc_status_from_fault(&op->probe.base.status, &f);
 	else
-		result = srv_op_reply(&op->base, &resp.base);
+		result = srv_op_reply(&op->probe.base, &resp.base);
 	free(nodes);
 	free(list);
 	free(rows.ns);
@@ -228,6 +382,11 @@ scan_reply(void *arg)
 }
 
 static const struct srv_step scan_steps[] = {
+    {"see the engines start or stop", SRV_NEEDS_SERVER | SRV_NEEDS_CALLER, scan_await_engines,
+     .done = scan_await_engines_done, .only_if = scan_host_uses_nvme,
+     .cancel = srv_probe_cancel_wait},
+    {"find an engine", .start = scan_check_usage},
+    SRV_STEP_AWAIT_DRIVES(scan_probes_drives),
     {"scan the host", .start = scan_host},
     {"ask the engines", .start = scan_engines},
     {"reply", .start = scan_reply},
@@ -238,6 +397,7 @@ scan_fini(void *arg)
 {
 	struct scan_op *op = arg;
 
+	op->wait_limit = loop_timer_free(op->wait_limit);
 	stor_scan_resp_fini(&op->scm);
 	hw_mem_fini(&op->mem);
 	(void)srv_bdev_scan_free(op->bdev);
@@ -252,68 +412,17 @@ static const struct srv_op_type scan_type = {
     .fini    = scan_fini,
 };
 
-/*
- * Engines that run tell of their drives themselves; those of the others, or all when no engine has
- * any, are looked for.
- */
-static void
-choose_drives(const struct srv_ctl *s, struct srv_hw_scan_req *req)
-{
-	bool     any = false, some_ready = false;
-	unsigned bdevs = 0; /* engines with such */
-
-	for (unsigned k = 0; k < har_harness_count(s->harness); k++) {
-		bool nvme  = stor_uses_nvme(s->storage, k);
-		bool ready = har_instance_state(har_harness_get(s->harness, k)) == HAR_STATE_READY;
-
-		bdevs += stor_has_bdevs(s->storage, k);
-		some_ready      = some_ready || ready;
-		req->engines[k] = nvme && !ready;
-		req->running[k] = nvme && ready;
-		any             = any || req->engines[k];
-	}
-	req->drives  = !s->cfg->disable_hugepages && (any || bdevs == 0);
-	req->several = some_ready && bdevs > 1;
-}
-
-/* How much of block devices is used, only their engines know: 0 bytes would be a wrong answer. */
-static int
-check_usage(const struct srv_ctl *s, struct fault *f)
-{
-	bool bdevs = false, started = false;
-
-	for (unsigned k = 0; k < har_harness_count(s->harness); k++) {
-		enum har_state state = har_instance_state(har_harness_get(s->harness, k));
-
-		bdevs   = bdevs || stor_has_bdevs(s->storage, k);
-		started = started || har_state_has_process(state);
-	}
-	if (!bdevs || started || s->cfg->disable_hugepages)
-		return 0;
-	fault_plain(f, -ENODEV, "no engine runs that could tell the usage of its block devices");
-	fault_resolve(
-	    f, "see why: " CMD("dmg system health") ". " MARK_OR
-						    "If the ranks are stopped, start them: " CMD(
-							"dmg system start"));
-	return -ENODEV;
-}
-
 void
 srv_storage_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__StorageScanReq *req = (const Ctl__StorageScanReq *)msg;
 	struct srv_ctl            *s   = arg;
 	struct scan_op            *op;
-	struct fault               f = FAULT_INIT;
 
-	if (req->nvme != NULL && req->nvme->meta && check_usage(s, &f) < 0) {
-		rpc_call_fail_fault(call, &f);
-		return;
-	}
 	op = srv_op_for_call(s->runner, &scan_type, call);
 	if (op == NULL)
 		return;
-	op->s         = s;
+	op->probe.s   = s;
 	op->req.usage = req->scm != NULL && req->scm->usage;
 	if (req->nvme != NULL)
 		op->bdev_req = (struct srv_bdev_scan_req){
@@ -323,17 +432,9 @@ srv_storage_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		    .link      = req->nvme->linkstats,
 		    .mem_ratio = req->nvme->memratio,
 		};
-	op->bdev_req.deadline_ms = srv_call_time_ms(call);
-	op->hw_req.pmem          = !op->req.usage;
-	op->hw_req.health        = op->bdev_req.health;
-	op->hw_req.basic         = op->bdev_req.basic;
-	choose_drives(s, &op->hw_req);
-	op->bdev_req.several = op->hw_req.several;
-	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
-		struct har_instance *i = har_harness_get(s->harness, k);
-
-		op->req.ready[k] = har_instance_state(i) == HAR_STATE_READY;
-		op->req.rank[k]  = har_instance_rank(i);
-	}
-	srv_op_start(&op->base);
+	op->bdev_req.routine = rpc_call_is_routine(call);
+	op->hw_req.pmem      = !op->req.usage;
+	op->hw_req.health    = op->bdev_req.health;
+	op->hw_req.basic     = op->bdev_req.basic;
+	srv_op_start(&op->probe.base);
 }

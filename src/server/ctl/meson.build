@@ -18,6 +18,7 @@ room_sources = files(
   'leader_check.c',
   'link_watch.c',
   'module.c',
+  'probe.c',
   'release.c',
   'smd.c',
   'startup.c',

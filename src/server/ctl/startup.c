@@ -115,8 +115,9 @@ srv_startup_admit(const struct srv_ctl *s, enum srv_boot_request request)
 	for (size_t k = 0; k < n; k++) {
 		const struct har_instance *i = har_harness_get(s->harness, k);
 
-		engines[k].state    = har_instance_state(i);
-		engines[k].has_rank = har_instance_rank(i) != DAOS_RANK_NIL;
+		engines[k].state      = har_instance_state(i);
+		engines[k].has_rank   = har_instance_rank(i) != DAOS_RANK_NIL;
+		engines[k].has_drives = stor_uses_nvme(s->storage, (unsigned)k);
 	}
 	return srv_boot_admit(&s->boot, request, engines, n);
 }
@@ -130,6 +131,7 @@ srv_ctl_await(struct srv_ctl *s, struct srv_ctl_waiter *w, enum srv_boot_request
 
 	if (verdict != SRV_BOOT_WAIT)
 		return SRV_STEP_NEXT;
+	log_debug("%s waits to %s", op->type->name, op->step->name);
 	for (end = &s->waiters; *end != NULL; end = &(*end)->next)
 		assert(*end != w);
 	*w   = (struct srv_ctl_waiter){.request = request, .op = op};

@@ -13,12 +13,13 @@
 #include <cmocka.h>
 
 #define ENGINES   2
-#define NODES_MAX ((size_t)1 << 18)
+#define NODES_MAX ((size_t)1 << 19)
 #define SLOTS     (2 * NODES_MAX)
 
 #define TWO_WRITERS      "two operations change the storage"
 #define DURING_PREPARE   "the drives are used during their preparation"
 #define ENGINE_AT_CHANGE "an engine uses storage that is being changed"
+#define TWO_OWNERS       "a drive has two owners"
 #define RANK_MISSED      "StartRanks misses a rank"
 #define START_REFUSED    "StartRanks is refused without a command in its way"
 
@@ -30,13 +31,14 @@ enum stage { IDLE, EXAMINING, ASKING, CLAIMED, AWAITS_DRIVES, AWAITS_ENGINES, WR
 /* Only bytes, so that it can be hashed and compared. */
 struct host {
 	uint8_t phase, owner; /* of the machine */
-	bool    has_auto_format;
+	bool    has_auto_format, has_probe;
 	struct engine {
 		uint8_t state, disk;
-		bool    has_rank, is_cancelled;
+		bool    has_rank, is_cancelled, is_held;
 	} engines[ENGINES];
 	uint8_t jobs[JOBS];
 	bool    is_preparing, has_auto_formatted, has_started, is_stopping, start_waits;
+	bool    is_scanning;
 };
 
 /* Faults that the server has had. Each distorts one answer of the machine. */
@@ -47,6 +49,8 @@ static enum old_fault {
 	FORMAT_IGNORES_PREPARATION,
 	AUTO_FORMAT_IGNORES_COMMAND,
 	AUTO_FORMAT_REFUSES_START,
+	SCAN_IGNORES_START,
+	FORMAT_IGNORES_SCAN,
 } old_fault;
 
 static const char *violation; /* the first */
@@ -87,15 +91,16 @@ kill_engines(struct host *h)
 static enum srv_boot_action
 send_event(struct host *h, enum srv_boot_event event)
 {
-	struct srv_boot b = {h->phase, h->owner, h->has_auto_format};
+	struct srv_boot b = {h->phase, h->owner, h->has_auto_format, h->has_probe};
 	bool            hides_owner =
 	    old_fault == AUTO_FORMAT_IGNORES_COMMAND && event == SRV_BOOT_AUTO_FORMAT_DONE;
 	enum srv_boot_action action;
 
 	if (hides_owner)
 		b.owner = SRV_OWNER_NONE;
-	action   = srv_boot_step(&b, event);
-	h->phase = (uint8_t)b.phase;
+	action       = srv_boot_step(&b, event);
+	h->phase     = (uint8_t)b.phase;
+	h->has_probe = b.has_probe;
 	if (!hides_owner)
 		h->owner = (uint8_t)b.owner;
 
@@ -122,20 +127,24 @@ send_event(struct host *h, enum srv_boot_event event)
 static enum srv_boot_verdict
 ask(const struct host *h, enum srv_boot_request request)
 {
-	struct srv_boot        b = {h->phase, h->owner, h->has_auto_format};
+	struct srv_boot        b = {h->phase, h->owner, h->has_auto_format, h->has_probe};
 	struct srv_boot_engine engines[ENGINES];
 
 	for (size_t i = 0; i < ENGINES; i++) {
 		engines[i] = (struct srv_boot_engine){h->engines[i].state, h->engines[i].has_rank};
+		engines[i].has_drives = old_fault != SCAN_IGNORES_START;
 		if (old_fault == START_IGNORES_MOUNT && engines[i].state == HAR_STATE_PREPARING)
 			engines[i].has_rank = true;
 	}
 	if (old_fault == START_DOES_NOT_WAIT && request == SRV_BOOT_FIND_RANKS)
 		return SRV_BOOT_GO;
-	if (old_fault == FORMAT_IGNORES_PREPARATION && b.phase == SRV_BOOT_PREPARING)
+	if (old_fault == FORMAT_IGNORES_PREPARATION && request == SRV_BOOT_BEGIN_FORMAT &&
+	    b.phase == SRV_BOOT_PREPARING)
 		b.phase = SRV_BOOT_PREPARED;
 	if (old_fault == AUTO_FORMAT_REFUSES_START && b.owner == SRV_OWNER_AUTO_FORMAT)
 		b.owner = SRV_OWNER_FORMAT;
+	if (old_fault == FORMAT_IGNORES_SCAN && request == SRV_BOOT_BEGIN_FORMAT)
+		b.has_probe = false;
 	return srv_boot_admit(&b, request, engines, ENGINES);
 }
 
@@ -202,6 +211,8 @@ engine_worker_ends(struct host *h, unsigned index)
 {
 	struct engine *e = &h->engines[index];
 
+	if (e->is_held)
+		return;
 	if (e->state == HAR_STATE_CHECKING) {
 		e->has_rank = e->disk == RANK_MOUNTED;
 		e->state    = e->disk == BLANK ? HAR_STATE_AWAIT_FORMAT : HAR_STATE_PREPARING;
@@ -215,6 +226,7 @@ engine_worker_ends(struct host *h, unsigned index)
 	if (e->is_cancelled && !e->has_rank && e->disk != BLANK)
 		e->disk = NO_RANK; /* nobody can expect the server to know it */
 	e->is_cancelled = false;
+	e->is_held      = h->is_scanning && e->state == HAR_STATE_PREPARING;
 }
 
 static void
@@ -359,6 +371,28 @@ start_continues(struct host *h, unsigned is_overdue)
 }
 
 static void
+scan_arrives(struct host *h, unsigned unused)
+{
+	if (ask(h, SRV_BOOT_PROBE) != SRV_BOOT_GO)
+		return;
+	require(!h->is_scanning, TWO_OWNERS);
+	require(!h->is_preparing, DURING_PREPARE);
+	h->is_scanning = true;
+	(void)send_event(h, SRV_BOOT_PROBE_BEGINS);
+}
+
+static void
+scan_ends(struct host *h, unsigned unused)
+{
+	if (!h->is_scanning)
+		return;
+	h->is_scanning = false;
+	for (size_t i = 0; i < ENGINES; i++)
+		h->engines[i].is_held = false;
+	(void)send_event(h, SRV_BOOT_PROBE_DONE);
+}
+
+static void
 signal_arrives(struct host *h, unsigned unused)
 {
 	shut_down(h);
@@ -391,6 +425,8 @@ static const struct event {
     {"StartRanks arrives", start_arrives, 0, false},
     {"StartRanks continues", start_continues, false, true},
     {"StartRanks is overdue", start_continues, true, false},
+    {"a scan arrives", scan_arrives, 0, false},
+    {"the scan ends", scan_ends, 0, true},
     {"a stop signal arrives", signal_arrives, 0, false},
 };
 
@@ -401,11 +437,14 @@ check_storage(const struct host *h)
 {
 	for (const struct engine *e = h->engines; e < h->engines + ENGINES; e++) {
 		require(!h->is_preparing || e->state == HAR_STATE_STOPPED, DURING_PREPARE);
+		require(!h->is_scanning || e->state != HAR_STATE_PREPARING || e->is_held,
+			TWO_OWNERS);
 		for (enum job job = 0; job < JOBS; job++) {
 			if (h->jobs[job] != WRITING)
 				continue;
 			/* An erase touches no drive. */
 			require(!h->is_preparing || job == ERASE, DURING_PREPARE);
+			require(!h->is_scanning || job == ERASE, TWO_OWNERS);
 			/* A plain format skips the engines that ran at its beginning. */
 			if ((job == PLAIN || job == AUTO) && har_state_has_process(e->state))
 				continue;
@@ -541,6 +580,8 @@ the_search_finds_each_old_fault(void **state)
 	assert_string_equal(explore(FORMAT_IGNORES_PREPARATION), DURING_PREPARE);
 	assert_string_equal(explore(AUTO_FORMAT_IGNORES_COMMAND), ENGINE_AT_CHANGE);
 	assert_string_equal(explore(AUTO_FORMAT_REFUSES_START), START_REFUSED);
+	assert_string_equal(explore(SCAN_IGNORES_START), TWO_OWNERS);
+	assert_string_equal(explore(FORMAT_IGNORES_SCAN), TWO_OWNERS);
 }
 
 int

@@ -7,6 +7,7 @@
 #include "server/ctl/release.h"
 #include "server/engines/engines.h"
 #include "server/host/orphans.h"
+#include "storage/device.h"
 #include "storage/replacement.h"
 
 #include "../mocks.h"
@@ -132,6 +133,19 @@ MOCK(int, srv_release_ask, struct srv_ctl *s, const struct stor_format_req *req,
 	return step("ask");
 }
 
+MOCK(void, har_harness_hold_starts, struct har_harness *h)
+{
+}
+
+MOCK(void, har_harness_release_starts, struct har_harness *h)
+{
+}
+
+MOCK(bool, stor_uses_nvme, const struct stor_host *h, unsigned idx)
+{
+	return true;
+}
+
 MOCK(int, stor_format_precheck, const struct stor_host *h, const struct stor_format_req *req,
      struct fault *why)
 {
@@ -253,7 +267,7 @@ a_refused_format_leaves_the_engine_running(void **state)
 	assert_steps("ask");
 	shut_down();
 	assert_format_fails(true, "nothing was changed: the server is stopping");
-	assert_steps("check");
+	assert_steps("");
 	f.has_orphan = true;
 	assert_format_fails(true, "a helper still runs");
 	assert_steps("");

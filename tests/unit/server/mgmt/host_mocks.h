@@ -8,6 +8,7 @@
 #include "control/delay.h"
 #include "control/fanout.h"
 #include "loop/job.h"
+#include "rpc/routine.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/hw_scan.h"
@@ -36,7 +37,7 @@ static struct node {
 	enum har_state   engine;
 	bool             knows_rank, is_formatted, has_pending_move, was_busy;
 	bool             is_preparing, is_suspended, is_erasing, is_erased;
-	bool             peer_is_broken;
+	bool             peer_is_broken, holds_starts;
 	uint64_t         begin_ms;
 	unsigned         states_seen; /* a bit for each state that the engine has entered */
 
@@ -120,6 +121,17 @@ MOCK(void, har_instance_request_start, struct har_instance *i, bool check_mode)
 MOCK(void, har_harness_start, struct har_harness *h)
 {
 	har_instance_request_start(NULL, false);
+}
+
+MOCK(void, har_harness_hold_starts, struct har_harness *h)
+{
+	check(!node.holds_starts);
+	node.holds_starts = true;
+}
+
+MOCK(void, har_harness_release_starts, struct har_harness *h)
+{
+	node.holds_starts = false;
 }
 
 MOCK(void, har_instance_storage_ready, struct har_instance *i, bool replace)
@@ -293,7 +305,23 @@ MOCK(char *, srv_backup_save_copies, const struct srv_host *host, const struct s
 MOCK(void, srv_hw_scan_read, const struct stor_host *h, const struct srv_hw_scan_req *req,
      struct srv_hw_scan *ret)
 {
+	check(!req->drives || (node.holds_starts && engine_is_down()));
 	note_step("scan");
+}
+
+MOCK(int, stor_nvme_rebind, const struct stor_host *h, const char *pci_addr, struct fault *why)
+{
+	check(node.holds_starts && !node.is_preparing && node.engine != HAR_STATE_STARTING);
+	note_step("rebind");
+	return 0;
+}
+
+MOCK(int, stor_nvme_firmware_query, const struct stor_host *h, const struct pbin_firmware_req *req,
+     struct pbin_nvme_firmware_resp *ret, struct fault *why)
+{
+	check(node.holds_starts && !node.is_preparing && node.engine != HAR_STATE_STARTING);
+	note_step("firmware");
+	return 0;
 }
 
 MOCK(int, stor_format_dry_run, const struct stor_host *h, const struct stor_format_req *req,
@@ -463,6 +491,15 @@ MOCK(void, srv_restart_forget, struct srv_engines *s, unsigned idx)
 
 MOCK(void, srv_drives_note, struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devices)
 {
+}
+
+MOCK(void, srv_drives_note_change, struct srv_engines *s, unsigned idx)
+{
+}
+
+MOCK(bool, rpc_call_is_routine, const struct rpc_call *c)
+{
+	return false;
 }
 
 MOCK(int, srv_drives_note_pools, struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device,

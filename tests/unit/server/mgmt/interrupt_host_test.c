@@ -1,6 +1,7 @@
 /* Interrupts the operations of server/ctl, and the erase, at every step. See ../operation/sweep.h. */
 #include "ctl/ranks.pb-c.h"
 #include "ctl/storage.pb-c.h"
+#include "ctl/firmware.pb-c.h"
 #include "plan/plan.pb-c.h"
 
 #include "host_mocks.h"
@@ -73,6 +74,7 @@ has_effect(const char *name)
 static void
 host_end(void)
 {
+	check(!node.holds_starts && !node.ctl.boot.has_probe);
 	check(node.ctl.boot.owner == SRV_OWNER_NONE && node.ctl.waiters == NULL);
 	check(!srv_boot_is_booting(&node.ctl.boot));
 	check(node.is_suspended == node.is_erasing);
@@ -212,6 +214,37 @@ scan_storage(void)
 }
 
 static void
+scan_while_engine_stops(void)
+{
+	Ctl__StorageScanReq req = CTL__STORAGE_SCAN_REQ__INIT;
+
+	host_runs(HAR_STATE_READY);
+	engine_enter(HAR_STATE_STOPPING);
+	srv_storage_scan(&world.call, &req.base, &node.ctl);
+}
+
+static void
+rebind_while_engine_starts(void)
+{
+	Ctl__NvmeRebindReq req = CTL__NVME_REBIND_REQ__INIT;
+
+	host_runs(HAR_STATE_STOPPED);
+	engine_enter(HAR_STATE_PREPARING);
+	srv_nvme_rebind(&world.call, &req.base, &node.ctl);
+}
+
+static void
+query_firmware_while_engine_starts(void)
+{
+	Ctl__FirmwareQueryReq req = CTL__FIRMWARE_QUERY_REQ__INIT;
+
+	req.querynvme = true;
+	host_runs(HAR_STATE_STOPPED);
+	engine_enter(HAR_STATE_PREPARING);
+	srv_firmware_query(&world.call, &req.base, &node.ctl);
+}
+
+static void
 query_devices(void)
 {
 	Ctl__SmdQueryReq req = CTL__SMD_QUERY_REQ__INIT;
@@ -287,6 +320,9 @@ static struct scenario scenarios[] = {
      .is_success = rank_succeeded},
     {HOST(reset_rank), .effects = "save reset", .is_success = rank_succeeded},
     {HOST(scan_storage), .effects = "scan"},
+    {HOST(scan_while_engine_stops), .effects = "scan"},
+    {HOST(rebind_while_engine_starts), .effects = "rebind"},
+    {HOST(query_firmware_while_engine_starts), .effects = "firmware"},
     {HOST(query_devices), .effects = "scan"},
     {HOST(replace_drive), .effects = "replace"},
     {HOST(erase_system),
