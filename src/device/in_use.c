@@ -140,17 +140,18 @@ report_if_unbound(const struct dev_env *env, const struct pci_addr *addr, const 
 		return 0;
 	if (check_one(env, addr, d, &none, &why) == 0) {
 		(void)fault_plain(&why, -EBUSY, "SPDK has not given it a user-space driver");
-		fault_resolve(
-		    &why,
-		    "SPDK takes no drive with a signature, so look for one "
-		    "with " CMD("lsblk --fs") ". Only if its data is not needed, "
-					      "run " CMD_HARM(ERASE_DEVICE, "wipefs --all DEVICE"));
+		fault_advise(
+		    &why, ADVICE(INSPECT),
+		    "SPDK takes no drive with a signature, so look for one: " CMD("lsblk --fs"));
+		fault_advise(&why, ADVICE(ERASE_DEVICE, .hosts = ADVICE_THIS_HOST),
+			     "Only if it has one, and its data is not needed, run " CMD_HARM(
+				 ERASE_DEVICE, "wipefs --all DEVICE"));
 	}
 	refusal = dev_claim_refusal(d ? "drive" : "VMD", text, driver, &why);
 	if (refusal != NULL)
-		sentence = str_format(
-		    "%s; then, if the server runs: " CMD("dmg storage nvme-rebind -l HOST -a %s"),
-		    refusal, text);
+		sentence = str_format("%s; then, if the server runs: " CMD(
+					  "dmg storage nvme-rebind -l HOST -a " OPT_ARG),
+				      refusal, text);
 	if (sentence == NULL || vec_push(&resp->skipped, sentence) < 0) {
 		free(sentence);
 		return -ENOMEM;

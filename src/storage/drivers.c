@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "common/str.h"
 #include "device/pci.h"
 #include "storage_private.h"
 
@@ -62,13 +63,37 @@ check_access(const char *path, unsigned namespace_id, void *arg)
 	return access(path, R_OK | W_OK) == 0 ? 0 : -errno;
 }
 
-bool
-stor_drive_is_unprepared(const struct stor_host *h, const char *pci_addr)
+static bool
+is_present(const struct stor_host *h, const char *pci_addr)
 {
 	struct pci_addr addr;
 
+	return pci_addr_parse(pci_addr, &addr, NULL) == 0 && hw_has_drive_at(h->hw, &addr);
+}
+
+int
+stor_check_drives_present(const struct stor_host *h, unsigned idx, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf missing = STRBUF_INIT;
+	size_t                               n       = 0;
+
+	for (size_t i = 0; i < h->engines[idx].n_bdevs; i++) {
+		const struct stor_tier *t = &h->engines[idx].bdevs[i];
+
+		for (size_t d = 0; t->class == STOR_CLASS_NVME && d < t->n_devices; d++)
+			if (!is_present(h, t->devices[d]))
+				strbuf_addf(&missing, "%s%s", n++ > 0 ? " " : "", t->devices[d]);
+	}
+	if (n == 0)
+		return 0;
+	return fault_set(f, FAULT_BDEV_NOT_FOUND, "NVMe SSD%s [%s] not found", n > 1 ? "s" : "",
+			 strbuf_str(&missing));
+}
+
+bool
+stor_drive_is_unprepared(const struct stor_host *h, const char *pci_addr)
+{
 	if (!h->prep.spdk)
 		return hw_nvme_each_block(h->hw, pci_addr, check_access, NULL) == -EACCES;
-	return pci_addr_parse(pci_addr, &addr, NULL) == 0 && hw_has_drive_at(h->hw, &addr) &&
-	       !stor_has_user_driver(h, pci_addr);
+	return is_present(h, pci_addr) && !stor_has_user_driver(h, pci_addr);
 }

@@ -15,6 +15,7 @@
 #include "server/ctl/hw_scan.h"
 #include "server/ctl/probe.h"
 #include "server/ctl/smd.h"
+#include "storage/drivers.h"
 
 /* How long a scan waits for engines that are starting or stopping, at most. */
 #define ENGINES_WAIT_MS 60000ULL
@@ -194,6 +195,20 @@ scan_usable(struct scan_op *op)
 	stor_scan_resp_fini(&own);
 }
 
+/* What sysfs alone tells about the drives of stopped engines. */
+static void
+scan_report_missing_drives(struct scan_op *op)
+{
+	for (unsigned k = 0; op->hw.drives_err == 0 && k < STOR_MAX_ENGINES; k++) {
+		if (!op->hw_req.engines[k])
+			continue;
+		op->hw.drives_err =
+		    stor_check_drives_present(op->probe.s->storage, k, &op->hw.drives_fault);
+		if (op->hw.drives_err < 0)
+			fault_wrap(&op->hw.drives_fault, "engine %u", k);
+	}
+}
+
 static void
 scan_host_job(void *arg)
 {
@@ -202,6 +217,8 @@ scan_host_job(void *arg)
 	op->scm_err = stor_scan_scm(op->probe.s->storage, &op->req, &op->scm, &op->scm_fault);
 	op->mem_err = hw_mem_read(NULL, &op->mem, NULL);
 	srv_hw_scan_read(op->probe.s->storage, &op->hw_req, &op->hw);
+	if (scan_is_for_usage(op) && !op->probe.s->cfg->disable_hugepages)
+		scan_report_missing_drives(op);
 	if (op->bdev_req.meta)
 		scan_usable(op);
 }
