@@ -139,6 +139,18 @@ mock_seeded_programs() {
 	[[ $output == *"--seed takes a number"* ]]
 }
 
+# shellcheck disable=SC2016 # the mocks expand their own variables
+@test "each round of the fault cases has its own seed, and a failure names it" {
+	unshare --net true || skip "needs root and namespaces"
+	echo 'build_tree() { :; }' >>scripts/lib.sh
+	install /dev/stdin scripts/make-certificates <<<'install -D /dev/null "$3/agent.key"'
+	install -D /dev/stdin tests/e2e/isolated <<<'[ "$FAULTS_SEED" != 8 ]'
+	FAULTS_SEED=7 run -1 scripts/faults -j 1 3
+	[[ ${lines[-1]} = "2 passed, 1 failed" && ${lines[-2]} = "FAILED  FAULTS_SEED=8 scripts/faults 'service: one'" ]]
+	run -1 scripts/campaign --seed 8 faults
+	[[ ${output##*== result} == *"FAULTS_SEED=8 scripts/faults 'service: one' [faults]"* ]]
+}
+
 @test "the gate and the campaign run the everyday tier as an ordinary user, below a closed directory and without compiling" {
 	unshare --mount --ipc true || skip "needs root and namespaces"
 	cp "$SOURCE_DIR/scripts/test-as-user" scripts/
