@@ -44,7 +44,7 @@ end_reference_host() {
 	wait "$MACHINE_PID" 2>/dev/null || true
 	MACHINE_PID='' INIT_PID=''
 	no_server_crashed || status=1
-	! grep -hs -A 20 'Traceback (most' "$H"/log/* >&2 || status=1
+	! grep -rhs -A 20 'Traceback (most' "$H/log" >&2 || status=1
 	[ -z "${KEEP:-}" ] || cp -r "$H/log" "$H/lab/record" "$KEEP"
 	rm -rf "$H"
 	return $status
@@ -67,7 +67,7 @@ launch_server() {
 	local user=${SERVER_USER:-daos_server}
 	: >"$H/log/server.out"
 	"${ENTER[@]}" STATE_DIRECTORY=/var/lib/daos_server setpriv --reuid "$user" --regid "$user" --clear-groups \
-		daos_server start "$@" >"$H/log/server.out" 2>&1 3>&- &
+		daos_server start -o /etc/daos/daos_server.yml "$@" >>"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$!
 }
 

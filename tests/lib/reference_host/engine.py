@@ -26,6 +26,13 @@ def succeed(_):
     return {}
 
 
+def create_metrics(index):
+    """engine/init.c, server_init. Upstream's exporter needs the segment, so its test supplies the library."""
+    if os.path.exists(f"{lab.LAB}/libgurt.so"):
+        import ctypes
+        ctypes.CDLL(os.path.realpath(f"{lab.LAB}/libgurt.so")).d_tm_init(index, ctypes.c_uint64(1 << 20), 0)
+
+
 class Engine:
     def __init__(self, options):
         self.options, self.rank, self.incarnation = options, NO_RANK, time.time_ns()
@@ -112,6 +119,7 @@ class Engine:
         options, targets = self.options, int(self.options["-t"])
         lab.pass_gate("start")
         engine_start.check_cores(options)
+        create_metrics(int(options["-I"]))
         uri = engine_start.fabric_uri()
         self.storage = open(f"{options['-s']}/engine_data", "a")  # like its pools' files, it keeps the mount busy
         if "-n" in options:

@@ -1,4 +1,5 @@
 """The helper's methods for drives. The Go files are in upstream's src/control/server/storage/bdev."""
+import fcntl
 import json
 import os
 
@@ -20,6 +21,16 @@ def choose_devices(request):
     return allowed, blocked, False
 
 
+def clean_hugepages():
+    """backend.go, createHugepageWalkFunc: it takes the files of all dead processes, and fails if one vanishes."""
+    try:
+        fcntl.flock(os.open("/dev/hugepages", os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        lab.record("violation", "two cleanups")
+        raise lab.Refusal("clean spdk hugepages: no such file or directory")
+    lab.take_time()
+
+
 def prepare(request):
     """backend.go, prepare and reset: a cleanup does nothing else, and a prepare first takes the drivers away."""
     allowed, blocked, with_vmd = choose_devices(request)
@@ -27,6 +38,8 @@ def prepare(request):
         spdk_setup.reset(allowed, blocked)
         return {"VMDPrepared": with_vmd}
     if request["CleanSpdkHugepages"] or request["CleanSpdkLockfiles"]:
+        if request["CleanSpdkHugepages"]:
+            clean_hugepages()
         endpoints = hardware.ENDPOINTS if request["CleanSpdkLockfilesAny"] else allowed - blocked
         removed = spdk.remove_locks(endpoints) if request["CleanSpdkLockfiles"] else None
         return {"NrHugepagesRemoved": 0, "LockfilesRemoved": removed, "VMDPrepared": False}
