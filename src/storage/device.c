@@ -3,6 +3,7 @@
  */
 #include "storage/device.h"
 
+#include <pthread.h>
 #include <pwd.h>
 #include <string.h>
 
@@ -302,6 +303,12 @@ stor_engine_leaves(const struct stor_host *h, unsigned idx)
 	return h->meta_path != NULL || leaves_spdk(h, idx);
 }
 
+/*
+ * A cleanup removes the hugepages of every dead process. If another one removes a file first,
+ * upstream's helper fails before it reaches the lock files.
+ */
+static pthread_mutex_t cleanup_lock = PTHREAD_MUTEX_INITIALIZER;
+
 /* Locks of other engines' drives stay: those may be running. */
 int
 stor_engine_clean(const struct stor_host *h, unsigned idx, struct fault *f)
@@ -320,8 +327,10 @@ stor_engine_clean(const struct stor_host *h, unsigned idx, struct fault *f)
 	if (r < 0)
 		return r;
 	req.allow_list = TEXT(strbuf_str(&drives));
+	(void)pthread_mutex_lock(&cleanup_lock);
 	r = ask(h, PBIN_BDEV_PREPARE, &PBIN_BDEV_PREPARE_REQ, &req, &PBIN_BDEV_PREPARE_RESP, &resp,
 		f);
+	(void)pthread_mutex_unlock(&cleanup_lock);
 	if (r == 0)
 		pbin_fini(&PBIN_BDEV_PREPARE_RESP, &resp);
 	return r;

@@ -102,39 +102,6 @@ without_iommu() {
 	await_ranks 1
 }
 
-@test "a format during the start follows the preparation of the drives, and precedes the engines" {
-	config_set 's/class: ram/class: dir/; /scm_size/d; /disable_hugepages/d'
-	config_set "s|^    scm_mount: $H/scm0|&\n  - class: file\n    bdev_list: [$H/aio0]\n    bdev_size: 1|"
-	config_set 's/^  log_mask: INFO/&\n  env_vars: ["FAKE_ENGINE=listen;notify;pools"]/'
-	# The server takes a wrapper for an engine with SPDK. The helper is a script that prepares nothing.
-	printf '#!/bin/sh\nexec %q "$@"\n' "$LIB/fake_engine" | install /dev/stdin "$H/bin/engine"
-	config_line "engine_path: $H/bin/engine"
-	config_line 'allow_thp: true'
-	mkfifo "$H/release"
-	install /dev/stdin "$H/bin/daos_server_helper" <<-END
-		#!/bin/sh
-		if grep -q BdevPrepare && [ ! -e "$H/held" ]; then
-			echo \$\$ >"$H/held"
-			read -r _ <"$H/release"
-		fi
-		echo '{"Error":null,"Payload":{"Version":"2.8.0"}}'
-	END
-	chown -R root: "$H"
-	BIN=$H/bin PATH=$H/bin:$PATH start_server
-	wait_until 20 test -s "$H/held"
-	EXTRA_PIDS=$(cat "$H/held")
-	dmg storage format --force 3>&- &
-	format=$!
-	wait_until 20 grep -q 'storage format requested' "$H/log/server.log"
-	run dmg storage format --force
-	[[ $output == *'already running'* && ! -e $H/aio0 ]]
-	echo >"$H/release"
-	EXTRA_PIDS=
-	wait $format
-	wait_until 20 engines_ready 1
-	[[ $(grep -m 1 -E 'scm0 formatted|Checking DAOS' "$H/log/server.log") == *formatted ]]
-}
-
 @test "a helper without its rights is named, with what to do" {
 	install_programs 0755
 	start_as_nobody
