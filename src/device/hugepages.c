@@ -275,7 +275,7 @@ dev_huge_clean(const struct dev_env *env, int64_t *ret_removed)
 		if (!is_orphan(env, e->d_name))
 			continue;
 		if (unlinkat(dirfd(dir), e->d_name, 0) != 0)
-			r = -errno;
+			r = errno == ENOENT ? 0 : -errno; /* another clean-up was faster */
 		else
 			(*ret_removed)++;
 	}

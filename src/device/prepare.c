@@ -100,8 +100,8 @@ clean_lockfiles(const struct request *q, struct pbin_bdev_prepare_resp *resp)
 		    dev_spdk_lock_held(q->env, e->d_name + strlen(LOCK_PREFIX)))
 			continue;
 		if (unlinkat(dirfd(dir), e->d_name, 0) != 0) {
-			r = -errno;
-			break;
+			r = errno == ENOENT ? 0 : -errno; /* another clean-up was faster */
+			continue;
 		}
 		name = str_format(LOCK_DIR "/%s", e->d_name);
 		r    = name ? vec_push(&resp->lockfiles_removed, name) : -ENOMEM;

@@ -158,6 +158,37 @@ lockfiles_of_named_drives_are_removed(void **state)
 	}
 }
 
+static bool second_cleanup;
+
+int __real_unlinkat(int dir, const char *name, int flags);
+int __wrap_unlinkat(int dir, const char *name, int flags);
+
+int
+__wrap_unlinkat(int dir, const char *name, int flags)
+{
+	if (second_cleanup)
+		assert_int_equal(__real_unlinkat(dir, name, flags), 0);
+	return __real_unlinkat(dir, name, flags);
+}
+
+static void
+a_cleanup_goes_on_if_another_removes_a_file_first(void **state)
+{
+	struct pbin_bdev_prepare_req req = {
+	    .clean_hugepages = true, .clean_lockfiles = true, .clean_lockfiles_any = true};
+	struct machine m;
+	int            r;
+
+	make_machine(&m);
+	mac_write(&m, "/dev/hugepages/spdk_pid7map_0", "");
+	mac_write(&m, "/var/tmp/spdk_pci_lock_0000:81:00.0", "");
+	second_cleanup = true;
+	r              = ask(&m, &req, NULL);
+	second_cleanup = false;
+	assert_int_equal(r, 0);
+	mac_fini(&m);
+}
+
 int
 main(void)
 {
@@ -165,6 +196,7 @@ main(void)
 	    cmocka_unit_test(only_what_is_named_changes_its_driver),
 	    cmocka_unit_test(a_missing_driver_is_named),
 	    cmocka_unit_test(bad_requests_change_nothing),
+	    cmocka_unit_test(a_cleanup_goes_on_if_another_removes_a_file_first),
 	    cmocka_unit_test(lockfiles_of_named_drives_are_removed),
 	};
 
