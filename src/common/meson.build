@@ -31,6 +31,7 @@ room_sources = files(
   'hostset.c',
   'inherit.c',
   'io_queue.c',
+  'json_integers.c',
   'keyval.c',
   'log.c',
   'logmask.c',

@@ -5,50 +5,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/json_integers.h"
 #include "common/str.h"
 
-#define SAFE_DIGITS 18 /* an integer of this length fits jansson's signed type */
-#define NS_PER_S    1000000000ULL
-
-/* The end of the string, number or single character that starts at i. */
-static size_t
-token_end(struct mig_bytes text, size_t i, bool *is_uint)
-{
-	uint8_t first = text.p[i++];
-
-	*is_uint = isdigit(first);
-	if (first == '"') {
-		while (i < text.len && text.p[i] != '"')
-			i += text.p[i] == '\\' ? 2 : 1;
-		return MIN(i + 1, text.len);
-	}
-	if (*is_uint || first == '-')
-		for (; i < text.len && strchr("0123456789+-.eE", text.p[i]) != NULL; i++)
-			*is_uint = *is_uint && isdigit(text.p[i]);
-	return i;
-}
-
-/* jansson refuses integers of 2^63 and more, so long ones are passed to it as strings. */
-static void
-quote_long_integers(struct mig_bytes text, struct strbuf *out)
-{
-	size_t copied = 0;
-
-	for (size_t i = 0, end; i < text.len; i = end) {
-		bool is_uint;
-
-		end = token_end(text, i, &is_uint);
-		if (!is_uint || end - i <= SAFE_DIGITS)
-			continue;
-		strbuf_add_len(out, text.p + copied, i - copied);
-		strbuf_add_char(out, '"');
-		strbuf_add_len(out, text.p + i, end - i);
-		strbuf_add_char(out, '"');
-		copied = end;
-	}
-	if (copied < text.len)
-		strbuf_add_len(out, text.p + copied, text.len - copied);
-}
+#define NS_PER_S 1000000000ULL
 
 struct mig_json
 mig_json_parse(struct mig_bytes text, struct fault *f)
@@ -57,7 +17,7 @@ mig_json_parse(struct mig_bytes text, struct fault *f)
 	struct mig_json                      j      = {.f = f};
 	json_error_t                         error;
 
-	quote_long_integers(text, &quoted);
+	json_quote_large_integers(text.p, text.len, &quoted);
 	j.err  = strbuf_error(&quoted);
 	j.root = json_loadb(strbuf_str(&quoted), quoted.len, JSON_DECODE_ANY, &error);
 	if (j.root == NULL)
@@ -152,8 +112,8 @@ mig_json_as_uint(struct mig_json *j, const json_t *value, const char *name, uint
 	uint64_t n     = (uint64_t)json_integer_value(value);
 	bool     valid = json_is_integer(value) && n <= INT64_MAX;
 
-	if (json_string_length(value) > SAFE_DIGITS)
-		valid = str_to_u64(json_string_value(value), 10, &n) == 0;
+	if (json_is_string(value))
+		valid = str_to_u64(json_string_value(value), 10, &n) == 0 && n > INT64_MAX;
 	if (valid && n <= max)
 		return n;
 	invalid(j, name);

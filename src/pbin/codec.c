@@ -281,6 +281,23 @@ read_text(const json_t *j, void *member)
 	return 0;
 }
 
+/* In an answer, an integer of 2^63 or more has become a string: see common/json_integers.h. */
+static int
+read_int(const json_t *j, int64_t *ret)
+{
+	uint64_t large;
+
+	if (json_is_integer(j)) {
+		*ret = json_integer_value(j);
+		return 0;
+	}
+	if (!json_is_string(j) || str_to_u64(json_string_value(j), 10, &large) < 0 ||
+	    large <= INT64_MAX)
+		return -EBADMSG;
+	*ret = (int64_t)large;
+	return 0;
+}
+
 static int
 read_roles(const json_t *j, uint32_t *ret)
 {
@@ -405,8 +422,7 @@ read_field(const struct pbin_field *field, const json_t *j, void *member, struct
 		*(bool *)member = json_is_true(j);
 		return json_is_boolean(j) ? 0 : -EBADMSG;
 	case PBIN_INT:
-		*(int64_t *)member = json_integer_value(j);
-		return json_is_integer(j) ? 0 : -EBADMSG;
+		return read_int(j, member);
 	case PBIN_REAL:
 		*(double *)member = json_number_value(j);
 		return json_is_number(j) ? 0 : -EBADMSG;

@@ -12,7 +12,7 @@
 
 enum pbin_type {
 	PBIN_BOOL,    /* bool */
-	PBIN_INT,     /* int64_t */
+	PBIN_INT,     /* int64_t; a cast to uint64_t restores a value of 2^63 or more */
 	PBIN_REAL,    /* double */
 	PBIN_TEXT,    /* char *; NULL is written as "" */
 	PBIN_TEXTS,   /* VEC(char *); empty is written as null */

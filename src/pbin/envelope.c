@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "codec_private.h"
+#include "common/json_integers.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
 
@@ -36,6 +37,17 @@ pbin_write_request(const char *method, const struct pbin_message *type, const vo
 		    ret);
 }
 
+static json_t *
+parse_response(const char *text, size_t len)
+{
+	_cleanup_(strbuf_fini) struct strbuf quoted = STRBUF_INIT;
+
+	json_quote_large_integers(text, len, &quoted);
+	if (strbuf_error(&quoted) < 0)
+		return NULL;
+	return json_loadb(strbuf_str(&quoted), quoted.len, JSON_ALLOW_NUL, NULL);
+}
+
 int
 pbin_read_response(const char *text, size_t len, const struct pbin_message *type, void *resp,
 		   struct fault *f)
@@ -48,7 +60,7 @@ pbin_read_response(const char *text, size_t len, const struct pbin_message *type
 
 	memset(resp, 0, type->size);
 	if (first != NULL && last > first)
-		j = json_loadb(first, (size_t)(last - first) + 1, JSON_ALLOW_NUL, NULL);
+		j = parse_response(first, (size_t)(last - first) + 1);
 	if (j == NULL)
 		return fault_plain(f, -EBADMSG, "the answer is not JSON");
 	e = json_object_get(j, "Error");

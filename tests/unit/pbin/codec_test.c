@@ -179,6 +179,39 @@ an_answer_keeps_marks_apart_from_text(void **state)
 	marks_enable(false);
 }
 
+static int
+read_counter(const char *json, uint64_t *ret)
+{
+	_cleanup_(freep) char *text =
+	    str_format("{\"Payload\":{\"serial\":\"\\\"18446744073709551615\","
+		       "\"unknown\":18446744073709551615,\"health_stats\":{\"media_errs\":%s}}}",
+		       json);
+	struct pbin_nvme_ctrlr drive;
+	int r = pbin_read_response(text, strlen(text), &PBIN_NVME_CTRLR, &drive, NULL);
+
+	if (r < 0)
+		return r;
+	assert_string_equal(drive.serial, "\"18446744073709551615");
+	*ret = (uint64_t)drive.health->media_errs;
+	pbin_fini(&PBIN_NVME_CTRLR, &drive);
+	return 0;
+}
+
+static void
+counters_have_64_bits(void **state)
+{
+	uint64_t value = 0;
+
+	assert_int_equal(read_counter("9223372036854775807", &value), 0);
+	assert_int_equal(value, INT64_MAX);
+	assert_int_equal(read_counter("9223372036854775808", &value), 0);
+	assert_int_equal(value, 1ULL << 63);
+	assert_int_equal(read_counter("18446744073709551615", &value), 0);
+	assert_int_equal(value, UINT64_MAX);
+	assert_int_equal(read_counter("18446744073709551616", &value), -EBADMSG);
+	assert_int_equal(read_counter("\"7\"", &value), -EBADMSG);
+}
+
 int
 main(void)
 {
@@ -190,6 +223,7 @@ main(void)
 	    cmocka_unit_test(what_is_wrong_is_named),
 	    cmocka_unit_test(an_answer_keeps_marks_apart_from_text),
 	    cmocka_unit_test(running_out_of_memory_is_an_error),
+	    cmocka_unit_test(counters_have_64_bits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
