@@ -8,6 +8,7 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/proverr.h>
 #include <openssl/rsa.h>
 #include <openssl/sha.h>
 
@@ -34,6 +35,18 @@ set_padding(const EVP_PKEY *key, EVP_PKEY_CTX *pkey, int salt_len)
 		EVP_PKEY_CTX_set_rsa_pss_saltlen(pkey, salt_len) == 1);
 }
 
+/* A strict FIPS provider reports this for a correct signature whose salt is longer than the digest. */
+static bool
+was_salt_refused(void)
+{
+	for (unsigned long e = ERR_get_error(); e != 0; e = ERR_get_error())
+		if (ERR_GET_LIB(e) == ERR_LIB_PROV &&
+		    ERR_GET_REASON(e) == PROV_R_INVALID_SALT_LENGTH)
+			return true;
+	return false;
+}
+
+/* -EACCES: the signature is wrong. -ENOTSUP: this host's policy forbids its salt. */
 static int
 verify_signature(EVP_PKEY *key, const void *token, size_t len, const void *verifier,
 		 size_t verifier_len)
@@ -48,6 +61,8 @@ verify_signature(EVP_PKEY *key, const void *token, size_t len, const void *verif
 	    set_padding(key, pkey, RSA_PSS_SALTLEN_AUTO) &&
 	    EVP_DigestVerify(ctx, verifier, verifier_len, token, len) == 1)
 		r = 0;
+	else if (was_salt_refused())
+		r = -ENOTSUP;
 	EVP_MD_CTX_free(ctx);
 	ERR_clear_error();
 	return r;
@@ -61,6 +76,7 @@ struct trial {
 	size_t      verifier_len;
 	int         result; /* 0, -ENOMEM, -EACCES, or -ENOENT before the first certificate */
 	char        revoked[SEC_SERIAL_SIZE]; /* of a certificate that fits but is revoked */
+	bool        has_forbidden_salt;
 };
 
 static bool
@@ -85,6 +101,10 @@ try_certificate(struct trial *t, X509 *cert, bool agents_only)
 			? -EACCES
 			: verify_signature(X509_get0_pubkey(cert), t->token, t->len, t->verifier,
 					   t->verifier_len);
+	if (t->result == -ENOTSUP) {
+		t->result             = -EACCES;
+		t->has_forbidden_salt = true;
+	}
 	if (t->result == 0 && sec_denylist_has(&id)) {
 		t->result = -EACCES;
 		memcpy(t->revoked, id.serial, sizeof(t->revoked));
@@ -154,6 +174,11 @@ sec_token_verify(const char *cert_dir, const char *origin, const void *token, si
 		return t.result;
 	if (!str_empty(t.revoked))
 		return fault_plain(f, -EACCES, "the agent's certificate %s is revoked", t.revoked);
+	if (t.has_forbidden_salt)
+		return fault_plain(f, -EACCES,
+				   "OpenSSL's FIPS provider on this host forbids the long RSA-PSS "
+				   "salt with which upstream's daos_agent signs; " MARK_FIX
+				   "install the daos_agent of daos-control-plane on the clients");
 	if (!why.set)
 		return fault_plain(f, -EACCES, "the token's signature does not fit %s", path);
 	if (f != NULL)

@@ -1,9 +1,12 @@
 /* Verifiers of tokens: signatures as an agent makes them, digests, and everything that is neither. */
+#include <dlfcn.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
 
 #include <cmocka.h>
+#include <openssl/err.h>
+#include <openssl/proverr.h>
 #include <openssl/sha.h>
 
 #include "certs.h"
@@ -14,6 +17,35 @@
 static const char token[] = "\x08\x01\x12\x03"
 			    "abc";
 #define LEN (sizeof(token) - 1)
+
+static bool forbids_salt;
+
+/* OpenSSL 3.5's FIPS provider, installed with -pedantic, fails like this for a long salt. */
+int
+EVP_DigestVerify(EVP_MD_CTX *ctx, const unsigned char *sigret, size_t siglen,
+		 const unsigned char *tbs, size_t tbslen)
+{
+	__typeof__(EVP_DigestVerify) *real = dlsym(RTLD_NEXT, __func__);
+	int                           r    = real(ctx, sigret, siglen, tbs, tbslen);
+
+	if (r != 1 || !forbids_salt)
+		return r;
+	ERR_raise(ERR_LIB_PROV, PROV_R_INVALID_SALT_LENGTH);
+	return 0;
+}
+
+static void
+assert_fips_is_named(const char *dir, const void *sig, size_t n)
+{
+	struct fault f = FAULT_INIT;
+
+	forbids_salt = true;
+	assert_int_equal(sec_token_verify(dir, "agent", token, LEN, sig, n, &f), -EACCES);
+	assert_non_null(strstr(f.description, "FIPS"));
+	assert_int_equal(sec_token_verify(dir, "agent", token, LEN - 1, sig, n, &f), -EACCES);
+	assert_non_null(strstr(f.description, "does not fit"));
+	forbids_salt = false;
+}
 
 static void
 digests(void **state)
@@ -54,6 +86,7 @@ signatures(void **state)
 	assert_int_equal(sec_token_verify(dir, "agent", token, LEN - 1, sig, n, NULL), -EACCES);
 	assert_int_equal(sec_token_verify(dir, "agent", token, LEN, sig, n - 1, NULL), -EACCES);
 	assert_int_equal(sec_token_verify(dir, "agent", token, LEN, NULL, 0, NULL), -EACCES);
+	assert_fips_is_named(dir, sig, n);
 	sig[9] ^= 1;
 	assert_int_equal(sec_token_verify(dir, "agent", token, LEN, sig, n, NULL), -EACCES);
 	assert_int_equal(sec_token_verify(dir, "other", token, LEN, sig, n, NULL), -ENOENT);
