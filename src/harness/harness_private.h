@@ -60,7 +60,7 @@ struct har_instance {
 	bool want_start;      /* start when stopped and no worker is busy */
 	bool want_check_mode; /* of that start */
 	bool format_done;     /* a format was reported before the instance asked */
-	bool doubt;           /* whether it needs a format */
+	bool doubt;           /* whether it needs a format; handed over by releases up to 0.8.0 */
 	bool is_held;         /* in PREPARING, until har_harness_release_starts() */
 	bool give_up;         /* a stop came while a worker was busy for the start */
 
@@ -185,7 +185,6 @@ struct har_work {
 	bool                    has_superblock;
 	bool                    need_format;
 	bool                    need_scm;
-	bool                    doubt; /* see struct stor_need */
 	bool                    conf_regenerated;
 	bool                    replace; /* a format with --replace is pending */
 	int                     err;

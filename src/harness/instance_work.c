@@ -42,7 +42,6 @@ run_check(struct har_work *w)
 	}
 	w->need_format = need.metadata || need.scm || need.superblock;
 	w->need_scm    = need.scm;
-	w->doubt       = need.doubt;
 	log_debug("engine %u: storage %s: %s", w->idx,
 		  w->need_format ? "needs a format" : "is formatted", need.reason);
 	return 0;

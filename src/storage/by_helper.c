@@ -166,8 +166,8 @@ stor_helper_meta_check(const struct stor_host *h, bool *ret_needs, struct fault 
 	return r;
 }
 
-int
-stor_helper_meta_mount(const struct stor_host *h, struct fault *f)
+static int
+meta_mount_or_unmount(const struct stor_host *h, const char *method, struct fault *f)
 {
 	char                       root[PATH_MAX];
 	struct pbin_mount_resp     resp;
@@ -176,8 +176,20 @@ stor_helper_meta_mount(const struct stor_host *h, struct fault *f)
 	    .root_path = stor_path_resolve(h->meta_path, root),
 	    .device    = h->meta_device,
 	};
-	int r = ask(h, PBIN_METADATA_MOUNT, &PBIN_META_MOUNT_REQ, &req, &PBIN_MOUNT_RESP, &resp, f);
+	int r = ask(h, method, &PBIN_META_MOUNT_REQ, &req, &PBIN_MOUNT_RESP, &resp, f);
 
 	pbin_fini(&PBIN_MOUNT_RESP, &resp);
 	return r;
+}
+
+int
+stor_helper_meta_mount(const struct stor_host *h, struct fault *f)
+{
+	return meta_mount_or_unmount(h, PBIN_METADATA_MOUNT, f);
+}
+
+int
+stor_helper_meta_unmount(const struct stor_host *h, struct fault *f)
+{
+	return meta_mount_or_unmount(h, PBIN_METADATA_UNMOUNT, f);
 }

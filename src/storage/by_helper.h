@@ -21,3 +21,4 @@ int stor_helper_scm_unmount(const struct stor_host *h, const struct stor_engine 
 int stor_helper_meta_format(const struct stor_host *h, struct fault *f);
 int stor_helper_meta_check(const struct stor_host *h, bool *ret_needs, struct fault *f);
 int stor_helper_meta_mount(const struct stor_host *h, struct fault *f);
+int stor_helper_meta_unmount(const struct stor_host *h, struct fault *f);

@@ -75,18 +75,15 @@ static int
 check_metadata(const struct stor_host *h, const struct stor_engine *e, struct stor_need *n,
 	       struct fault *f)
 {
-	struct fault           doubt    = FAULT_INIT;
-	char                   why[256] = "", text[512];
+	char                   why[256] = "";
 	_cleanup_(freep) char *dir      = NULL;
 	int                    r        = check_metadata_rules(e, f);
 
 	if (r < 0)
 		return r;
-	r = stor_meta_needs_format(h, &n->metadata, why, sizeof(why), &doubt);
-	if (r < 0) { /* doubt counts as need: the format says what is wrong */
-		n->metadata = n->doubt = true;
-		add_reason(n, fault_format(&doubt, text, sizeof(text)));
-	}
+	r = stor_meta_needs_format(h, &n->metadata, why, sizeof(why), f);
+	if (r < 0)
+		return r;
 	add_reason(n, why);
 	n->scm = n->metadata;
 	if (n->metadata)
@@ -103,22 +100,11 @@ static int
 check_scm(const struct stor_host *h, const struct stor_engine *e, struct stor_need *n,
 	  struct fault *f)
 {
-	struct stor_scm_state s     = {0};
-	struct fault          doubt = FAULT_INIT;
-	char                  text[512];
-	int                   r = stor_scm_look_inside(h, e, &s, &doubt);
+	struct stor_scm_state s = {0};
+	int                   r = stor_scm_look_inside(h, e, &s, f);
 
-	if (doubt.code == FAULT_SCM_FORMAT_MISSING_DEVICE ||
-	    doubt.code == FAULT_STORAGE_DEVICE_WITH_FS_NO_MOUNTPOINT) {
-		if (f != NULL)
-			*f = doubt;
+	if (r < 0)
 		return r;
-	}
-	if (r < 0) {
-		n->scm = n->doubt = true;
-		add_reason(n, fault_format(&doubt, text, sizeof(text)));
-		return 0;
-	}
 	n->scm = stor_scm_needs_format(&s);
 	if (s.foreign)
 		n->scm = true;
@@ -132,16 +118,13 @@ stor_engine_check(const struct stor_host *h, unsigned idx, struct stor_need *ret
 {
 	const struct stor_engine *e       = &h->engines[idx];
 	struct stor_need          n       = {0};
-	struct fault              doubt   = FAULT_INIT;
 	bool                      present = false;
 	int r = h->meta_path ? check_metadata(h, e, &n, f) : check_scm(h, e, &n, f);
 
+	if (r == 0 && !n.metadata && !n.scm)
+		r = stor_superblock_exists(h, e, &present, f);
 	if (r < 0)
 		return r;
-	if (!n.metadata && !n.scm && stor_superblock_exists(h, e, &present, &doubt) < 0) {
-		n.doubt = true;
-		add_reason(&n, doubt.description);
-	}
 	if (present) /* restored after an erase; if this fails, the next start tries again */
 		(void)stor_leftovers_forget(h, e, NULL);
 	n.superblock = !present;

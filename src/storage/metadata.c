@@ -6,16 +6,25 @@
  * removed: at every moment there is a complete one or none, which is what "needs format" looks at.
  */
 #include <linux/magic.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "by_helper.h"
 #include "common/advice.h"
+#include "common/log.h"
 #include "common/str.h"
 #include "storage_private.h"
 
 #define FS_TYPE   "ext4"
 #define MKFS_PATH "/sbin/mkfs.ext4"
+
+/*
+ * A check mounts the device and may unmount it again, and the engines of a host start in parallel. So
+ * one thread at a time checks or mounts it, and the others then find it mounted. A lock on the mount
+ * point would not do: a mount covers it, and our helper takes that lock itself.
+ */
+static pthread_mutex_t device_mutex = PTHREAD_MUTEX_INITIALIZER;
 
 /* The mount at the metadata path: -ENOENT when there is none, a fault when it is not of the
  * configured device. */
@@ -67,15 +76,13 @@ mount_device(const struct stor_host *h, struct fault *f)
 	return 0;
 }
 
-int
-stor_meta_mount(const struct stor_host *h, struct fault *f)
+static int
+ensure_mounted(const struct stor_host *h, struct fault *f)
 {
 	_cleanup_(closep) int lock = -EBADF;
 	struct stor_mount     m;
 	int                   r;
 
-	if (h->meta_path == NULL || h->meta_device == NULL)
-		return 0;
 	if (!h->ops->is_root(h->ops)) {
 		r = find_own_mount(h, &m, f);
 		return r == -ENOENT ? stor_helper_meta_mount(h, f) : r;
@@ -86,6 +93,19 @@ stor_meta_mount(const struct stor_host *h, struct fault *f)
 				   strerror(-r));
 	r = find_own_mount(h, &m, f);
 	return r == -ENOENT ? mount_device(h, f) : r;
+}
+
+int
+stor_meta_mount(const struct stor_host *h, struct fault *f)
+{
+	int r;
+
+	if (h->meta_path == NULL || h->meta_device == NULL)
+		return 0;
+	(void)pthread_mutex_lock(&device_mutex);
+	r = ensure_mounted(h, f);
+	(void)pthread_mutex_unlock(&device_mutex);
+	return r;
 }
 
 /* mkfs can leave the label of an earlier use. The file system may hold the superblocks. */
@@ -107,16 +127,49 @@ refuse_signatures(const struct stor_host *h, struct fault *f)
 	return -EMEDIUMTYPE;
 }
 
+/* A diskless host loses the directory at each boot, which says nothing about the device. */
+static int
+ensure_mount_point(const struct stor_host *h, struct fault *f)
+{
+	struct stat st;
+
+	if (h->ops->stat(h->ops, h->meta_path, &st) != -ENOENT)
+		return 0;
+	return stor_mkdir_owned(h, h->meta_path, f);
+}
+
 /* A device without control metadata is left as it was found, so that a mount of it means a user. */
 static int
 look_inside_device(const struct stor_host *h, struct fault *f)
 {
 	struct stat st;
-	int         r = stor_meta_mount(h, f);
+	int         r = ensure_mount_point(h, f) ?: ensure_mounted(h, f);
 
 	if (r == 0 && h->ops->stat(h->ops, h->meta_dir, &st) == -ENOENT)
-		(void)h->ops->unmount(h->ops, h->meta_path); /* another engine's check may do it */
+		(void)h->ops->unmount(h->ops, h->meta_path); /* another process may do it */
 	return r;
+}
+
+/* The same without root. Upstream's helper creates no mount point, and leaves a blank device mounted. */
+static int
+look_inside_by_helper(const struct stor_host *h, bool *ret_blank, struct fault *f)
+{
+	struct stor_mount m;
+	struct stat       st;
+	int               r;
+
+	(void)ensure_mount_point(h, NULL); /* our helper has more rights */
+	r = stor_helper_meta_check(h, ret_blank, f);
+	if (r < 0)
+		return r;
+	if (!*ret_blank)
+		return ensure_mounted(h, f);
+	if (h->ops->stat(h->ops, h->meta_path, &st) == -ENOENT)
+		log_notice(
+		    "control_metadata.path %s does not exist. If %s was formatted before, do "
+		    "not format it: create that directory, and restart daos_server",
+		    h->meta_path, h->meta_device);
+	return find_own_mount(h, &m, NULL) == 0 ? stor_helper_meta_unmount(h, f) : 0;
 }
 
 static int
@@ -134,11 +187,13 @@ device_needs_format(const struct stor_host *h, bool *ret, char *why, size_t why_
 	if (r != -ENOENT)
 		return r;
 	if (!h->ops->is_root(h->ops)) {
-		r = stor_helper_meta_check(h, ret, f);
+		r = look_inside_by_helper(h, ret, f);
+		if (r < 0)
+			fault_wrap(f, "cannot use control_metadata.device %s", h->meta_device);
 		if (r == 0 && *ret)
 			(void)snprintf(why, why_size, "device %s holds no control metadata",
 				       h->meta_device);
-		return r < 0 || *ret ? r : stor_meta_mount(h, f);
+		return r;
 	}
 	r = h->ops->fs_probe(h->ops, h->meta_device, &probe);
 	if (r == -EMEDIUMTYPE)
@@ -174,7 +229,7 @@ stor_meta_needs_format(const struct stor_host *h, bool *ret, char *why, size_t w
 	if (h->meta_path == NULL)
 		return 0;
 	r = h->ops->stat(h->ops, h->meta_path, &st);
-	if (r == -ENOENT) {
+	if (r == -ENOENT && h->meta_device == NULL) {
 		*ret = true;
 		(void)snprintf(why, why_size, "control metadata path %s does not exist",
 			       h->meta_path);
@@ -182,11 +237,13 @@ stor_meta_needs_format(const struct stor_host *h, bool *ret, char *why, size_t w
 	}
 	if (r == 0 && !S_ISDIR(st.st_mode))
 		r = -ENOTDIR;
-	if (r < 0)
+	if (r < 0 && r != -ENOENT)
 		return fault_plain(f, r, "control_metadata.path %s: %s", h->meta_path,
 				   strerror(-r));
 	if (h->meta_device != NULL) {
+		(void)pthread_mutex_lock(&device_mutex);
 		r = device_needs_format(h, &needs, why, why_size, f);
+		(void)pthread_mutex_unlock(&device_mutex);
 		if (r < 0 || needs) {
 			*ret = r == 0;
 			return r;

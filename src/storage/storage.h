@@ -95,7 +95,6 @@ struct stor_need {
 	bool metadata;    /* control metadata has to be formatted */
 	bool scm;         /* SCM has to be formatted */
 	bool superblock;  /* no superblock there; always true when metadata or scm is needed */
-	bool doubt;       /* something could not be examined: there may be a format */
 	char reason[256]; /* a sentence for the log: what was found */
 };
 
@@ -105,7 +104,8 @@ struct stor_need {
  * need->scm is false. Mounts control metadata when it has a device, so that the superblock can be
  * read; it stays mounted. Errors: fault 106, 312, 317, not supported classes, and failures of the
  * re-creation. A ramdisk with data of another engine is an error and stays as it is; so is a
- * daos_nvme.conf with a device that the configuration does not give to this engine. Doubt about a check counts as "needs format" with the doubt in `reason`.
+ * daos_nvme.conf with a device that the configuration does not give to this engine.
+ * Storage that cannot be examined or mounted is an error too, and never a need to format.
  */
 int stor_engine_check(const struct stor_host *h, unsigned idx, struct stor_need *ret,
 		      struct fault *f);

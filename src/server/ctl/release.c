@@ -20,6 +20,8 @@
 #include "loop/job.h"
 #include "replicas/replicas.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/db/db.h"
+#include "server/engines/engines.h"
 #include "server/request/call.h"
 
 #define STATUS_MS   3000
@@ -63,12 +65,20 @@ status_text(const struct rpc_status *status)
 
 /* ---- one round, which fails if it decides nothing ---- */
 
-/* The engine may still doubt its storage for a cause that has been removed since its start. */
+/* The check of the engine's storage may have failed for a cause that has been removed since. */
 static bool
 is_unformatted(const struct inquiry_op *q)
 {
-	return q->lacks_superblock &&
-	       har_instance_state(har_harness_get(q->s->harness, 0)) == HAR_STATE_AWAIT_FORMAT;
+	const struct har_instance *first = har_harness_get(q->s->harness, 0);
+
+	if (!q->lacks_superblock)
+		return false;
+	if (har_instance_state(first) == HAR_STATE_AWAIT_FORMAT)
+		return true;
+	return har_instance_state(first) == HAR_STATE_STOPPED &&
+	       har_instance_rank(first) == DAOS_RANK_NIL &&
+	       !str_empty(srv_engines_cause(q->s->engines, 0)) &&
+	       srv_db_get(q->s->database) == NULL;
 }
 
 static void
