@@ -27,6 +27,7 @@ struct agent_fabric {
 	char            *provider; /* that the table is for; NULL before the first scan */
 	uint32_t         net_class;
 	struct hw_fabric scan;
+	struct hw_netifs netifs; /* when that scan began */
 	int32_t          status; /* of the last scan */
 	uint64_t         scanned_ms;
 	bool             incomplete; /* another scan may find more */
@@ -142,23 +143,27 @@ scan_for_ucx(struct agent_fabric *f, const struct hw_netifs *netifs)
 static void
 scan_when_ready(struct loop_timer *timer, void *arg)
 {
-	_cleanup_(hw_netifs_fini) struct hw_netifs netifs = {0};
-	struct agent_fabric                       *f      = arg;
-	struct hw_probe_opts opts  = {.with_loopback = true, .cb = probed, .arg = f};
+	struct agent_fabric *f     = arg;
+	struct hw_probe_opts opts  = {.provider      = f->provider,
+				      .any_layer     = true,
+				      .with_loopback = true,
+				      .cb            = probed,
+				      .arg           = f};
 	struct fault         fault = FAULT_INIT;
 
-	if (hw_netifs_read(NULL, &netifs) < 0) {
+	hw_netifs_fini(&f->netifs);
+	if (hw_netifs_read(NULL, &f->netifs) < 0) {
 		finish(f, NULL, "/sys/class/net cannot be read");
 		return;
 	}
 	f->incomplete = false;
-	vec_foreach (&netifs.v, netif)
+	vec_foreach (&f->netifs.v, netif)
 		f->incomplete = f->incomplete || (netif->type == f->net_class && netif->coming_up);
 	/* Only the first scan waits: a port may stay in that state for good. */
 	if (f->incomplete && f->polls++ < READY_POLLS)
 		loop_timer_start(f->poll, READY_POLL_MS, 0);
 	else if (str_starts(f->provider, "ucx+"))
-		scan_for_ucx(f, &netifs);
+		scan_for_ucx(f, &f->netifs);
 	else if (hw_probe_start(f->loop, &opts, &f->probe, &fault) < 0)
 		finish(f, NULL, fault.description);
 }
@@ -191,6 +196,7 @@ agent_fabric_get(struct agent_fabric *f, const Mgmt__ClientNetHint *hint, struct
 		free(f->provider);
 		f->provider  = provider;
 		f->net_class = hint->net_dev_class;
+		f->probe     = hw_probe_cancel(f->probe); /* it asks for the previous provider */
 	}
 	TAILQ_INSERT_TAIL(&f->waiters, w, link);
 	agent_fabric_refresh(f);
@@ -221,10 +227,13 @@ agent_fabric_pick(struct agent_fabric *f, uint32_t node)
 bool
 agent_fabric_lacks_provider(const struct agent_fabric *f, const char *name)
 {
-	vec_foreach (&f->scan.ifs, found)
-		if (str_eq(found->netdev, name))
-			return hw_fabric_find(&f->scan, f->provider, name) == NULL;
-	return false;
+	const struct hw_netif *netif = hw_netifs_find(&f->netifs, name);
+
+	/* The scan says nothing about an interface that was not usable at its time. */
+	if (netif == NULL || !netif->up || netif->n_addrs == 0 || hw_net_is_alias(name) ||
+	    str_starts(f->provider, "ucx+"))
+		return false;
+	return hw_fabric_find(&f->scan, f->provider, name) == NULL;
 }
 
 int
@@ -258,6 +267,7 @@ agent_fabric_free(struct agent_fabric *f)
 	agent_waiters_wake(&f->waiters, AGENT_FAILURE);
 	agent_fabric_table_fini(&f->table);
 	hw_fabric_fini(&f->scan);
+	hw_netifs_fini(&f->netifs);
 	free(f->provider);
 	free(f);
 	return NULL;

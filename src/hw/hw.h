@@ -220,6 +220,7 @@ struct hw_probe_opts {
 	const char *program;       /* NULL: daos_hwprobe beside the running program, else on PATH */
 	const char *provider;      /* filter, comma-separated ("ofi+tcp"); NULL or "all": all */
 	bool        with_loopback; /* interfaces of class loopback too */
+	bool any_layer; /* all that hw_fabric_find() accepts for one provider; none is no error */
 	uint64_t    timeout_ms;    /* 0: 10000 */
 	hw_probe_cb cb;
 	void       *arg;

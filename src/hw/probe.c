@@ -128,6 +128,8 @@ probe_spawn(struct loop *l, struct hw_probe *p, const struct hw_probe_opts *opts
 			argv[n++] = (char *)"--provider";
 			argv[n++] = (char *)opts->provider;
 		}
+		if (opts->any_layer)
+			argv[n++] = (char *)"--any-layer";
 		if (opts->with_loopback)
 			argv[n++] = (char *)"--loopback";
 		if (topology != NULL) {

@@ -45,6 +45,12 @@ class Attach(AgentTest):
         self.assertIn("no LOOPBACK interface for provider ofi+verbs", self.log())
         self.assertEqual(wire.call(self.socket, ATTACH, pack((3, "lo")))[0], wire.FAILURE)
 
+    def test_the_scan_does_not_wait_for_another_provider(self):
+        self.start("", env={"LD_PRELOAD": os.environ["BUILD_DIR"] + "/tests/lib/fake_libfabric.so",
+                            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0",
+                            "FAKE_LIBFABRIC": "verbs;ofi_rxm=hangs tcp;ofi_rxm=lo"})
+        self.assertEqual(self.hint()[2], [b"lo"])
+
     def test_ucx_needs_no_scanner_and_an_excluded_interface_is_not_chosen(self):
         self.service.provider = "ucx+tcp"
         self.start("exclude_fabric_ifaces: [lo]")

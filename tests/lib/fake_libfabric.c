@@ -1,11 +1,14 @@
 /*
  * Preloaded in front of libfabric, so that a scan finds devices that the machine does not have.
  * FAKE_LIBFABRIC lists them as PROVIDER=DOMAIN, separated by spaces.
+ * A provider whose domain is "hangs" never answers.
  */
 #include <rdma/fabric.h>
 #include <rdma/fi_errno.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct fi_info *
 new_info(const char *provider, const char *domain)
@@ -22,6 +25,15 @@ new_info(const char *provider, const char *domain)
 	return info;
 }
 
+/* fi_getinfo(3): a name in the hints selects a core provider. */
+static bool
+is_asked(const struct fi_info *hints, const char *provider)
+{
+	const char *name = hints != NULL ? hints->fabric_attr->prov_name : NULL;
+
+	return name == NULL || strncmp(name, provider, strcspn(provider, ";")) == 0;
+}
+
 __attribute__((visibility("default"))) int
 fi_getinfo(uint32_t version, const char *node, const char *service, uint64_t flags,
 	   const struct fi_info *hints, struct fi_info **info)
@@ -36,8 +48,10 @@ fi_getinfo(uint32_t version, const char *node, const char *service, uint64_t fla
 		char       *domain   = strsep(&rest, " ");
 		const char *provider = strsep(&domain, "=");
 
-		if (domain == NULL)
+		if (domain == NULL || !is_asked(hints, provider))
 			continue;
+		if (strcmp(domain, "hangs") == 0)
+			(void)pause();
 		*tail = new_info(provider, domain);
 		tail  = &(*tail)->next;
 	}

@@ -96,11 +96,25 @@ known_provider(const char *want, size_t len)
 	return NULL;
 }
 
+/* "tcp" and "tcp;ofi_rxm" have the same core provider. */
+static bool
+have_same_core(const char *a, const char *b)
+{
+	size_t len = strcspn(a, ";");
+
+	return strcspn(b, ";") == len && strncmp(a, b, len) == 0;
+}
+
 /* Whether the comma-separated list asks for the provider; no list asks for all. */
 static bool
-is_wanted(const char *list, const char *provider)
+is_wanted(const struct scan_opts *opts, const char *provider)
 {
+	const char *list = opts->provider;
+
 	if (list == NULL)
+		return true;
+	if (opts->any_layer && str_starts(list, OFI_PREFIX) &&
+	    have_same_core(list + strlen(OFI_PREFIX), provider))
 		return true;
 	for (size_t len; len = strcspn(list, ","), len > 0 || *list != '\0';
 	     list += len + (list[len] == ','))
@@ -132,7 +146,7 @@ add_info(struct scan *s, const struct fi_info *info)
 		return 0;
 	p.provider = provider_of(info);
 	p.domain   = info->domain_attr->name;
-	if (p.provider == NULL || !is_wanted(s->opts->provider, p.provider))
+	if (p.provider == NULL || !is_wanted(s->opts, p.provider))
 		return 0;
 	vec_foreach (&s->pairs, seen) {
 		if (str_eq(seen->provider, p.provider) && str_eq(seen->domain, p.domain))
@@ -305,9 +319,9 @@ print(const struct scan *s, const struct topology *topo, json_t **ret)
 	return 0;
 }
 
-/* Reliable datagrams, which is what an engine speaks. */
+/* Reliable datagrams, which is what an engine speaks. Appends to the list; NULL asks all providers. */
 static int
-get_info(struct fi_info **ret)
+get_info(const char *provider, struct fi_info **ret)
 {
 	struct fi_info *hints = fi_allocinfo();
 	int             r;
@@ -319,9 +333,29 @@ get_info(struct fi_info **ret)
 	hints->mode          = FI_CONTEXT | FI_ASYNC_IOV;
 	hints->domain_attr->mr_mode =
 	    FI_MR_VIRT_ADDR | FI_MR_ALLOCATED | FI_MR_PROV_KEY | FI_MR_LOCAL | FI_MR_ENDPOINT;
+	hints->fabric_attr->prov_name = TEXT(provider);
+	while (*ret != NULL)
+		ret = &(*ret)->next;
 	r = fi_getinfo(FI_VERSION(1, 14), NULL, NULL, 0, hints, ret);
+	hints->fabric_attr->prov_name = NULL; /* borrowed */
 	fi_freeinfo(hints);
 	return r == -FI_ENODATA ? 0 : r; /* no provider at all: an empty list */
+}
+
+/* A provider examines its devices when it is asked, which can take long or hang. */
+static int
+get_wanted_info(const struct scan_opts *opts, struct fi_info **ret)
+{
+	int r = 0;
+
+	if (opts->provider == NULL)
+		return get_info(NULL, ret);
+	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(known); i++)
+		if (is_wanted(opts, known[i].name))
+			r = get_info(known[i].name, ret);
+	if (r == 0 && is_wanted(opts, "tcp") && FI_VERSION_LT(fi_version(), FI_VERSION(1, 18)))
+		r = get_info("net", ret); /* see provider_of() */
+	return r;
 }
 
 int
@@ -332,7 +366,7 @@ fabric_scan(const struct scan_opts *opts, const struct topology *topo, json_t **
 	int             r    = hw_netifs_read(NULL, &s.netifs);
 
 	if (r == 0)
-		r = get_info(&list);
+		r = get_wanted_info(opts, &list);
 	for (const struct fi_info *i = list; r == 0 && i != NULL; i = i->next)
 		r = add_info(&s, i);
 	put_tcp_first(&s);
@@ -342,7 +376,7 @@ fabric_scan(const struct scan_opts *opts, const struct topology *topo, json_t **
 		r = add_sysfs_rows(&s);
 	if (r == 0)
 		r = add_libfabric_rows(&s);
-	if (r == 0)
+	if (r == 0 && !opts->any_layer)
 		r = check_list(&s, opts->provider);
 	if (r == 0)
 		r = print(&s, topo, ret);

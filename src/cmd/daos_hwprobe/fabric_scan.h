@@ -12,6 +12,7 @@ struct topology;
 struct scan_opts {
 	const char *provider; /* "ofi+tcp", or several with commas; NULL: all */
 	bool        with_loopback;
+	bool        any_layer; /* see struct hw_probe_opts */
 	const char *topology; /* "json" or "text": the topology is wanted instead */
 };
 

@@ -19,12 +19,13 @@ usage(FILE *out)
 {
 	fprintf(
 	    out,
-	    "Usage: daos_hwprobe [--provider NAME] [--loopback]\n"
+	    "Usage: daos_hwprobe [--provider NAME [--any-layer]] [--loopback]\n"
 	    "       daos_hwprobe --topology json|text\n"
 	    "Prints the fabric interfaces and the NUMA layout of this host as JSON, or its whole "
 	    "topology.\n\n"
 	    "  -p, --provider NAME  only this provider, or these, spelt as in daos_server.yml "
 	    "(ofi+tcp)\n"
+	    "  -a, --any-layer      with and without a layer such as ofi_rxm; it may be absent\n"
 	    "  -l, --loopback       loopback interfaces too\n"
 	    "  -t, --topology FORM  NUMA nodes with cores, PCI buses and devices\n"
 	    "  -V, --version        print the version and leave\n"
@@ -35,16 +36,22 @@ usage(FILE *out)
 static int
 parse(int argc, char **argv, struct scan_opts *o)
 {
-	static const struct option options[] = {
-	    {"provider", required_argument, NULL, 'p'}, {"loopback", no_argument, NULL, 'l'},
-	    {"topology", required_argument, NULL, 't'}, {"version", no_argument, NULL, 'V'},
-	    {"help", no_argument, NULL, 'h'},           {NULL, 0, NULL, 0}};
+	static const struct option options[] = {{"provider", required_argument, NULL, 'p'},
+						{"loopback", no_argument, NULL, 'l'},
+						{"topology", required_argument, NULL, 't'},
+						{"version", no_argument, NULL, 'V'},
+						{"help", no_argument, NULL, 'h'},
+						{"any-layer", no_argument, NULL, 'a'},
+						{NULL, 0, NULL, 0}};
 	int c;
 
-	while ((c = getopt_long(argc, argv, "p:lt:Vh", options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "p:alt:Vh", options, NULL)) != -1) {
 		switch (c) {
 		case 'p':
 			o->provider = optarg;
+			break;
+		case 'a':
+			o->any_layer = true;
 			break;
 		case 'l':
 			o->with_loopback = true;
