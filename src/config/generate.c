@@ -14,6 +14,7 @@
 #include "common/pci.h"
 #include "common/vec.h"
 #include "config/config_private.h"
+#include "config/generate_provider_private.h"
 #include "config/volatile.h"
 
 #define NODES_MAX        16 /* sets of nodes are counted as bits */
@@ -199,27 +200,7 @@ least_ssds(const struct plan *p, uint32_t set)
 	return least;
 }
 
-static bool
-upstream_has_provider(const char *provider)
-{
-	static const char *const names[] = {"ofi+cxi",         "ofi+opx",   "ofi+tcp",
-					    "ofi+tcp;ofi_rxm", "ofi+verbs", "ofi+verbs;ofi_rxm"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (str_eq(provider, names[i]))
-			return true;
-	return str_starts(provider, "ucx+");
-}
-
-/* A scan also lists providers that upstream's engine refuses, such as ofi+sockets. They must be asked for. */
-static bool
-is_candidate(const struct plan *p, const char *provider)
-{
-	return str_empty(p->opts->provider) ? upstream_has_provider(provider)
-					    : str_eq(provider, p->opts->provider);
-}
-
-/* The provider with the lowest sum of priorities on all nodes of the set; UINT64_MAX when none is on all. */
+/* The provider with the lowest sum of ratings on all nodes of the set; UINT64_MAX when none is on all. */
 static uint64_t
 rate_set(const struct plan *p, uint32_t set, const char **ret_provider)
 {
@@ -230,14 +211,14 @@ rate_set(const struct plan *p, uint32_t set, const char **ret_provider)
 		const char *provider = p->host->ifs[k].provider;
 		uint64_t    sum      = 0;
 
-		if (!is_candidate(p, provider))
+		if (!cfg_provider_is_candidate(p->opts, provider))
 			continue;
 		for (size_t i = 0; i < p->n && sum != UINT64_MAX; i++) {
 			const struct cfg_gen_if *x =
 			    set >> i & 1 ? find_if(p, provider, p->nodes[i].id) : NULL;
 
 			if (set >> i & 1)
-				sum = x == NULL ? UINT64_MAX : sum + x->priority;
+				sum = x == NULL ? UINT64_MAX : sum + cfg_provider_rate(x);
 		}
 		if (sum < best ||
 		    (sum == best && sum != UINT64_MAX && strcmp(provider, *ret_provider) < 0)) {
@@ -295,9 +276,7 @@ note_unused(struct plan *p)
 	for (size_t i = 0; i < p->n; i++)
 		if (!(p->set >> i & 1))
 			strbuf_addf(p->notes, "NUMA node %u gets no engine\n", p->nodes[i].id);
-	if (!upstream_has_provider(p->provider))
-		strbuf_addf(p->notes, "upstream's engine does not start with provider %s\n",
-			    p->provider);
+	cfg_provider_add_notes(p->opts, p->provider, p->notes);
 	if (!str_empty(p->opts->metadata_path) && p->opts->scm_only)
 		strbuf_add(p->notes, "--control-metadata-path has no effect with --scm-only\n");
 }

@@ -17,6 +17,7 @@ room_sources = files(
   'fault_path.c',
   'generate.c',
   'generate_json.c',
+  'generate_provider.c',
   'fields.c',
   'list.c',
   'print.c',

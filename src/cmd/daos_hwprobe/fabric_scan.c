@@ -261,7 +261,8 @@ add_sysfs_rows(struct scan *s)
 			if (!is_listed(s, nif) || !sysfs_provider_is_on(p, nif->name, list != NULL))
 				continue;
 			hw_net_domain(NULL, p->name, nif->name, domain, sizeof(domain));
-			if (add_row(s, "", p->name, domain, nif, p->priority) < 0)
+			if (add_row(s, "", p->name, domain, nif, sysfs_provider_priority(p, nif)) <
+			    0)
 				return -ENOMEM;
 		}
 	}
@@ -286,13 +287,21 @@ check_list(const struct scan *s, const char *list)
 	return 0;
 }
 
-/* Of a bond and its members, or a VLAN and its parent, `config generate` must choose the one with the address. */
+/* A bond and its members, a VLAN and its parent, or two InfiniBand ports. */
+static bool
+are_alternatives(const struct row *a, const struct row *b)
+{
+	return str_eq(a->domain, b->domain) || (a->nif->net_class == HW_NET_CLASS_INFINIBAND &&
+						b->nif->net_class == HW_NET_CLASS_INFINIBAND);
+}
+
+/* Of alternatives, `config generate` must choose the one with the address. */
 static unsigned
 row_priority(const struct scan *s, const struct row *row)
 {
 	vec_foreach (&s->rows, other)
 		if (row->nif->n_addrs == 0 && other->nif->n_addrs > 0 &&
-		    str_eq(other->domain, row->domain))
+		    are_alternatives(row, other))
 			return row->priority + PRIORITY_NO_ADDRESS;
 	return row->priority;
 }

@@ -18,3 +18,8 @@ extern const struct sysfs_provider sysfs_providers[];
  * UCX is listed only if the scan asked for that provider by name.
  */
 bool sysfs_provider_is_on(const struct sysfs_provider *provider, const char *netdev, bool named);
+
+struct hw_netif;
+
+/* On InfiniBand, UCX ranks first if it is installed, as in upstream's scan. */
+unsigned sysfs_provider_priority(const struct sysfs_provider *provider, const struct hw_netif *nif);

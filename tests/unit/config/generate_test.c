@@ -513,6 +513,43 @@ emulated_drives_are_passed_over(void **state)
 	assert_non_null(strstr(f.description, "; try --scm-only"));
 }
 
+/* The host has the first n of the providers. */
+static void
+assert_provider(uint32_t net_class, size_t n, const char *provider, const char *note)
+{
+	struct cfg_gen_if   ifs[] = {{"ofi+tcp", "net0", 0, 1, net_class},
+				     {"ucx+dc", "net0", 0, 20, net_class},
+				     {"ucx+dc_x", "net0", 0, 20, net_class},
+				     {"ofi+verbs;ofi_rxm", "net0", 0, 3, net_class}};
+	struct cfg_gen_host host  = {.ifs            = ifs,
+				     .n_ifs          = n,
+				     .numa_count     = 1,
+				     .cores_per_numa = 12,
+				     .hugepage_kib   = 2048,
+				     .mem_total_kib  = 256 << 20};
+	struct cfg_gen_opts opts  = {.net_class = net_class, .tmpfs = true, .scm_only = true};
+	struct strbuf       notes = STRBUF_INIT;
+	struct cfg_server  *cfg   = NULL;
+
+	assert_int_equal(cfg_generate(&host, &opts, &cfg, &notes, NULL), 0);
+	assert_string_equal(cfg->fabric.provider, provider);
+	if (note == NULL)
+		assert_string_equal(strbuf_str(&notes), "");
+	else
+		assert_non_null(strstr(strbuf_str(&notes), note));
+	strbuf_fini(&notes);
+	(void)cfg_server_free(cfg);
+}
+
+static void
+rdma_wins_on_infiniband(void **state)
+{
+	assert_provider(32, 4, "ofi+verbs;ofi_rxm", NULL);
+	assert_provider(32, 3, "ucx+dc_x", "mercury-ucx");
+	assert_provider(32, 1, "ofi+tcp", "does not use RDMA");
+	assert_provider(1, 4, "ofi+tcp", NULL);
+}
+
 int
 main(void)
 {
@@ -523,6 +560,7 @@ main(void)
 	    cmocka_unit_test(engines_can_share_the_drives_of_all_nodes),
 	    cmocka_unit_test(drives_behind_a_vmd_go_together),
 	    cmocka_unit_test(emulated_drives_are_passed_over),
+	    cmocka_unit_test(rdma_wins_on_infiniband),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
