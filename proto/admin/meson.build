@@ -5,6 +5,7 @@ proto_dir_files = [
   'events',
   'liveness',
   'maintenance',
+  'numa',
   'pools',
   'revocation',
 ]
@@ -13,4 +14,4 @@ foreach f : proto_dir_files
   proto_generated += t
   proto_headers += t[1]
 endforeach
-proto_generated += files('states_only.c', 'system_info.c')
+proto_generated += files('extension.c', 'states_only.c')

@@ -14,6 +14,7 @@
 #include "common/pci.h"
 #include "common/vec.h"
 #include "config/config_private.h"
+#include "config/cores.h"
 #include "config/generate_provider_private.h"
 #include "config/volatile.h"
 
@@ -731,6 +732,8 @@ try_engines(const struct cfg_gen_host *host, const struct cfg_gen_opts *opts, un
 	if (r == 0 && notes != NULL)
 		note_unused(&p);
 	r = r ?: write_config(&p, ret, f);
+	for (size_t i = 0; r == 0 && notes != NULL && i < engines; i++)
+		cfg_cores_add_notes(*ret, i, &host->layout, notes);
 	if (r == 0 && notes != NULL && cfg_volatile_drives_notice(*ret, NULL) != NULL)
 		strbuf_add(notes,
 			   CFG_VOLATILE_DRIVES ". For MD-on-SSD, add " CFG_METADATA_OPTION "\n");

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "common/numa_layout.h"
 #include "common/str.h"
 #include "config/config.h"
 
@@ -29,6 +30,7 @@ struct cfg_gen_host {
 	size_t                       n_pmems;
 	uint32_t                     numa_count, cores_per_numa;
 	uint64_t                     hugepage_kib, mem_total_kib;
+	struct numa_layout           layout;
 };
 
 struct cfg_gen_opts {

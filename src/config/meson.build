@@ -8,6 +8,7 @@ room_sources = files(
   'compare.c',
   'control.c',
   'decode.c',
+  'cores.c',
   'derive.c',
   'diagnose.c',
   'document.c',

@@ -8,6 +8,7 @@
 
 #include "config/generate.h"
 #include "control/control_private.h"
+#include "control/network_private.h"
 
 void
 daosctl_generated_fini(struct daosctl_generated *g)
@@ -44,7 +45,8 @@ add_storage(struct strbuf *out, const struct daosctl_host_storage *h)
 
 static int
 take_pieces(struct ctl_arena *a, const struct daosctl_host_fabric *fabric,
-	    const struct daosctl_storage *s, struct cfg_gen_host *ret)
+	    const struct daosctl_storage *s, const struct numa_layout *layout,
+	    struct cfg_gen_host *ret)
 {
 	struct cfg_gen_if     *ifs   = ctl_arena_alloc(a, fabric->n_ifs, sizeof(*ifs));
 	struct cfg_gen_device *ssds  = ctl_arena_alloc(a, s->n_nvme_devices, sizeof(*ssds));
@@ -76,6 +78,7 @@ take_pieces(struct ctl_arena *a, const struct daosctl_host_fabric *fabric,
 	    .cores_per_numa = fabric->cores_per_numa,
 	    .hugepage_kib   = s->mem_info ? s->mem_info->hugepage_size_kb : 0,
 	    .mem_total_kib  = s->mem_info ? s->mem_info->mem_total_kb : 0,
+	    .layout         = *layout,
 	};
 	return 0;
 }
@@ -186,6 +189,7 @@ daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_r
 	struct daosctl_network_resp network = {0};
 	struct daosctl_storage_resp storage = {0};
 	struct ctl_arena           *a       = NULL;
+	struct numa_layout          layout  = {0};
 	struct cfg_gen_host         host;
 	int                         r = ctl_arena_new(&a);
 
@@ -196,7 +200,7 @@ daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_r
 		return ctl_error_set(e, r, "out of memory");
 	if ((flags & ~DAOSCTL_GENERATE_NUMA_IMBALANCE) != 0)
 		return ctl_error_set(e, -EINVAL, "unknown flags: %#x", flags);
-	r = daosctl_network_scan(c, "all", &network, e);
+	r = ctl_network_scan(c, "all", &network, &layout, e);
 	if (r == 0)
 		r = network.errors.n > 0 ? keep_errors(a, &network.errors, ret_errors, e)
 					 : check_network(&network, e);
@@ -207,7 +211,7 @@ daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_r
 		r = storage.errors.n > 0 ? keep_errors(a, &storage.errors, ret_errors, e)
 					 : check_storage(&storage, e);
 	if (r == 0) {
-		r = take_pieces(a, &network.hosts[0], &storage.hosts[0].storage, &host);
+		r = take_pieces(a, &network.hosts[0], &storage.hosts[0].storage, &layout, &host);
 		r = r != 0 ? ctl_error_set(e, r, "out of memory")
 			   : decide(a, &host, req, (flags & DAOSCTL_GENERATE_NUMA_IMBALANCE) != 0,
 				    ret, e);

@@ -4,8 +4,16 @@
 #include <daos_control/network.h>
 #include <string.h>
 
+#include "admin/extension.h"
+#include "admin/numa.pb-c.h"
 #include "control/control_private.h"
+#include "control/network_private.h"
 #include "ctl/ctl.pb-c.h"
+
+struct scan {
+	struct ctl_fold       *fold;
+	struct numa_layout    *layout;
+};
 
 static int
 by_device(const void *a, const void *b)
@@ -43,11 +51,28 @@ take_providers(struct ctl_arena *a, struct daosctl_host_fabric *h)
 }
 
 static void
+take_layout(const ProtobufCMessage *resp, struct numa_layout *layout)
+{
+	Admin__NumaLayout *m =
+	    (Admin__NumaLayout *)extension_extract(resp, &admin__numa_layout__descriptor);
+
+	if (m == NULL)
+		return;
+	layout->n = m->n_nodes <= NUMA_LAYOUT_NODES_MAX ? m->n_nodes : 0;
+	for (size_t i = 0; i < layout->n; i++)
+		layout->nodes[i] = (struct numa_layout_node){.id         = m->nodes[i]->id,
+							     .first_core = m->nodes[i]->first_core,
+							     .n_cores    = m->nodes[i]->cores};
+	admin__numa_layout__free_unpacked(m, NULL);
+}
+
+static void
 take_network(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
 	     void *arg)
 {
 	const Ctl__NetworkScanResp *m    = (const Ctl__NetworkScanResp *)message;
-	struct ctl_fold            *fold = arg;
+	const struct scan          *scan = arg;
+	struct ctl_fold            *fold = scan->fold;
 	struct ctl_arena           *a    = ctl_fold_memory(fold);
 	struct daosctl_host_fabric  h    = {0};
 	struct strbuf               key  = STRBUF_INIT;
@@ -57,6 +82,8 @@ take_network(const char *host, const struct rpc_status *status, const ProtobufCM
 		ctl_fold_status(fold, host, status);
 		return;
 	}
+	if (scan->layout->n == 0)
+		take_layout(message, scan->layout);
 	ifs = ctl_arena_alloc(a, m->n_interfaces, sizeof(*ifs));
 	for (size_t i = 0; ifs != NULL && i < m->n_interfaces; i++)
 		ifs[i] = (struct daosctl_fabric_if){
@@ -110,6 +137,15 @@ int
 daosctl_network_scan(struct daosctl *c, const char *provider, struct daosctl_network_resp *ret,
 		     struct daosctl_error *e)
 {
+	struct numa_layout unused = {0};
+
+	return ctl_network_scan(c, provider, ret, &unused, e);
+}
+
+int
+ctl_network_scan(struct daosctl *c, const char *provider, struct daosctl_network_resp *ret,
+		 struct numa_layout *layout, struct daosctl_error *e)
+{
 	Ctl__NetworkScanReq m    = CTL__NETWORK_SCAN_REQ__INIT;
 	struct ctl_fold    *fold = NULL;
 	int                 r    = ctl_fold_new(&fold);
@@ -118,7 +154,7 @@ daosctl_network_scan(struct daosctl *c, const char *provider, struct daosctl_net
 		return ctl_error_set(e, r, "out of memory");
 	m.provider = (char *)(uintptr_t)(provider ? provider : "");
 	r          = ctl_hosts_sync(c, "NetworkScan", &ctl__ctl_svc__descriptor, &m.base, NULL, 0,
-				    take_network, fold, e);
+				    take_network, &(struct scan){fold, layout}, e);
 	if (r == 0) {
 		r = finish(fold, ret);
 		if (r != 0)

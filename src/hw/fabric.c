@@ -2,7 +2,7 @@
  * The answer of daos_hwprobe: parsing its JSON, and finding an interface by provider.
  *
  * {"interfaces": [{"provider", "domain", "device", "numa_node", "priority", "net_class"}, ...],
- *  "numa_count": n, "cores_per_node": n}
+ *  "numa_count": n, "cores_per_node": n, "numa_layout": [{"id", "first_core", "cores"}, ...]}
  */
 #include <jansson.h>
 #include <stdio.h>
@@ -32,7 +32,8 @@ int
 hw_fabric_copy(const struct hw_fabric *from, struct hw_fabric *ret)
 {
 	struct hw_fabric fab = {.numa_count     = from->numa_count,
-				.cores_per_node = from->cores_per_node};
+				.cores_per_node = from->cores_per_node,
+				.layout         = from->layout};
 
 	vec_foreach (&from->ifs, i) {
 		struct hw_fabric_if copy = *i;
@@ -99,6 +100,25 @@ parse_if(const json_t *obj, struct hw_fabric_if *i)
 	return r;
 }
 
+/* Releases up to 0.8.0 print none. */
+static int
+parse_layout(const json_t *list, struct numa_layout *layout)
+{
+	int r = 0;
+
+	layout->n = json_array_size(list) <= NUMA_LAYOUT_NODES_MAX ? json_array_size(list) : 0;
+	for (size_t i = 0; r == 0 && i < layout->n; i++) {
+		const json_t *obj = json_array_get(list, i);
+
+		r = get_number(obj, "id", &layout->nodes[i].id);
+		if (r == 0)
+			r = get_number(obj, "first_core", &layout->nodes[i].first_core);
+		if (r == 0)
+			r = get_number(obj, "cores", &layout->nodes[i].n_cores);
+	}
+	return r;
+}
+
 static int
 if_order(const void *a, const void *b)
 {
@@ -141,7 +161,7 @@ parse_root(const json_t *root, struct hw_fabric *fab)
 	fab->cores_per_node = n;
 	if (fab->ifs.n > 1)
 		qsort(fab->ifs.v, fab->ifs.n, sizeof(fab->ifs.v[0]), if_order);
-	return 0;
+	return parse_layout(json_object_get(root, "numa_layout"), &fab->layout);
 }
 
 int

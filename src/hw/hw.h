@@ -15,6 +15,7 @@
 #include <netinet/in.h>
 
 #include "common/fault.h"
+#include "common/numa_layout.h"
 #include "common/pci.h"
 #include "common/util.h"
 #include "common/vec.h"
@@ -191,6 +192,8 @@ struct hw_fabric {
 	ifs; /* by priority, then provider, then interface; loopback only when asked for */
 	unsigned numa_count;
 	unsigned cores_per_node;
+
+	struct numa_layout layout;
 };
 
 void hw_fabric_fini(struct hw_fabric *fab);
@@ -238,6 +241,8 @@ struct hw_probe *hw_probe_cancel(struct hw_probe *p);
 
 /* provider as in hw_probe_opts. */
 int hw_fabric_read(const char *provider, struct hw_fabric *ret, struct fault *f);
+/* Asks no fabric provider. */
+int hw_numa_layout_read(struct numa_layout *ret, struct fault *f);
 /*
  * What the host is made of: NUMA nodes with cores, PCI buses and devices, virtual interfaces; for people, or as JSON.
  * Fresh memory.

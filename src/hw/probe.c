@@ -232,6 +232,17 @@ hw_fabric_read(const char *provider, struct hw_fabric *ret, struct fault *f)
 }
 
 int
+hw_numa_layout_read(struct numa_layout *ret, struct fault *f)
+{
+	_cleanup_(hw_fabric_fini) struct hw_fabric fab = {0};
+	int                                        r   = run(NULL, "numa", NULL, &fab, f);
+
+	if (r == 0)
+		*ret = fab.layout;
+	return r;
+}
+
+int
 hw_topology_read(bool json, char **ret, struct fault *f)
 {
 	return run(NULL, json ? "json" : "text", ret, NULL, f);

@@ -13,7 +13,7 @@ struct scan_opts {
 	const char *provider; /* "ofi+tcp", or several with commas; NULL: all */
 	bool        with_loopback;
 	bool        any_layer; /* see struct hw_probe_opts */
-	const char *topology; /* "json" or "text": the topology is wanted instead */
+	const char *topology;  /* "json", "text" or "numa": the topology is wanted instead */
 };
 
 /*

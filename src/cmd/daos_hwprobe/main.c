@@ -20,14 +20,15 @@ usage(FILE *out)
 	fprintf(
 	    out,
 	    "Usage: daos_hwprobe [--provider NAME [--any-layer]] [--loopback]\n"
-	    "       daos_hwprobe --topology json|text\n"
+	    "       daos_hwprobe --topology json|text|numa\n"
 	    "Prints the fabric interfaces and the NUMA layout of this host as JSON, or its whole "
 	    "topology.\n\n"
 	    "  -p, --provider NAME  only this provider, or these, spelt as in daos_server.yml "
 	    "(ofi+tcp)\n"
 	    "  -a, --any-layer      with and without a layer such as ofi_rxm; it may be absent\n"
 	    "  -l, --loopback       loopback interfaces too\n"
-	    "  -t, --topology FORM  NUMA nodes with cores, PCI buses and devices\n"
+	    "  -t, --topology FORM  NUMA nodes with cores, PCI buses and devices; numa: only the "
+	    "layout\n"
 	    "  -V, --version        print the version and leave\n"
 	    "  -h, --help           print this text and leave\n");
 }
@@ -58,7 +59,8 @@ parse(int argc, char **argv, struct scan_opts *o)
 			break;
 		case 't':
 			o->topology = optarg;
-			if (str_eq(optarg, "json") || str_eq(optarg, "text"))
+			if (str_eq(optarg, "json") || str_eq(optarg, "text") ||
+			    str_eq(optarg, "numa"))
 				break;
 			usage(stderr);
 			return -1;
@@ -107,13 +109,13 @@ static int
 print_fabric(const struct topology *topo, const struct scan_opts *opts)
 {
 	json_t *list = NULL, *root = NULL;
-	int     r = fabric_scan(opts, topo, &list);
+	int     r = opts->topology == NULL ? fabric_scan(opts, topo, &list) : 0;
 
 	if (r < 0)
 		return r;
-	root = json_pack("{s:o, s:i, s:i}", "interfaces", list, "numa_count",
+	root = json_pack("{s:o, s:i, s:i, s:o}", "interfaces", list ?: json_array(), "numa_count",
 			 (int)topology_numa_count(topo), "cores_per_node",
-			 (int)topology_cores_per_node(topo));
+			 (int)topology_cores_per_node(topo), "numa_layout", topology_numa_layout());
 	r    = print_json(root, JSON_COMPACT);
 	json_decref(root);
 	return r;
@@ -131,8 +133,10 @@ main(int argc, char **argv)
 	if (r != 0)
 		return r > 0 && fflush(stdout) == 0 ? 0 : 1;
 	r = topology_load(&topo);
-	if (r == 0)
-		r = opts.topology ? print_topology(topo, opts.topology) : print_fabric(topo, &opts);
+	if (r == 0 && (opts.topology == NULL || str_eq(opts.topology, "numa")))
+		r = print_fabric(topo, &opts);
+	else if (r == 0)
+		r = print_topology(topo, opts.topology);
 	if (r == 0 && fflush(stdout) != 0)
 		r = -EIO;
 	if (r == -EPROTONOSUPPORT)

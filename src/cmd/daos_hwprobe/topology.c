@@ -62,6 +62,44 @@ topology_cores_per_node(const struct topology *t)
 	return least == UINT32_MAX ? 0 : least;
 }
 
+static json_t *
+list_nodes(hwloc_topology_t t)
+{
+	json_auto_t *list = json_array();
+
+	for (hwloc_obj_t node = NULL;
+	     (node = hwloc_get_next_obj_by_type(t, HWLOC_OBJ_NUMANODE, node)) != NULL;) {
+		hwloc_obj_t first =
+		    hwloc_get_obj_inside_cpuset_by_type(t, node->cpuset, HWLOC_OBJ_CORE, 0);
+		int cores = hwloc_get_nbobjs_inside_cpuset_by_type(t, node->cpuset, HWLOC_OBJ_CORE);
+		json_t *entry = json_pack(
+		    "{s:I, s:i, s:i}", "id", (json_int_t)node->os_index, "first_core",
+		    first != NULL ? (int)first->logical_index : 0, "cores", MAX(cores, 0));
+
+		if (json_array_append_new(list, entry) != 0)
+			return NULL;
+	}
+	return json_incref(list);
+}
+
+/* Of the whole machine: a login session may be confined to fewer cores than the engines. */
+json_t *
+topology_numa_layout(void)
+{
+	hwloc_topology_t t;
+	json_t          *list;
+
+	if (hwloc_topology_init(&t) != 0)
+		return NULL;
+	if (hwloc_topology_set_flags(t, HWLOC_TOPOLOGY_FLAG_WHOLE_SYSTEM) == 0 &&
+	    hwloc_topology_load(t) == 0)
+		list = list_nodes(t);
+	else
+		list = json_array();
+	hwloc_topology_destroy(t);
+	return list;
+}
+
 unsigned
 topology_node_of(const struct topology *t, hwloc_obj_t obj)
 {

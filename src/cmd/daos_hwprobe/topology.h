@@ -20,6 +20,8 @@ struct topology *topology_free(struct topology *t);
 unsigned         topology_numa_count(const struct topology *t);
 /* Cores of the smallest node that has any. */
 unsigned topology_cores_per_node(const struct topology *t);
+/* The array for common/numa_layout.h; empty if hwloc fails, and NULL without memory. */
+json_t *topology_numa_layout(void);
 /* NUMA node whose cores are nearest to an object; 0 when hwloc does not know. */
 unsigned topology_node_of(const struct topology *t, hwloc_obj_t obj);
 /* The same for the hardware behind an interface. sysfs decides for a device that hwloc does not list. */

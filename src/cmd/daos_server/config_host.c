@@ -7,6 +7,7 @@
 #include "common/engine_mark.h"
 #include "common/escape.h"
 #include "common/log.h"
+#include "config/cores.h"
 #include "harness/engine_version.h"
 #include "harness/launch.h"
 #include "hw/net_device.h"
@@ -72,24 +73,20 @@ add_engine_error(struct report *report, unsigned engine, struct fault *f)
 	add_error(report, f);
 }
 
-/* Upstream's engine exits without enough cores. Processors are an upper bound of those. */
+/* A program that may not be upstream's engine gets only the notices. */
 static int
-check_cores(const struct cfg_engine *engine, struct fault *f)
+check_cores(const struct cfg_server *cfg, unsigned index, enum program program, struct fault *f)
 {
-	static const char override[] = "DAOS_TARGET_OVERSUBSCRIBE";
-	long long needed = 2 + engine->targets + MIN(engine->nr_xs_helpers, 2 * engine->targets);
-	long      found  = sysconf(_SC_NPROCESSORS_CONF);
+	_cleanup_(strbuf_fini) struct strbuf notes  = STRBUF_INIT;
+	struct numa_layout                   layout = {0};
 
-	if (needed <= found || cfg_env_get(&engine->env_vars, override) != NULL ||
-	    cfg_list_has(&engine->env_pass_through, override))
+	(void)hw_numa_layout_read(&layout, NULL); /* the rules allow for an unknown one */
+	cfg_cores_add_notes(cfg, index, &layout, &notes);
+	if (notes.len > 0)
+		cli_print_notice(strbuf_str(&notes));
+	if (program != PROGRAM_UPSTREAM)
 		return 0;
-	(void)fault_plain(f, -ENODEV,
-			  "upstream's engine needs %lld cores for its targets, its helpers and "
-			  "itself, but this host has %ld processors",
-			  needed, found);
-	fault_resolve(f, "lower targets and nr_xs_helpers; for a trial, put %s=1 in env_vars",
-		      override);
-	return -ENODEV;
+	return cfg_cores_check(&cfg->engines[index], &layout, sysconf(_SC_NPROCESSORS_CONF), f);
 }
 
 static int
@@ -140,7 +137,7 @@ check_program(const struct cfg_server *cfg, unsigned index, struct report *repor
 	enum program             program = find_program(cfg, engine, &f);
 
 	if (program == PROGRAM_MISSING ||
-	    (program == PROGRAM_UPSTREAM && check_cores(engine, &f) < 0) ||
+	    (program != PROGRAM_EMBEDDED && check_cores(cfg, index, program, &f) < 0) ||
 	    (program == PROGRAM_EMBEDDED &&
 	     check_embedded_provider(engine->fabric.provider, &f) < 0))
 		add_engine_error(report, index, &f);

@@ -98,6 +98,7 @@ describe(struct found *h, struct cfg_gen_host *ret)
 	    .cores_per_numa = h->fabric.cores_per_node,
 	    .hugepage_kib   = h->mem.hugepage_size_kb,
 	    .mem_total_kib  = h->mem.mem_total_kb,
+	    .layout         = h->fabric.layout,
 	};
 	return 0;
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/extension.h"
+#include "admin/numa.pb-c.h"
 #include "common/str.h"
 #include "ctl/network.pb-c.h"
 #include "server/ctl/ctl_private.h"
@@ -18,6 +20,26 @@ by_device(const void *a, const void *b)
 }
 
 static void
+attach_layout(Ctl__NetworkScanResp *resp, const struct numa_layout *layout,
+	      struct extension_field *mem)
+{
+	Admin__NumaLayout m = ADMIN__NUMA_LAYOUT__INIT;
+	Admin__NumaNode   nodes[NUMA_LAYOUT_NODES_MAX];
+	Admin__NumaNode  *list[NUMA_LAYOUT_NODES_MAX];
+
+	for (size_t i = 0; i < layout->n; i++) {
+		admin__numa_node__init(&nodes[i]);
+		nodes[i].id         = layout->nodes[i].id;
+		nodes[i].first_core = layout->nodes[i].first_core;
+		nodes[i].cores      = layout->nodes[i].n_cores;
+		list[i]             = &nodes[i];
+	}
+	m.nodes   = list;
+	m.n_nodes = layout->n;
+	(void)extension_attach(&resp->base, &m.base, mem); /* it fits */
+}
+
+static void
 reply(struct rpc_call *call, const struct hw_fabric *fab)
 {
 	Ctl__NetworkScanResp   resp = CTL__NETWORK_SCAN_RESP__INIT;
@@ -25,6 +47,7 @@ reply(struct rpc_call *call, const struct hw_fabric *fab)
 	Ctl__FabricInterface  *ifs  = calloc(n + 1, sizeof(*ifs));
 	Ctl__FabricInterface **list = calloc(n + 1, sizeof(*list));
 	struct fault           f    = FAULT_INIT;
+	struct extension_field extension;
 
 	if (ifs == NULL || list == NULL) {
 		srv_call_fail(call, -ENOMEM, &f);
@@ -47,6 +70,7 @@ reply(struct rpc_call *call, const struct hw_fabric *fab)
 	resp.interfaces   = list;
 	resp.numacount    = (int32_t)fab->numa_count;
 	resp.corespernuma = (int32_t)fab->cores_per_node;
+	attach_layout(&resp, &fab->layout, &extension);
 	rpc_call_reply(call, &resp.base);
 	free(ifs);
 	free(list);

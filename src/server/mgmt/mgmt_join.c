@@ -85,11 +85,11 @@ join_fail(struct srv_join *j, int err, const struct fault *f)
 static void
 join_reply(struct srv_join *j, bool local)
 {
-	Mgmt__JoinResp           resp = MGMT__JOIN_RESP__INIT;
-	struct rank_key_field    key;
-	struct last_start_field  last_start;
-	Admin__SystemInfo        info = srv_discovery_describe(j->s->discovery);
-	struct system_info_field field;
+	Mgmt__JoinResp          resp = MGMT__JOIN_RESP__INIT;
+	struct rank_key_field   key;
+	struct last_start_field last_start;
+	Admin__SystemInfo       info = srv_discovery_describe(j->s->discovery);
+	struct extension_field  field;
 
 	if (j->key.s[0] != '\0')
 		rank_key_attach(&resp.base, &j->key, &key);
@@ -436,8 +436,8 @@ replacement_checked(const struct fault *refusal, void *arg)
 static int
 check_replacement(struct srv_join *j)
 {
-	struct sys_members  ms = sys_db_members(srv_db_get(j->s->database));
-	struct sys_join_req req;
+	struct sys_members          ms = sys_db_members(srv_db_get(j->s->database));
+	struct sys_join_req         req;
 	struct srv_replacement_opts o = {
 	    .call = j->call, .req = j->req, .addr = j->addr, .cb = replacement_checked, .arg = j};
 
@@ -458,8 +458,7 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (s->joins.waiting.n >= WAITING_MAX) {
 		r = -EBUSY;
 	} else if (j != NULL) {
-		*j = (struct srv_join){
-		    .s = s, .call = call, .req = rpc_message_copy(msg)};
+		*j = (struct srv_join){.s = s, .call = call, .req = rpc_message_copy(msg)};
 		if (j->req != NULL) {
 			srv_discovery_note_rank(s->discovery, call, j->req->rank);
 			r = sys_join_addr(j->req->addr, rpc_call_peer_ip(call), j->addr);

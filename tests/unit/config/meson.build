@@ -3,7 +3,7 @@ unit_tests = [
   'compare',
   'control',
   'decode',
-  'derive',
+  'cores', 'derive',
   'diagnose',
   'document',
   'edit',

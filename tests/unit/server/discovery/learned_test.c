@@ -93,13 +93,13 @@ only_numeric_addresses_of_a_system_are_taken(void **state)
 static void
 the_answer_to_a_join_has_room_for_key_and_system(void **state)
 {
-	char                    *list[SRV_LEARNED_REPLICAS_MAX];
-	Admin__SystemInfo        info = ADMIN__SYSTEM_INFO__INIT, *got;
-	Mgmt__JoinResp           resp = MGMT__JOIN_RESP__INIT, *back;
-	struct rank_key          key, key_back;
-	struct rank_key_field    key_field;
-	struct system_info_field field;
-	uint8_t                  wire[4096];
+	char                  *list[SRV_LEARNED_REPLICAS_MAX];
+	Admin__SystemInfo      info = ADMIN__SYSTEM_INFO__INIT, *got;
+	Mgmt__JoinResp         resp = MGMT__JOIN_RESP__INIT, *back;
+	struct rank_key        key, key_back;
+	struct rank_key_field  key_field;
+	struct extension_field field;
+	uint8_t                wire[4096];
 
 	for (size_t i = 0; i < ARRAY_SIZE(list); i++)
 		list[i] = first;

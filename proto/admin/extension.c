@@ -1,5 +1,5 @@
 /* protobuf-c keeps the length prefix, a varint, as part of an unknown field's data. */
-#include "admin/system_info.h"
+#include "admin/extension.h"
 
 #include <errno.h>
 
@@ -7,18 +7,17 @@
 #define VARINT_MORE  0x80U
 
 int
-system_info_attach(ProtobufCMessage *msg, const Admin__SystemInfo *info,
-		   struct system_info_field *mem)
+extension_attach(ProtobufCMessage *msg, const ProtobufCMessage *value, struct extension_field *mem)
 {
-	size_t size = admin__system_info__get_packed_size(info);
+	size_t size = protobuf_c_message_get_packed_size(value);
 	size_t len  = 0;
 
-	if (size > sizeof(mem->bytes) - 2 || msg->n_unknown_fields >= SYSTEM_INFO_FIELDS_MAX)
+	if (size > sizeof(mem->bytes) - 2 || msg->n_unknown_fields >= EXTENSION_FIELDS_MAX)
 		return -EMSGSIZE;
 	for (; size >= VARINT_MORE; size >>= 7)
 		mem->bytes[len++] = (uint8_t)(size | VARINT_MORE);
 	mem->bytes[len++] = (uint8_t)size;
-	len += admin__system_info__pack(info, mem->bytes + len);
+	len += protobuf_c_message_pack(value, mem->bytes + len);
 	for (unsigned i = 0; i < msg->n_unknown_fields; i++)
 		mem->fields[i] = msg->unknown_fields[i];
 	mem->fields[msg->n_unknown_fields++] =
@@ -30,8 +29,8 @@ system_info_attach(ProtobufCMessage *msg, const Admin__SystemInfo *info,
 	return 0;
 }
 
-Admin__SystemInfo *
-system_info_extract(const ProtobufCMessage *msg)
+ProtobufCMessage *
+extension_extract(const ProtobufCMessage *msg, const ProtobufCMessageDescriptor *type)
 {
 	for (unsigned i = 0; i < msg->n_unknown_fields; i++) {
 		const ProtobufCMessageUnknownField *u = &msg->unknown_fields[i];
@@ -40,8 +39,8 @@ system_info_extract(const ProtobufCMessage *msg)
 			continue;
 		for (size_t at = 0; at < u->len; at++)
 			if ((u->data[at] & VARINT_MORE) == 0)
-				return admin__system_info__unpack(NULL, u->len - at - 1,
-								  u->data + at + 1);
+				return protobuf_c_message_unpack(type, NULL, u->len - at - 1,
+								 u->data + at + 1);
 	}
 	return NULL;
 }
