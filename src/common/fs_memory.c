@@ -11,10 +11,12 @@
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
+#include "common/fs.h"
 #include "common/str.h"
 #include "common/util.h"
 
-#define UPPER_OPTION ",upperdir="
+#define UPPER_OPTION          ",upperdir="
+#define INITIAL_PID_NAMESPACE 0xEFFFFFFCU /* its inode, PROC_PID_INIT_INO in the kernel */
 
 static bool
 is_ram_device(dev_t device)
@@ -39,18 +41,47 @@ keeps_files_in_memory(const char *path)
 	       is_ram_device(st.st_dev);
 }
 
-/* A container cannot see the upper directory of its root, which then counts as a disk. */
+/* A boot image that was built in a container can have the marks too, so the namespace counts as well. */
 static bool
-overlay_writes_to_memory(dev_t device)
+is_root_of_container(dev_t device)
 {
-	FILE         *table = setmntent("/proc/self/mounts", "re");
-	struct mntent entry;
-	char          line[4 * PATH_MAX];
-	bool          found = false;
+	struct stat root, pids;
+
+	if (stat("/", &root) != 0 || root.st_dev != device ||
+	    stat("/proc/self/ns/pid", &pids) != 0 || pids.st_ino == INITIAL_PID_NAMESPACE)
+		return false;
+	return fs_exists("/.dockerenv") || fs_exists("/run/.containerenv") ||
+	       fs_exists("/run/systemd/container") || getenv("container") != NULL ||
+	       getenv("KUBERNETES_SERVICE_HOST") != NULL;
+}
+
+/*
+ * The path is the one from the time of the mount, and may lead elsewhere by now. An overlay reports the
+ * size of its real upper file system.
+ */
+static enum fs_backing
+backing_of_upper(const char *upper, const struct statfs *overlay)
+{
+	struct statfs fs;
+
+	if (statfs(upper, &fs) != 0 || fs.f_type == OVERLAYFS_SUPER_MAGIC ||
+	    fs.f_blocks != overlay->f_blocks)
+		return FS_BACKING_UNKNOWN;
+	return keeps_files_in_memory(upper) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
+}
+
+static enum fs_backing
+backing_of_overlay(dev_t device, const struct statfs *overlay)
+{
+	FILE           *table = setmntent("/proc/self/mounts", "re");
+	struct mntent   entry;
+	char            line[4 * PATH_MAX];
+	enum fs_backing found = FS_BACKING_UNKNOWN;
 
 	if (table == NULL)
-		return false;
-	while (!found && getmntent_r(table, &entry, line, sizeof(line)) != NULL) {
+		return found;
+	while (found == FS_BACKING_UNKNOWN &&
+	       getmntent_r(table, &entry, line, sizeof(line)) != NULL) {
 		char       *upper = strstr(entry.mnt_opts, UPPER_OPTION);
 		struct stat st;
 
@@ -58,32 +89,38 @@ overlay_writes_to_memory(dev_t device)
 			continue;
 		upper += strlen(UPPER_OPTION);
 		upper[strcspn(upper, ",")] = '\0';
-		found                      = keeps_files_in_memory(upper);
+		found                      = backing_of_upper(upper, overlay);
 	}
 	(void)endmntent(table);
 	return found;
 }
 
-bool
-fs_is_in_memory(const char *path)
+enum fs_backing
+fs_backing_of(const char *path)
 {
 	_cleanup_(freep) char *copy = realpath(path, NULL) ?: strdup(path);
 	char                  *part = copy;
 	struct statfs          fs;
 	struct stat            st;
+	enum fs_backing        backing;
 
 	if (str_empty(copy))
-		return false;
+		return FS_BACKING_DISK;
 	while (stat(part, &st) != 0) {
 		if (errno != ENOENT || str_eq(part, "."))
-			return false;
+			return FS_BACKING_DISK;
 		part = dirname(part);
 	}
 	if (statfs(part, &fs) != 0 || fs.f_type != OVERLAYFS_SUPER_MAGIC)
-		return keeps_files_in_memory(part);
+		return keeps_files_in_memory(part) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
 	/* Only the directories of an overlay have its device number. */
-	return (S_ISDIR(st.st_mode) || stat(dirname(part), &st) == 0) &&
-	       overlay_writes_to_memory(st.st_dev);
+	if (!S_ISDIR(st.st_mode) && stat(dirname(part), &st) != 0)
+		return FS_BACKING_DISK;
+	backing = backing_of_overlay(st.st_dev, &fs);
+	/* No container can see the upper directory of its root, which is usually on a disk. */
+	if (backing == FS_BACKING_UNKNOWN && is_root_of_container(st.st_dev))
+		return FS_BACKING_DISK;
+	return backing;
 }
 
 bool

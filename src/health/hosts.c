@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "common/foreign_phrases.h"
+#include "common/fs_memory.h"
 #include "health/health_private.h"
 #include "health/upstream.h"
 
@@ -160,10 +161,14 @@ describe_backup_gap(const Health__HostFacts *facts)
 	if (facts->backup_gap == HEALTH__HOST_FACTS__BACKUP_GAP__NO_DIRECTORY)
 		return "the replica saves no periodic backups of the system database, because it "
 		       "has no directory for them";
-	if (facts->backup_gap != HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY ||
-	    facts->volatile_database || (facts->memory != NULL && !facts->memory->host_persists))
+	if (facts->volatile_database || (facts->memory != NULL && !facts->memory->host_persists))
 		return NULL;
-	return "the replica saves its periodic backups in memory, so a reboot erases them";
+	if (facts->backup_gap == HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY)
+		return "the replica saves its periodic backups in memory, so a reboot erases them";
+	if (facts->backup_gap == HEALTH__HOST_FACTS__BACKUP_GAP__MAYBE_IN_MEMORY)
+		return "the replica saves its periodic backups " FS_BACKING_UNKNOWN_TEXT
+		       ", so a reboot may erase them";
+	return NULL;
 }
 
 /* A host that was removed from the replicas makes no further attempt. */

@@ -19,12 +19,13 @@ describe(const Health__Host *host, char summary[HEALTH_TEXT_SIZE])
 	const Health__StateInMemory *memory = health_host_facts(host)->memory;
 
 	(void)marks_snprintf(
-	    summary, HEALTH_TEXT_SIZE,
-	    "a reboot erases the pool data of these ranks%s, because this storage is "
-	    "in memory: %s",
+	    summary, HEALTH_TEXT_SIZE, "a reboot %s the pool data of these ranks%s, because %s: %s",
+	    memory->uncertain ? "may erase" : "erases",
 	    memory->has_database && host->role != HEALTH__HOST__ROLE__MEMBER
 		? " and their host's copy of the system database"
 		: "",
+	    memory->uncertain ? "the server cannot tell whether this storage persists"
+			      : "this storage is in memory",
 	    memory->paths);
 }
 

@@ -101,6 +101,31 @@ conditions() { dmg_json system "$@" >"$H/answer" && jq -r '.response.conditions[
 	dmg system maintenance exit "$NET.2"
 }
 
+# As the root of a network boot: the upper directory is in memory, and no path leads to it.
+on_hidden_overlay() {
+	in_memory "$H/early"
+	mkdir -p "$H/image" "$H"/early/{upper,work}
+	mount_at "$1" -t overlay none -o "lowerdir=$H/image,upperdir=$H/early/upper,workdir=$H/early/work"
+	umount --lazy "$H/early"
+}
+
+@test "an overlay whose upper directory is hidden does not count as a disk" {
+	new_hosts 1 1
+	use_md_on_ssd 1
+	on_hidden_overlay "$H/1/meta"
+	on_hidden_overlay "$H/backups"
+	on 1 config_line "ms_backup_dir: $H/backups"
+	run -0 check
+	[[ $output == *"cannot tell whether $H/1/meta persists"* && $output == *"cannot tell whether $H/backups persists"* ]]
+	mkdir "$H/early/upper" # another directory of that name, on a disk
+	text="cannot tell whether this storage persists: control_metadata.path ($H/1/meta, on an overlay"
+	each_host start_server
+	run -0 dmg storage format --wait
+	[[ $output == *"$text"* ]]
+	wait_until 30 reports STORAGE_VOLATILE 0 "$text"
+	wait_until 30 reports BACKUP_MISSING "" "may be in memory"
+}
+
 @test "a host with nothing but memory is healthy, and maintenance warns as it does for class ram" {
 	new_hosts 2 1
 	in_memory "$H/2/scm0"

@@ -133,7 +133,11 @@ add_backups(struct preview *p)
 		    dir,
 		    cfg->ms_backup_interval > 0 ? cfg->ms_backup_interval : CFG_BACKUP_INTERVAL_S,
 		    cfg->ms_backup_keep > 0 ? cfg->ms_backup_keep : CFG_BACKUP_KEEP);
-	if (fs_is_in_memory(dir))
+	if (fs_backing_of(dir) == FS_BACKING_UNKNOWN)
+		strbuf_addf(&p->settings,
+			    "    ms_backup_dir on a disk: %s is " FS_BACKING_UNKNOWN_TEXT ".\n",
+			    dir);
+	else if (fs_backing_of(dir) == FS_BACKING_MEMORY)
 		strbuf_addf(&p->settings,
 			    "    ms_backup_dir on a disk: %s is in memory, so a reboot erases the "
 			    "backups.\n",

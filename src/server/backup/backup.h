@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/fs_memory.h"
+
 struct rpc_server;
 struct srv_backup;
 struct srv_db;
@@ -25,7 +27,7 @@ const char *srv_backup_error(const struct srv_backup *s);
 /* Whether this replica saves none for lack of a directory, although they are not turned off. */
 bool srv_backup_lacks_directory(const struct srv_backup *s);
 /* Whether a reboot would erase them, as of the start or the latest backup. */
-bool srv_backup_is_in_memory(const struct srv_backup *s);
+enum fs_backing srv_backup_backing(const struct srv_backup *s);
 /* Wall time of the last periodic backup that this process saved; 0: none. */
 uint64_t srv_backup_saved_ms(const struct srv_backup *s);
 /* Seconds between periodic backups; 0: this server saves none. */

@@ -23,7 +23,8 @@ struct srv_backup {
 	struct loop_timer     *periodic; /* NULL: turned off, or detached */
 	struct srv_backup_job *job;      /* the periodic backup that is being saved, or NULL */
 	char                  *dir;      /* of the periodic backups */
-	bool                   lacks_dir, is_in_memory;
+	bool                   lacks_dir;
+	enum fs_backing        backing;
 	uint64_t               saved_ms;
 	uint64_t               fresh_ms; /* loop time at which no backup was missing */
 	char                   error[512];

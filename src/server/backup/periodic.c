@@ -33,7 +33,8 @@ struct srv_backup_job {
 	char             *path;
 	uint8_t          *data;
 	size_t            len;
-	bool              saved, is_in_memory;
+	bool              saved;
+	enum fs_backing   backing;
 	int               result;
 	struct fault      fault;
 	char              dir[];
@@ -60,8 +61,8 @@ save(const void *pointer)
 {
 	struct srv_backup_job *j = *(struct srv_backup_job *const *)pointer;
 
-	j->is_in_memory = fs_is_in_memory(j->dir);
-	j->result       = srv_series_next(&j->series, "", false, &j->path);
+	j->backing = fs_backing_of(j->dir);
+	j->result  = srv_series_next(&j->series, "", false, &j->path);
 	if (j->result == 0)
 		j->result = private_file_write(j->path, j->data, j->len, &j->fault);
 	j->saved = j->result == 0;
@@ -77,9 +78,9 @@ record_result(struct srv_backup *s, const struct srv_backup_job *j)
 	char error[sizeof(s->error)] = "";
 
 	if (j->saved) {
-		s->saved_ms     = loop_wall_ms(s->host->loop);
-		s->fresh_ms     = loop_now_ms(s->host->loop);
-		s->is_in_memory = j->is_in_memory;
+		s->saved_ms = loop_wall_ms(s->host->loop);
+		s->fresh_ms = loop_now_ms(s->host->loop);
+		s->backing  = j->backing;
 	}
 	if (j->result < 0)
 		(void)snprintf(error, sizeof(error), "cannot %s in %.300s: %s",
@@ -196,7 +197,7 @@ srv_backup_stop_periodic(struct srv_backup *s)
 static int
 test_memory(const void *dir)
 {
-	return fs_is_in_memory(dir);
+	return (int)fs_backing_of(dir);
 }
 
 int
@@ -216,8 +217,8 @@ srv_backup_start_periodic(struct srv_backup *s)
 		s->lacks_dir = true;
 		return 0;
 	}
-	s->is_in_memory =
-	    io_queue_run_once(test_memory, s->dir, strlen(s->dir) + 1, START_WAIT_MS) == 1;
+	r           = io_queue_run_once(test_memory, s->dir, strlen(s->dir) + 1, START_WAIT_MS);
+	s->backing  = r < 0 ? FS_BACKING_DISK : (enum fs_backing)r;
 	s->fresh_ms = loop_now_ms(s->host->loop);
 	r           = loop_timer_new(s->host->loop, on_timer, s, &s->periodic);
 	if (r == 0)
@@ -240,10 +241,10 @@ srv_backup_lacks_directory(const struct srv_backup *s)
 	return s->lacks_dir;
 }
 
-bool
-srv_backup_is_in_memory(const struct srv_backup *s)
+enum fs_backing
+srv_backup_backing(const struct srv_backup *s)
 {
-	return s->is_in_memory;
+	return s->backing;
 }
 
 uint64_t

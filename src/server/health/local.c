@@ -336,6 +336,7 @@ add_state_in_memory(const struct srv_health *s, struct host_message *m)
 	m->memory.paths         = TEXT(s->memory.paths);
 	m->memory.has_database  = s->memory.has_database;
 	m->memory.host_persists = s->memory.host_persists;
+	m->memory.uncertain     = s->memory.is_uncertain;
 	m->memory.ranks         = m->memory_ranks;
 	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
 		uint32_t rank = har_instance_rank(har_harness_get(s->deps.harness, i));
@@ -351,8 +352,14 @@ backup_gap(const struct srv_health *s)
 {
 	if (srv_backup_lacks_directory(s->deps.backup))
 		return HEALTH__HOST_FACTS__BACKUP_GAP__NO_DIRECTORY;
-	return srv_backup_is_in_memory(s->deps.backup) ? HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY
-						       : HEALTH__HOST_FACTS__BACKUP_GAP__NO_GAP;
+	switch (srv_backup_backing(s->deps.backup)) {
+	case FS_BACKING_MEMORY:
+		return HEALTH__HOST_FACTS__BACKUP_GAP__IN_MEMORY;
+	case FS_BACKING_UNKNOWN:
+		return HEALTH__HOST_FACTS__BACKUP_GAP__MAYBE_IN_MEMORY;
+	default:
+		return HEALTH__HOST_FACTS__BACKUP_GAP__NO_GAP;
+	}
 }
 
 static const char *

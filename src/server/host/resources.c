@@ -175,12 +175,21 @@ check_outside_storage(struct check *c, const char *key, const char *path)
 }
 
 static void
-report_in_memory(struct check *c, const char *key, const char *path, const char *loss)
+report_in_memory(struct check *c, const char *key, const char *path, enum fs_backing backing,
+		 const char *loss)
 {
 	struct fault f = FAULT_INIT;
 
-	(void)fault_plain(&f, -EINVAL, "%s is in memory on this host, so a reboot erases %s", path,
-			  loss);
+	if (backing == FS_BACKING_DISK)
+		return;
+	if (backing == FS_BACKING_UNKNOWN)
+		(void)fault_plain(&f, -EINVAL,
+				  "cannot tell whether %s persists: it is " FS_BACKING_UNKNOWN_TEXT
+				  ", so a reboot may erase %s",
+				  path, loss);
+	else
+		(void)fault_plain(
+		    &f, -EINVAL, "%s is in memory on this host, so a reboot erases %s", path, loss);
 	fault_resolve(&f, "put it on a disk");
 	report(c, CFG_NOTICE, key, &f);
 }
@@ -188,8 +197,7 @@ report_in_memory(struct check *c, const char *key, const char *path, const char 
 static void
 check_persists(const struct srv_state_path *p, void *arg)
 {
-	if (srv_state_path_is_in_memory(p))
-		report_in_memory(arg, p->key, p->path, "the host's pools");
+	report_in_memory(arg, p->key, p->path, srv_state_path_backing(p), "the host's pools");
 }
 
 int
@@ -213,8 +221,8 @@ srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_pro
 	if (srv_check_backup_dir(cfg, &f) < 0)
 		report(&c, c.severity, "ms_backup_dir", &f);
 	srv_state_paths_each(cfg, check_persists, &c);
-	if (!cfg->disable_ms_backup && !str_empty(cfg->ms_backup_dir) &&
-	    fs_is_in_memory(cfg->ms_backup_dir))
-		report_in_memory(&c, "ms_backup_dir", cfg->ms_backup_dir, "the backups");
+	if (!cfg->disable_ms_backup && !str_empty(cfg->ms_backup_dir))
+		report_in_memory(&c, "ms_backup_dir", cfg->ms_backup_dir,
+				 fs_backing_of(cfg->ms_backup_dir), "the backups");
 	return c.error;
 }

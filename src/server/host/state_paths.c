@@ -75,27 +75,31 @@ srv_state_paths_each(const struct cfg_server *cfg, srv_state_path_fn fn, void *a
 
 /* ---- in memory ---- */
 
-bool
-srv_state_path_is_in_memory(const struct srv_state_path *p)
+enum fs_backing
+srv_state_path_backing(const struct srv_state_path *p)
 {
 	if (!p->must_persist || p->kind == SRV_STATE_MOUNT_POINT)
-		return false;
-	return p->kind == SRV_STATE_DEVICE ? fs_device_is_in_memory(p->path)
-					   : fs_is_in_memory(p->path);
+		return FS_BACKING_DISK;
+	if (p->kind == SRV_STATE_DEVICE)
+		return fs_device_is_in_memory(p->path) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
+	return fs_backing_of(p->path);
 }
 
 static void
 add_if_in_memory(const struct srv_state_path *p, void *arg)
 {
-	struct srv_state_in_memory *m   = arg;
-	size_t                      len = strlen(m->paths);
+	struct srv_state_in_memory *m            = arg;
+	size_t                      len          = strlen(m->paths);
+	enum fs_backing             backing      = srv_state_path_backing(p);
+	bool                        is_uncertain = backing == FS_BACKING_UNKNOWN;
 
-	if (!srv_state_path_is_in_memory(p)) {
+	if (backing == FS_BACKING_DISK) {
 		m->host_persists |= p->must_persist;
 		return;
 	}
-	(void)snprintf(m->paths + len, sizeof(m->paths) - len, "%s%s (%s)", len > 0 ? ", " : "",
-		       p->name, p->path);
+	(void)snprintf(m->paths + len, sizeof(m->paths) - len, "%s%s (%s%s)", len > 0 ? ", " : "",
+		       p->name, p->path, is_uncertain ? ", " FS_BACKING_UNKNOWN_TEXT : "");
+	m->is_uncertain = is_uncertain && (len == 0 || m->is_uncertain);
 	m->engines |= p->engines;
 	m->has_database |= p->has_database;
 }
@@ -126,6 +130,10 @@ srv_state_memory_notice(const struct cfg_server *cfg)
 	srv_state_find_in_memory(cfg, &m);
 	if (str_empty(m.paths))
 		return NULL;
+	if (m.is_uncertain)
+		return str_format("a reboot may erase the host's pools, because the server cannot "
+				  "tell whether this storage persists: %s. Put it on a disk",
+				  m.paths);
 	return str_format(
 	    "a reboot erases the host's pools, because this storage is in memory: %s. "
 	    "Put it on a disk",

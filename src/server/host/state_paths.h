@@ -1,6 +1,7 @@
 /* The paths that hold the state of a host's engines and its database, and what they really are. */
 #pragma once
 
+#include "common/fs_memory.h"
 #include "config/config.h"
 
 enum srv_state_kind {
@@ -31,10 +32,11 @@ struct srv_state_in_memory {
 	unsigned engines;
 	bool     has_database;
 	bool     host_persists; /* it has control_metadata, or pool storage that is not in memory */
+	bool     is_uncertain;  /* all of the paths have FS_BACKING_UNKNOWN */
 };
 
 /* The next three block. */
-bool srv_state_path_is_in_memory(const struct srv_state_path *p);
+enum fs_backing srv_state_path_backing(const struct srv_state_path *p);
 void srv_state_find_in_memory(const struct cfg_server *cfg, struct srv_state_in_memory *ret);
 /* What a format tells about them. NULL: there are none, or no memory is left. */
 char *srv_state_memory_notice(const struct cfg_server *cfg);
