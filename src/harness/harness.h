@@ -114,6 +114,8 @@ struct har_callbacks {
 	 * -EINPROGRESS the start waits for har_instance_storage_checked().
 	 */
 	int (*on_storage_ready)(struct har_instance *i, struct fault *f, void *arg);
+	/* The process is about to be started. An error stops the start. */
+	int (*on_launch)(struct har_instance *i, struct fault *f, void *arg);
 	/* The engine reported ready and its incarnation is stored: join now, then call
 	 * har_instance_joined(). */
 	void (*on_join)(struct har_instance *i, const struct har_notify *n, void *arg);

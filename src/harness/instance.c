@@ -341,6 +341,8 @@ har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *c
 static void
 launch_unless(struct har_instance *i, int r, struct fault f)
 {
+	if (r == 0 && i->h->opts.cb.on_launch != NULL)
+		r = i->h->opts.cb.on_launch(i, &f, i->h->opts.cb.arg);
 	if (r == 0)
 		r = launch(i, &f);
 	if (r < 0) {

@@ -4,6 +4,7 @@ room_sources = files(
   'kernel.c',
   'mem.c',
   'net.c',
+  'net_address.c',
   'net_device.c',
   'numa.c',
   'nvme.c',

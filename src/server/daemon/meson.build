@@ -1,4 +1,5 @@
 room_sources = files(
+  'address_watch.c',
   'checkpoint.c',
   'contact.c',
   'crash.c',
@@ -6,6 +7,7 @@ room_sources = files(
   'handover.c',
   'live.c',
   'modules.c',
+  'network_wait.c',
   'recovery.c',
   'reexec.c',
   'reexec_check.c',

@@ -361,8 +361,9 @@ srv_reexec_note_restart(struct srv_reexec *x)
 
 	if (x == NULL || x->phase == SRV_REEXEC_IDLE || is_recovering(x))
 		return;
-	(void)fault_plain(
-	    &f, -EAGAIN, "the reexec was abandoned because daos_server starts over after an erase");
+	(void)fault_plain(&f, -EAGAIN,
+			  "the reexec was abandoned because daos_server starts over after an erase "
+			  "or a late address");
 	fault_resolve(&f, "repeat the command");
 	fail(x, &f);
 }

@@ -31,9 +31,11 @@
 #include "rpc/reuse.h"
 #include "security/check.h"
 #include "security/snapshot.h"
+#include "server/daemon/address_watch.h"
 #include "server/daemon/checkpoint.h"
 #include "server/daemon/crash.h"
 #include "server/daemon/modules.h"
+#include "server/daemon/network_wait.h"
 #include "server/daemon/recovery.h"
 #include "server/daemon/reexec.h"
 #include "server/daemon/resume_private.h"
@@ -66,6 +68,8 @@ struct srv_server {
 	struct srv_reexec     *reexec;
 	struct srv_checkpoint *checkpoint;
 	struct srv_stall      *stall;
+
+	struct srv_address_watch *addresses;
 
 	int                 stop_fd; /* readable while a stop signal is pending */
 	struct loop_fd     *stop_watch;
@@ -168,6 +172,15 @@ on_erased(void *arg)
 	s->again = !s->host.stopping;
 	if (srv_mgmt_erase_left_hosts(s->modules.mgmt))
 		s->opts.argv = s->opts.argv_to_wait; /* also if it crashes now */
+	srv_shutdown(s, 0, NULL);
+}
+
+static void
+on_late_replica(void *arg)
+{
+	struct srv_server *s = arg;
+
+	s->again = true;
 	srv_shutdown(s, 0, NULL);
 }
 
@@ -329,9 +342,9 @@ on_raft_link(int fd, uint64_t id, const char *address, const char *peer_ip, void
 static int
 load_certificates(struct srv_server *s, struct fault *f)
 {
-	const struct cfg_transport *t  = &s->host.cfg->transport_config;
-	_cleanup_(closep) int       fd = s->opts.resume != NULL ? inherit_claim(SRV_FD_TLS) : -ENOENT;
-	int                         r  = 0;
+	const struct cfg_transport *t = &s->host.cfg->transport_config;
+	_cleanup_(closep) int fd = s->opts.resume != NULL ? inherit_claim(SRV_FD_TLS) : -ENOENT;
+	int                   r  = 0;
 
 	if (fd < 0 || sec_tls_load_snapshot(t, fd, &s->tls, &(struct fault)FAULT_INIT) < 0)
 		r = sec_tls_load(t, SEC_ROLE_SERVER, &s->tls, f);
@@ -390,10 +403,10 @@ open_local(struct srv_server *s, struct fault *f)
 	_cleanup_(freep) char  *socket = str_format("%s/" SRV_SOCKET_NAME, s->host.cfg->socket_dir);
 	struct drpc_server_opts drpc   = {.path = socket};
 	struct stor_host_opts   stor   = {
-		.cfg      = s->host.cfg,
-		.hostname = s->host.hostname,
-		.uid      = geteuid(),
-		.gid      = getegid(),
+		.cfg       = s->host.cfg,
+		.hostname  = s->host.hostname,
+		.uid       = geteuid(),
+		.gid       = getegid(),
 		.is_server = true,
         };
 	int fd, r;
@@ -452,6 +465,8 @@ prepare(struct srv_server *s, struct fault *f)
 	int r = refuse_old_engines(s, f);
 
 	if (r == 0)
+		r = srv_network_wait(&s->host, f);
+	if (r == 0)
 		r = srv_host_prepare(&s->host, f);
 	if (r == 0)
 		r = srv_lock_socket_dir(s->host.cfg->socket_dir, &s->lock_fd, f);
@@ -495,6 +510,17 @@ open_reexec(struct srv_server *s, struct fault *f)
 	int r = s->opts.resume != NULL ? srv_resume_modules(s->opts.resume, &s->modules, f) : 0;
 
 	return r < 0 ? r : srv_reexec_new(&deps, &s->reexec);
+}
+
+static int
+watch_addresses(struct srv_server *s)
+{
+	struct srv_address_watch_deps deps = {.host       = &s->host,
+					      .engines    = s->modules.engines,
+					      .start_over = on_late_replica,
+					      .arg        = s};
+
+	return srv_address_watch_new(&deps, &s->addresses);
 }
 
 static int
@@ -559,6 +585,8 @@ bring_up(struct srv_server *s, struct fault *f)
 		r = resume_certificates(s, f);
 	if (r == 0)
 		r = open_reexec(s, f);
+	if (r == 0)
+		r = watch_addresses(s);
 	if (r == 0 && s->opts.resume == NULL)
 		signal_set_blocked(SIGHUP, false); /* otherwise srv_resume_commit() does it */
 	if (r == 0)
@@ -588,6 +616,7 @@ take_down(struct srv_server *s)
 {
 	if (!s->again)
 		srv_crash_disarm();
+	s->addresses  = srv_address_watch_free(s->addresses);
 	s->checkpoint = srv_checkpoint_free(s->checkpoint);
 	srv_reexec_stop(s->reexec);
 	srv_stall_detach(s->stall);
@@ -634,6 +663,11 @@ srv_run(const struct srv_opts *opts, char *const **ret_again, struct fault *f)
 
 	rpc_listener_inherit();
 	r = bring_up(&s, f);
+	if (r == -ECANCELED && opts->resume == NULL) { /* stopped in srv_network_wait() */
+		take_down(&s);
+		*ret_again = NULL;
+		return 0;
+	}
 	if (r < 0) {
 		if (f != NULL && !f->set)
 			fault_plain(f, r, "the server could not start: %s", strerror(-r));

@@ -351,10 +351,12 @@ on_start_failed(struct har_instance *i, const struct fault *reported, void *arg)
 		log_error("%s", f->code == FAULT_UNKNOWN
 				    ? f->resolution
 				    : fault_format_resolution(f, text, sizeof(text)));
-	if (har_instance_state(i) != HAR_STATE_STOPPED && har_instance_pid(i) <= 0)
-		return; /* it ended by itself, which is told next */
-	e.engine_error = fault_format(f, text, sizeof(text));
-	publish_died(arg, i, &e);
+	/* Otherwise it ended by itself, which is told next. */
+	if (har_instance_state(i) == HAR_STATE_STOPPED || har_instance_pid(i) > 0) {
+		e.engine_error = fault_format(f, text, sizeof(text));
+		publish_died(arg, i, &e);
+	}
+	srv_address_wait_on_failed_start(s, har_instance_index(i));
 }
 
 static void
@@ -420,8 +422,9 @@ on_state(struct har_instance *i, enum har_state from, enum har_state to, void *a
 		s->refused[har_instance_index(i)] = false;
 	if (to == HAR_STATE_CHECKING) {
 		srv_cause_set(&s->start_errors[har_instance_index(i)], "");
-		s->failed_by_event[har_instance_index(i)] = false;
+		s->failed_by_event[har_instance_index(i)]  = false;
 		s->has_foreign_rank[har_instance_index(i)] = false;
+		srv_address_wait_cancel(s, har_instance_index(i));
 		srv_drives_reset(s, har_instance_index(i));
 		s->drives[har_instance_index(i)].saw_start = true;
 	}
@@ -446,6 +449,7 @@ srv_engines_callbacks(struct srv_engines *s, struct har_callbacks *cb)
 	*cb = (struct har_callbacks){
 	    .on_await_format  = on_await_format,
 	    .on_storage_ready = on_storage_ready,
+	    .on_launch        = srv_address_wait_on_launch,
 	    .on_join          = on_join,
 	    .on_ready         = on_ready,
 	    .on_start_failed  = on_start_failed,

@@ -56,6 +56,10 @@ uint32_t srv_engines_crashes(const struct srv_engines *s, unsigned idx);
 bool srv_engines_restart_pending(const struct srv_engines *s, unsigned idx);
 /* Whether every engine has been ready since the server started. */
 bool srv_engines_all_were_ready(const struct srv_engines *s);
+/* Whether any engine has. */
+bool srv_engines_any_was_ready(const struct srv_engines *s);
+/* Starts the engines whose fabric address has arrived. */
+void srv_engines_addresses_changed(struct srv_engines *s);
 /* Somebody stopped or started the engine by hand: earlier restarts do not count any more. */
 void srv_restart_forget(struct srv_engines *s, unsigned idx);
 /* The leader makes the engine end itself. That restart does not delay the next one. */

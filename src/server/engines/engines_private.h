@@ -6,6 +6,7 @@
 #include "ctl/smd.pb-c.h"
 #include "drpc/drpc.h"
 #include "harness/harness.h"
+#include "hw/net_address.h"
 #include "server/engines/blocked.h"
 #include "server/engines/drive_record.h"
 #include "server/engines/engines.h"
@@ -27,6 +28,11 @@ struct srv_restart {
 	bool                ordered; /* the leader has made it end itself */
 	uint64_t            last_ms;
 	struct loop_timer  *timer; /* of a restart that waits */
+};
+
+struct srv_address_wait {
+	enum hw_address wanted; /* the next better one than at the launch; NONE: it had the best */
+	bool            is_waiting; /* that start has failed */
 };
 
 struct srv_crash_series {
@@ -81,6 +87,7 @@ struct srv_engines {
 	struct srv_drives       drives[HAR_INSTANCES_MAX];
 	struct srv_keepalive    keepalive[HAR_INSTANCES_MAX];
 	struct loop_timer      *watch_timer;
+	struct srv_address_wait address_waits[HAR_INSTANCES_MAX];
 	struct srv_crash_series crashes[HAR_INSTANCES_MAX];
 	struct srv_subscribers  on_ready;
 	srv_storage_cb          on_storage;
@@ -102,6 +109,12 @@ int srv_engines_watch(struct srv_engines *s);
 
 /* An event of one of this host's engines. */
 void srv_engines_note_event(struct srv_engines *s, const struct srv_event *e);
+
+/* ---- address_wait.c ---- */
+/* For the harness: fails a start that certainly needs an address which is not there. */
+int  srv_address_wait_on_launch(struct har_instance *i, struct fault *f, void *arg);
+void srv_address_wait_on_failed_start(struct srv_engines *s, unsigned idx);
+void srv_address_wait_cancel(struct srv_engines *s, unsigned idx);
 
 /* ---- drives.c ---- */
 /* Before each start of the engine. */

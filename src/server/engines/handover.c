@@ -65,6 +65,8 @@ srv_engines_save(const struct srv_engines *s, struct srv_engines_saved *ret)
 		ret->list[i]->restart = restart;
 		ret->list[i]->cause   = (char *)s->causes[i].text;
 		ret->list[i]->refused = s->refused[i];
+		if (s->address_waits[i].is_waiting)
+			restart->awaited_address = s->address_waits[i].wanted;
 		ret->n++;
 		if (r == 0)
 			r = save_tiers(s, (unsigned)i, ret->list[i]);
@@ -107,6 +109,8 @@ srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct 
 		to->last_ms   = e->restart->last_ms;
 		if (e->restart->pending)
 			srv_restart_resume(to);
+		s->address_waits[i].wanted     = (enum hw_address)e->restart->awaited_address;
+		s->address_waits[i].is_waiting = e->restart->awaited_address != HW_ADDRESS_NONE;
 	}
 	if (!state->start_anew)
 		har_harness_resume(s->harness);

@@ -1,4 +1,5 @@
 room_sources = files(
+  'address_wait.c',
   'blocked.c',
   'connection.c',
   'drive_record.c',

@@ -43,6 +43,15 @@ srv_engines_all_were_ready(const struct srv_engines *s)
 	return true;
 }
 
+bool
+srv_engines_any_was_ready(const struct srv_engines *s)
+{
+	for (size_t i = 0; i < har_harness_count(s->harness); i++)
+		if (s->restarts[i].was_ready)
+			return true;
+	return false;
+}
+
 enum srv_restart_verdict
 srv_restart_decide(bool restarted, uint64_t since_ms, uint64_t window_ms, bool waiting,
 		   uint64_t *ret_wait_ms)
@@ -120,6 +129,7 @@ srv_restart_forget(struct srv_engines *s, unsigned idx)
 	s->restarts[idx].restarted = false;
 	s->restarts[idx].early     = false;
 	loop_timer_stop(s->restarts[idx].timer);
+	srv_address_wait_cancel(s, idx);
 }
 
 void

@@ -48,3 +48,6 @@ int srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct
 int  srv_net_learn_replicas(struct srv_net *net, const char *const *replicas, size_t n);
 void srv_net_fini(struct srv_net *net);
 bool srv_net_is_local(const struct hw_netifs *ifs, const char *ip);
+/* Whether one of the configured replicas is this server, by the addresses in `ifs`. */
+bool srv_net_finds_itself(const struct srv_net *net, const struct cfg_server *cfg,
+			  const struct hw_netifs *ifs);

@@ -19,8 +19,6 @@ void srv_remove_sockets(const char *dir);
 int srv_check_fabric(const struct cfg_server *cfg, const struct hw_netifs *ifs, struct fault *f);
 /* Fault 613 when the engines' interfaces, which exist, are not of one device class. */
 int srv_check_net_class(const struct cfg_server *cfg, const struct hw_netifs *ifs, struct fault *f);
-/* Reads the interfaces into *ifs until those of the engines are ready, or one cannot be used. */
-int srv_wait_fabric(const struct cfg_server *cfg, struct hw_netifs *ifs, struct fault *f);
 /*
  * Raises SOCKET_FILE_IN_USE (-EADDRINUSE) when a server runs on the socket directory, naming its pid;
  * for commands that work on the files of a stopped server.

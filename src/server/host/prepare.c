@@ -258,6 +258,18 @@ is_own_entry(const struct cfg_server *cfg, const struct hw_netifs *ifs, const ch
 	       (srv_ip_is_loopback(ip) && cfg->mgmt_svc_replicas.n == 1);
 }
 
+bool
+srv_net_finds_itself(const struct srv_net *net, const struct cfg_server *cfg,
+		     const struct hw_netifs *ifs)
+{
+	char ip[INET_ADDRSTRLEN];
+
+	vec_foreach (&net->configured, entry)
+		if (is_own_entry(cfg, ifs, *entry, ip))
+			return true;
+	return false;
+}
+
 /* Context before the code of the fault, as upstream prints it; fault_wrap() would put it into the
  * description. */
 static int

@@ -13,7 +13,6 @@
 
 #include "common/fs.h"
 #include "common/log.h"
-#include "common/service_notify.h"
 #include "common/str.h"
 #include "server/host/preflight.h"
 
@@ -294,46 +293,4 @@ srv_check_net_class(const struct cfg_server *cfg, const struct hw_netifs *ifs, s
 		}
 	}
 	return 0;
-}
-
-/* Keeps systemd from ending the start. The rest of the start still gets systemd's default time. */
-static void
-extend_start(const char *reason)
-{
-	_cleanup_(freep) char *state =
-	    str_format("STATUS=%s\nEXTEND_TIMEOUT_USEC=90000000", reason);
-
-	if (state != NULL)
-		service_notify(marks_strip(state));
-}
-
-int
-srv_wait_fabric(const struct cfg_server *cfg, struct hw_netifs *ifs, struct fault *f)
-{
-	const struct timespec step       = {.tv_sec = 1};
-	char                  told[1024] = "";
-
-	for (;;) {
-		struct fault now = FAULT_INIT;
-		int          r   = hw_netifs_read(NULL, ifs);
-
-		if (r < 0)
-			return fault_plain(f, r, "cannot list network interfaces: %s",
-					   strerror(-r));
-		r = srv_check_fabric(cfg, ifs, &now);
-		if (r != -EAGAIN) {
-			if (told[0] != '\0')
-				service_notify("STATUS=");
-			if (r < 0 && f != NULL)
-				*f = now;
-			return r;
-		}
-		if (!str_eq(told, now.description))
-			log_error("%s: the start waits for it", now.description);
-		(void)snprintf(told, sizeof(told), "%s", now.description);
-		extend_start(told);
-		hw_netifs_fini(ifs);
-		*ifs = (struct hw_netifs){0};
-		(void)nanosleep(&step, NULL);
-	}
 }

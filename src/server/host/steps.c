@@ -17,12 +17,6 @@ fix_provider(struct srv_host *host, struct fault *f)
 }
 
 static int
-await_fabric(struct srv_host *host, struct fault *f)
-{
-	return srv_wait_fabric(host->cfg, &host->ifs, f);
-}
-
-static int
 check_fabric(struct srv_host *host, struct fault *f)
 {
 	return srv_check_fabric(host->cfg, &host->ifs, f);
@@ -114,8 +108,8 @@ static const struct {
 	step_fn start, check;
 } steps[] = {
     {fix_provider, fix_provider},
-    {await_fabric, check_fabric},
-    {NULL, check_endpoints}, /* at a start, the engine reports it */
+    {check_fabric, check_fabric},
+    {NULL, check_endpoints}, /* at a start, the engine waits for the address */
     {complete_config, complete_checked_config},
     {check_devices, NULL}, /* srv_check_hardware() lists every such setting */
     {find_fault_domain, find_fault_domain},

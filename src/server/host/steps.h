@@ -7,10 +7,10 @@
 #include "config/problem.h"
 #include "server/host/host.h"
 
-/* Completes host->cfg and fills the other facts. Stops at the first error; waits for interfaces. */
+/* Completes host->cfg and fills the other facts from host->ifs. Stops at the first error. */
 int srv_host_prepare(struct srv_host *host, struct fault *f);
 /*
- * The same steps without waiting, and all of them; each error goes to `report`. The configuration
+ * The same steps, and all of them; each error goes to `report`. The configuration
  * has passed cfg_server_check(). Returns 0 unless the host cannot be examined at all.
  */
 int srv_host_check(struct cfg_server *cfg, void (*report)(const struct fault *f, void *arg),
