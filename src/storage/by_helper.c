@@ -153,7 +153,7 @@ stor_helper_meta_format(const struct stor_host *h, struct fault *f)
 	struct pbin_nothing none;
 	int r = meta_format_or_check(h, PBIN_METADATA_FORMAT, &PBIN_NOTHING, &none, f);
 
-	return r < 0 ? r : stor_helper_meta_mount(h, f);
+	return r < 0 || h->meta_device == NULL ? r : stor_helper_meta_mount(h, f);
 }
 
 int

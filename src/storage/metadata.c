@@ -5,6 +5,7 @@
  * The directory is made under another name and renamed, and an old one is renamed before it is
  * removed: at every moment there is a complete one or none, which is what "needs format" looks at.
  */
+#include <libgen.h>
 #include <linux/magic.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -357,6 +358,31 @@ plan_tree(const struct stor_host *h, bool fresh, struct stor_plan *p)
 	return r;
 }
 
+/* Whether only root can create daos_control: the nearest directory that exists above it decides. */
+static bool
+tree_needs_root(const struct stor_host *h)
+{
+	_cleanup_(freep) char *copy = strdup(h->meta_path);
+
+	if (copy == NULL || h->ops->is_root(h->ops))
+		return false;
+	for (char *dir = copy; eaccess(dir, W_OK) != 0; dir = dirname(dir))
+		if (errno != ENOENT || str_eq(dir, "."))
+			return errno == EACCES;
+	return false;
+}
+
+static int
+plan_by_helper(const struct stor_host *h, const char *what, const char *object, struct stor_plan *p,
+	       struct fault *f)
+{
+	int r = stor_helper_check(h, f);
+
+	if (r < 0)
+		fault_wrap(f, "formatting %s %s needs root", what, object);
+	return r < 0 ? r : stor_plan_add(p, STOR_STEP_META_HELPER, NULL, NULL, object);
+}
+
 int
 stor_meta_plan(const struct stor_host *h, struct stor_plan *p, struct fault *f)
 {
@@ -365,18 +391,14 @@ stor_meta_plan(const struct stor_host *h, struct stor_plan *p, struct fault *f)
 
 	if (h->meta_device == NULL) {
 		r = check_filesystem(h, f);
+		if (r == 0 && tree_needs_root(h))
+			return plan_by_helper(h, "control metadata", h->meta_dir, p, f);
 		if (r == 0)
 			r = stor_plan_add(p, STOR_STEP_META_MKDIR, NULL, NULL, h->meta_path);
 		return r < 0 ? r : plan_tree(h, false, p);
 	}
-	if (!h->ops->is_root(h->ops)) {
-		r = stor_helper_check(h, f);
-		if (r < 0)
-			fault_wrap(f, "formatting control_metadata.device %s needs root",
-				   h->meta_device);
-		return r < 0 ? r
-			     : stor_plan_add(p, STOR_STEP_META_HELPER, NULL, NULL, h->meta_device);
-	}
+	if (!h->ops->is_root(h->ops))
+		return plan_by_helper(h, "control_metadata.device", h->meta_device, p, f);
 	r = check_device_free(h, &mounted, f);
 	if (r == 0 && mounted)
 		r = stor_plan_add(p, STOR_STEP_META_UNMOUNT, NULL, NULL, h->meta_path);

@@ -129,7 +129,8 @@ add_losses(const struct stor_host *h, const struct stor_step *s, struct strbuf *
 	char                      dir[PATH_MAX];
 
 	if (e == NULL) {
-		if (s->kind == STOR_STEP_META_MKFS || s->kind == STOR_STEP_META_HELPER) {
+		if (s->kind == STOR_STEP_META_MKFS ||
+		    (s->kind == STOR_STEP_META_HELPER && h->meta_device != NULL)) {
 			add_contents(h, s, h->meta_device, b);
 			add_names(b, h->meta_path, STOR_NAME_ANY);
 		}

@@ -84,17 +84,17 @@ check_device_files(struct check *c, size_t engine, size_t index)
 	}
 }
 
-/* The helper may create a mount point, so the caller's rights do not count for one. */
+/* The caller's rights do not count for what the helper may create: a mount point, or daos_control. */
 static void
-check_storage_dir(struct check *c, const char *key, const char *path, bool is_mount_point)
+check_storage_dir(struct check *c, const char *key, const char *path, bool by_helper)
 {
 	struct fault f = FAULT_INIT;
 	int          r;
 
-	if (str_empty(path) || (is_mount_point && fs_is_dir(path)))
+	if (str_empty(path) || (by_helper && fs_is_dir(path)))
 		return;
 	r = srv_dir_check_writable(path);
-	if (r == 0 || (is_mount_point && r == -EACCES))
+	if (r == 0 || (by_helper && r == -EACCES))
 		return;
 	if (r == -ENOTDIR)
 		(void)fault_plain(&f, r, "%s is not a directory on this host", path);
@@ -138,7 +138,7 @@ check_metadata(struct check *c)
 	if (dir == NULL)
 		c->error = -ENOMEM;
 	else
-		check_storage_dir(c, key, dir, false);
+		check_storage_dir(c, key, dir, access(dir, F_OK) != 0 && errno == ENOENT);
 }
 
 static bool
