@@ -242,6 +242,32 @@ finally:
 END
 }
 
+@test "the service manager shows the address that an engine waits for, until it arrives" {
+	[ -z "$(ip -o link | grep -v ' lo:' | grep UP)" ] && ip link add late0 type veth peer name late1 ||
+		skip "needs a network namespace and veth"
+	ip link set late0 up
+	ip link set late1 up
+	new_host
+	config_set 's/fabric_iface: lo/fabric_iface: late0/'
+	NOTIFY_SOCKET=$H/notify python3 - "$BIN/daos_server" start --auto-format -o "$H/conf/server.yml" <<'END'
+import os, socket, subprocess, sys
+manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+manager.bind(os.environ["NOTIFY_SOCKET"])
+manager.settimeout(60)
+server = subprocess.Popen(sys.argv[1:])
+try:
+    while manager.recv(1000) != b"READY=1":
+        pass
+    assert manager.recv(1000) == b"STATUS=waiting for a fabric address: late0 of engine 0"
+    subprocess.check_call("ip address add 127.9.0.1/24 dev late0".split())
+    assert manager.recv(1000) == b"STATUS="
+finally:
+    server.terminate()
+    server.wait()
+    subprocess.call("ip link delete late0".split())
+END
+}
+
 @test "a refusal of a replaced program by upstream's helper names the cause and the cure" {
 	cd "$BATS_TEST_TMPDIR"
 	mkdir bin upstream

@@ -42,6 +42,16 @@ after_boot() {
 	wait_until 30 has_attribute
 }
 
+@test "a server finds its metadata after a boot that has lost the mount point" {
+	start_server --auto-format
+	await_ranks 1
+	stop_server
+	unmount_storage
+	rmdir "$H/meta"
+	start_server
+	await_ranks 1
+}
+
 @test "config check mounts nothing, and says that it has not seen the database" {
 	run server config check --with-hardware
 	[[ $output != *takeover* ]]
