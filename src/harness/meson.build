@@ -11,6 +11,7 @@ room_sources = files(
   'harness.c',
   'identity.c',
   'instance.c',
+  'instance_query.c',
   'instance_work.c',
   'launch.c',
   'process.c',
