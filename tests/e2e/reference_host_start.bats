@@ -143,12 +143,12 @@ format_with() {
 	await_both_engines
 }
 
-@test "a replica that is formatted before its address comes creates the system" {
+@test "a new replica with --auto-format creates the system when its address comes" {
 	new_reference_host
 	configure '.mgmt_svc_replicas = ["192.0.2.1"]'
 	remove_address 0
 	start_server --auto-format
-	await_log "engine 0 waits"
+	await_log "instance 0 storage"
 	add_address 0
 	await_both_engines
 }
