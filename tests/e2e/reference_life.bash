@@ -6,7 +6,8 @@ await_engines() {
 	await_entries 2 engine reply SetUp
 	wait_until 60 ranks_are joined
 }
-asks_for_format() { [ "$(grep -c 'format required on instance' "$H/log/server.out")" -ge 2 ]; }
+# An erase restarts the server, whose engines also ask just before that.
+asks_for_format() { [ "$(sed -n '/listening on/,$p' "$H/log/server.out" | grep -c 'format required on instance')" -ge 2 ]; }
 has_variant() { [[ $(<"$H/lab/variants") == *$1* ]]; }
 # shows COUNT TEXT COMMAND...: the command succeeds, and that many lines have the text.
 shows() {

@@ -61,6 +61,7 @@ def add_disk(parent, name):
     """One of the loop devices that init holds."""
     number = lab.read(f"{lab.LAB}/disks/{name}.number")
     os.mknod(f"/dev/{name}", stat.S_IFBLK | 0o600, os.makedev(*map(int, number.split(":"))))
+    lab.record("identity", name, os.stat(f"/dev/{name}").st_rdev)
     kernel.add_block_device(f"{parent}/block/{name}", number, os.path.getsize(f"{lab.LAB}/disks/{name}"))
 
 
