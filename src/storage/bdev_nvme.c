@@ -12,6 +12,25 @@
 #include "storage/drivers.h"
 #include "storage_private.h"
 
+/* There, not in use, and with a driver that lets the helper look at it. */
+static int
+nvme_check(const struct stor_host *h, const struct stor_tier *t, const char *device,
+	   struct fault *f)
+{
+	struct pbin_bdev_scan_req  req = {
+	     .forwarded = true, .vmd_enabled = h->prep.vmd_prepared, .for_format = true};
+	struct pbin_bdev_scan_resp resp;
+	int                        r = vec_push(&req.devices, (char *)(uintptr_t)device);
+
+	if (r == 0)
+		r = h->ops->helper(h->ops, PBIN_HELPER, PBIN_BDEV_SCAN, &PBIN_BDEV_SCAN_REQ, &req,
+				   &PBIN_BDEV_SCAN_RESP, &resp, f);
+	if (r == 0)
+		pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+	vec_fini(&req.devices);
+	return r;
+}
+
 bool
 stor_drive_is(const char *listed, const char *result)
 {
@@ -86,7 +105,8 @@ unknown_refuse(const struct stor_host *h, const struct stor_tier *t, const char 
 			 "format of %s: bdev class is not known", device);
 }
 
-const struct stor_bdev_provider        stor_bdev_nvme    = {.format_tier = nvme_format_tier};
+const struct stor_bdev_provider        stor_bdev_nvme    = {.check       = nvme_check,
+							    .format_tier = nvme_format_tier};
 static const struct stor_bdev_provider stor_bdev_unknown = {.check  = unknown_refuse,
 							    .format = unknown_refuse};
 

@@ -15,7 +15,7 @@ struct run {
 	struct stor_format_resp        resp;
 	struct stor_engine_plan       *engine; /* the current one */
 	bool                           failed; /* it has an error row */
-	struct fault                   unfit;  /* why its NVMe drives are not formatted */
+	bool                     has_unfit_drive;
 };
 
 /* ---- rows ---- */
@@ -62,22 +62,23 @@ note_failure(int r, const char *object, struct fault *f)
 
 /* ---- block devices ---- */
 
-/* The NVMe drives of an engine are checked together, unless the plan has done that. */
+/*
+ * The NVMe drives of an engine are checked together, unless the plan has done that. Only if that fails
+ * is each checked alone, so that its row has its own result.
+ */
 static int
 check_device(struct run *run, const struct stor_tier *t, const char *device, struct fault *f)
 {
-	struct stor_engine_plan *p = run->engine;
+	struct stor_engine_plan *p     = run->engine;
+	struct fault             joint = FAULT_INIT;
 
-	if (t->class != STOR_CLASS_NVME)
-		return stor_bdev_provider(t->class)->check(run->exec.host, t, device, f);
-	if (!p->has_checked_drives) {
-		int r = stor_nvme_check(run->exec.host, p->e, &p->drives, &run->unfit);
-
+	if (t->class == STOR_CLASS_NVME && !p->has_checked_drives) {
 		p->has_checked_drives = true;
-		note_failure(r, "the drives", &run->unfit);
+		run->has_unfit_drive  = stor_nvme_check(run->exec.host, p->e, &p->drives, &joint) < 0;
 	}
-	*f = run->unfit;
-	return f->set ? -EIO : 0;
+	if (t->class == STOR_CLASS_NVME && !run->has_unfit_drive)
+		return 0;
+	return stor_bdev_provider(t->class)->check(run->exec.host, t, device, f);
 }
 
 /* steps: one for each of the first n devices of a tier. */
@@ -143,7 +144,7 @@ format_engine(struct run *run, struct stor_engine_plan *p)
 
 	run->engine      = p;
 	run->failed      = false;
-	run->unfit       = (struct fault)FAULT_INIT;
+	run->has_unfit_drive = false;
 	run->exec.drives = &p->drives;
 	if (has_work && !p->is_unformatted)
 		stor_ramdisk_report_loss(run->exec.host, p->e, &p->state);

@@ -300,7 +300,7 @@ int stor_superblock_exists(const struct stor_host *h, const struct stor_engine *
 struct stor_bdev_provider {
 	/*
 	 * Refuses before anything is changed: kind of file, rights, space, in use. Reads only.
-	 * NULL for class nvme, which has stor_nvme_check().
+	 * For class nvme it starts SPDK, so try stor_nvme_check() first.
 	 */
 	int (*check)(const struct stor_host *h, const struct stor_tier *t, const char *device,
 		     struct fault *f);
