@@ -376,6 +376,7 @@ corrupt_memory() {
 	pool '"state": "DONE"'
 	wait_until 20 healthy
 	answer SmdDevs '{"status": -1005}'
+	run dmg storage query list-devices # health alone would ask again only after five minutes
 	wait_until 20 shows_only DEVICE_UNCHECKED
 	answer SmdDevs
 	pool '"state": "BUSY"'

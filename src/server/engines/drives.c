@@ -211,6 +211,8 @@ srv_drives_note(struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devi
 {
 	struct srv_drives *d = &s->drives[idx];
 
+	if (devices->status != 0)
+		d->age.listed_ms = 0; /* health asks again, and so keeps reporting it */
 	if (devices->status != 0 ||
 	    har_instance_state(har_harness_get(s->harness, idx)) != HAR_STATE_READY)
 		return;

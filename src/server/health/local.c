@@ -518,7 +518,7 @@ on_engine_reply(int err, const struct fault *f, const void *body, size_t len, vo
 			(void)snprintf(q->error, sizeof(q->error), "%s",
 				       devices != NULL ? der_name(devices->status)
 						       : "its answer cannot be read");
-		else
+		if (devices != NULL)
 			srv_drives_note(q->owner->deps.engines, q->index, devices);
 		ctl__smd_dev_resp__free_unpacked(devices, NULL);
 	}
