@@ -122,7 +122,7 @@ new_system() {
 
 @test "a server without engines finds the unused drives, and prepares them once" {
 	new_reference_host
-	configure --arg excluded "${DRIVES[3]}" 'del(.engines, .control_metadata) | .bdev_exclude = [$excluded]'
+	configure "del(.engines, .control_metadata) | .bdev_exclude = [\"${DRIVES[3]}\"]"
 	inside mkfs.ext4 -q /dev/nvme2n1
 	start_server
 	run dmg storage query usage
