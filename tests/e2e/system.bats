@@ -104,7 +104,15 @@ teardown() { end_host; }
 }
 
 @test "an erased system is formatted again by the same process" {
-	new_system 2
+	descriptors() { ls "/proc/$SERVER_PID/fd" | wc -l; }
+	uninitialized() { dmg system query 2>&1 | grep -q 'system is uninitialized'; }
+	new_host 2
+	start_server
+	wait_until 20 await_format
+	wait_until 20 uninitialized
+	at_first=$(descriptors)
+	dmg storage format
+	await_ranks 2
 	before=$(dmg_json system query | jq -r '.response.members[0].uuid')
 	dmg system set-attr a:b
 	run dmg system erase
@@ -114,7 +122,6 @@ teardown() { end_host; }
 	run dmg system erase
 	[ "$status" = 0 ]
 	[[ $output == "NOTICE: warning: "*": saved the system database as "*.backup && ${#lines[@]} = 1 ]]
-	uninitialized() { dmg system query 2>&1 | grep -q 'system is uninitialized'; }
 	wait_until 20 uninitialized
 	server_alive
 	[ ! -e "$H/scm0/control_raft" ]
@@ -124,7 +131,8 @@ teardown() { end_host; }
 	wait_until 20 twice
 	grep -q "pid $SERVER_PID) listening" "$H/log/server.out"
 	# nothing of the first life is held open
-	[ "$(ls "/proc/$SERVER_PID/fd" | wc -l)" -lt 40 ]
+	no_more_descriptors() { [ "$(descriptors)" -le "$at_first" ]; }
+	wait_until 20 no_more_descriptors
 	formatted() { dmg storage format >/dev/null 2>&1; }
 	wait_until 20 formatted
 	wait_until 20 all_joined 2
