@@ -6,8 +6,8 @@ import subprocess
 import tempfile
 import time
 
-from .bench import Bench, measures
-from .cluster import Cluster, Host
+from .bench import OURS, UPSTREAM, Bench, measures
+from .cluster import Cluster, Host, on_all_sides
 from .process import BenchError, idle_percent, memory_mib, seconds_of, wait_until
 from .table import Floor, samples
 
@@ -63,6 +63,33 @@ def many_pools(bench: Bench) -> None:
         lists = [seconds_of(lambda: list_pools(cluster)) * 1e3 for _ in range(4 * bench.few_runs + 1)]
         table.time("dmg pool list, 500 pools, one unavailable", lists[1:], "ms", "whole process, TLS",
                    bench.floors.round_trip.times(500))
+
+
+def destroy_pools(cluster: Cluster, count: int) -> None:
+    for number in range(count):
+        cluster.dmg("pool", "destroy", f"bench{number}")
+
+
+def list_all(cluster: Cluster, count: int) -> None:
+    listed = cluster.dmg("pool", "list")
+    if len(re.findall(r"^bench\d+ .* Ready ", listed, re.M)) != count:
+        raise BenchError(f"pool list: {listed}")
+
+
+@measures("100 pools")
+def hundred_pools(bench: Bench) -> None:
+    seconds = {verb: samples() for verb in ("create", "list", "destroy")}
+    with on_all_sides(bench, 3) as clusters:
+        for _ in range(bench.few_runs):
+            for cluster in clusters:
+                side = cluster.side.name
+                seconds["create"][side].append(seconds_of(lambda: add_pools(cluster, 0, 100)))
+                seconds["list"][side] += [seconds_of(lambda: list_all(cluster, 100)) for _ in range(3)]
+                seconds["destroy"][side].append(seconds_of(lambda: destroy_pools(cluster, 100)))
+    for verb, values in seconds.items():
+        how, floor = ("one dmg", bench.floors.round_trip) if verb == "list" else ("a dmg for each", bench.floors.fsync)
+        bench.table.time(f"100 pools, {verb}", values[OURS], "s", f"{how}; 3 hosts, TLS", floor.times(100),
+                         upstream=values[UPSTREAM], lead=5 if verb == "create" else None)
 
 
 def reserve(files: int, size: int) -> None:
