@@ -38,6 +38,11 @@ int srv_pool_read_start(struct srv_poolquery *s, const ProtobufCMessage *req, ui
 			har_reply_cb cb, void *arg, struct srv_pool_read **ret);
 /* Ends it without the callback. Accepts NULL. */
 void srv_pool_read_cancel(struct srv_pool_read *r);
+/* Gets each successful PoolGetProp before its reader does. It is no older than asked_ms. */
+typedef void (*srv_properties_fn)(const struct uuid *pool, const Mgmt__PoolGetPropResp *resp,
+				  uint64_t asked_ms, void *arg);
+/* There is one subscriber. */
+void srv_poolquery_on_properties(struct srv_poolquery *s, srv_properties_fn fn, void *arg);
 /* Whether queries have long had no answer, although no rank of the pool is known to be down. */
 bool srv_poolquery_is_silent(struct srv_poolquery *s, const struct uuid *uuid);
 

@@ -32,7 +32,9 @@ struct srv_poolquery {
 
 	/* reads.c */
 	TAILQ_HEAD(, srv_pool_read) reads;
-	bool knows_engine, engine_has_run, is_embedded;
+	bool              knows_engine, engine_has_run, is_embedded;
+	srv_properties_fn on_properties;
+	void             *on_properties_arg;
 
 	/* known_pools.c */
 	VEC(struct srv_known_pool *) known; /* by UUID */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/deadline.h"
+#include "common/str.h"
 #include "common/unknown_space.h"
 #include "control/message.h"
 #include "harness/embedded.h"
@@ -35,6 +36,8 @@ struct srv_pool_read {
 	struct srv_poolquery *owner;
 	har_reply_cb          cb;
 	void                 *arg;
+	struct uuid           properties_of; /* empty unless it is a PoolGetProp */
+	uint64_t              asked_ms;
 	struct har_call      *direct; /* then the rest is not used */
 
 	struct srv_known_pool  *pool;
@@ -68,12 +71,35 @@ srv_pool_read_cancel(struct srv_pool_read *r)
 	free(r);
 }
 
+void
+srv_poolquery_on_properties(struct srv_poolquery *s, srv_properties_fn fn, void *arg)
+{
+	s->on_properties     = fn;
+	s->on_properties_arg = arg;
+}
+
+static void
+publish_properties(const struct srv_pool_read *r, const void *body, size_t len)
+{
+	struct srv_poolquery  *s = r->owner;
+	Mgmt__PoolGetPropResp *resp;
+
+	if (s->on_properties == NULL || str_empty(r->properties_of.s))
+		return;
+	resp = mgmt__pool_get_prop_resp__unpack(NULL, len, body);
+	if (resp != NULL && resp->status == 0)
+		s->on_properties(&r->properties_of, resp, r->asked_ms, s->on_properties_arg);
+	mgmt__pool_get_prop_resp__free_unpacked(resp, NULL);
+}
+
 static void
 finish(struct srv_pool_read *r, int err, const struct fault *f, const void *body, size_t len)
 {
 	har_reply_cb cb  = r->cb;
 	void        *arg = r->arg;
 
+	if (err == 0)
+		publish_properties(r, body, len);
 	srv_pool_read_cancel(r);
 	cb(err, f, body, len, arg);
 }
@@ -331,6 +357,9 @@ srv_pool_read_start(struct srv_poolquery *s, const ProtobufCMessage *req, uint64
 	if (r == NULL)
 		return -ENOMEM;
 	*r = (struct srv_pool_read){.owner = s, .cb = cb, .arg = arg};
+	r->asked_ms = now_ms(r);
+	if (srv_call_kind_of(req) == SRV_CALL_PROPERTIES) /* any other id leaves it empty */
+		(void)uuid_read(((const Mgmt__PoolGetPropReq *)req)->id, &r->properties_of);
 	TAILQ_INSERT_TAIL(&s->reads, r, link);
 	err = srv_poolquery_is_embedded(s)
 		  ? har_harness_call(s->deps.harness, srv_call_method_of(req), req, time_ms,
