@@ -110,15 +110,12 @@ add_system_properties(struct srv_create *c)
 }
 
 static int
-check_label(const struct sys_db *db, const char *label, struct fault *f)
+reserve_label(struct srv_create *c, struct fault *f)
 {
-	if (str_empty(label))
+	if (str_empty(label_of(c->req)))
 		return fault_set(f, FAULT_SERVER_POOL_NO_LABEL,
 				 "cannot create a pool without a pool label");
-	if (sys_db_pool_by_label(db, label) != NULL)
-		return fault_set(f, FAULT_SERVER_POOL_DUPLICATE_LABEL,
-				 "pool label \"%s\" already exists in the system", label);
-	return 0;
+	return srv_pool_reserve_free_label(c->s, &c->pool, label_of(c->req), f);
 }
 
 static int
@@ -177,7 +174,7 @@ complete_request(struct srv_create *c, struct fault *f)
 	Mgmt__PoolCreateReq     *req = c->req;
 	int                      r;
 
-	r = check_label(c->op.db, label_of(req), f);
+	r = reserve_label(c, f);
 	if (r < 0)
 		return r;
 	r = srv_set_text(&req->uuid, c->pool.s);

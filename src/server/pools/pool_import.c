@@ -418,7 +418,10 @@ import_ask_holder(void *arg)
 	const struct sys_pool *holder = sys_db_pool_by_label(x->op.db, x->record.label);
 	Mgmt__PoolGetPropReq   req    = MGMT__POOL_GET_PROP_REQ__INIT;
 	Mgmt__PoolProperty     label = property(POOL_PROP_LABEL), *list = &label;
+	int r = srv_pool_reserve_label(x->s, &x->record.uuid, x->record.label, &x->op.fault);
 
+	if (r < 0)
+		return r;
 	if (holder == NULL || str_eq(holder->uuid.s, x->record.uuid.s))
 		return SRV_STEP_NEXT;
 	x->holder        = holder->uuid;

@@ -1,6 +1,10 @@
 /*
- * Locks of pools: one operation a pool at a time. In memory, on the leader.
+ * Locks of pools: one operation a pool at a time. In memory, on the leader. A lock can also reserve
+ * a label, because the database shows a new label only after the engine has taken it.
  */
+#include <assert.h>
+#include <stdio.h>
+
 #include "server/pools/pool_private.h"
 
 static struct srv_pool_lock *
@@ -43,6 +47,39 @@ srv_pool_unlock(struct srv_pools *s, const struct uuid *pool)
 
 	if (held != NULL)
 		vec_remove(&s->locks, (size_t)(held - s->locks.v));
+}
+
+static int
+refuse_label(const char *label, struct fault *f)
+{
+	return fault_set(f, FAULT_SERVER_POOL_DUPLICATE_LABEL,
+			 "pool label \"%s\" already exists in the system", label);
+}
+
+int
+srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
+		       struct fault *f)
+{
+	struct srv_pool_lock *own = find(s, pool);
+
+	assert(own != NULL);
+	vec_foreach (&s->locks, other)
+		if (other != own && !str_empty(label) && str_eq(other->label, label))
+			return refuse_label(label, f);
+	/* Engines and the database refuse a longer one. */
+	(void)snprintf(own->label, sizeof(own->label), "%s", label);
+	return 0;
+}
+
+int
+srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
+			    struct fault *f)
+{
+	const struct sys_pool *holder = sys_db_pool_by_label(srv_db_get(s->database), label);
+
+	if (holder != NULL && !str_eq(holder->uuid.s, pool->s))
+		return refuse_label(label, f);
+	return srv_pool_reserve_label(s, pool, label, f);
 }
 
 void

@@ -25,7 +25,8 @@
 struct srv_pool_lock {
 	struct uuid pool;
 	struct uuid id;
-	uint64_t    taken_ms; /* wall clock */
+	uint64_t    taken_ms;                      /* wall clock */
+	char        label[SYS_POOL_LABEL_MAX + 1]; /* reserved; "": none */
 };
 
 struct srv_pool_extent {
@@ -121,6 +122,15 @@ int srv_pool_refuse_held(const struct sys_pool *p, struct fault *f);
 int  srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f);
 void srv_pool_unlock(struct srv_pools *s, const struct uuid *pool);
 bool srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool);
+/*
+ * Keeps the label from other pools until this one, which must be locked, is unlocked. Fault 609 if
+ * another pool has reserved it. Call it before an engine or the database gets the label.
+ */
+int srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
+			   struct fault *f);
+/* The same, but also fault 609 if another pool is listed with the label. */
+int srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
+				struct fault *f);
 /* For a read that may take long, and whose result needs the lock. w is in use until it is ended. */
 void srv_pool_watch(struct srv_pools *s, const struct uuid *pool, struct srv_pool_watch *w);
 /* Does nothing if w is not in use. */

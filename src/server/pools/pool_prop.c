@@ -126,13 +126,12 @@ has_label(const void *arg)
 static int
 set_prop_send_label(void *arg)
 {
-	struct set_prop       *x     = arg;
-	Mgmt__PoolSetPropReq   req   = MGMT__POOL_SET_PROP_REQ__INIT;
-	const struct sys_pool *other = sys_db_pool_by_label(x->op.db, label_text(x));
+	struct set_prop     *x   = arg;
+	Mgmt__PoolSetPropReq req = MGMT__POOL_SET_PROP_REQ__INIT;
+	int r = srv_pool_reserve_free_label(x->s, &x->pool, label_text(x), &x->op.fault);
 
-	if (other != NULL && !str_eq(other->uuid.s, x->pool.s))
-		return fault_set(&x->op.fault, FAULT_SERVER_POOL_DUPLICATE_LABEL,
-				 "pool label \"%s\" already exists in the system", label_text(x));
+	if (r < 0)
+		return r;
 	req.sys          = x->req->sys;
 	req.id           = x->pool.s;
 	req.properties   = &x->label;

@@ -233,9 +233,8 @@ changed(int err, const struct fault *f, void *arg)
 static int32_t
 register_pool(struct registration *x, const Shared__CheckRegPoolReq *req)
 {
-	const struct sys_pool *other = sys_db_pool_by_label(srv_db_get(x->s->database), req->label);
-	struct sys_pool_change c     = {
-		.label = req->label, .replicas = req->svcreps, .n_replicas = req->n_svcreps};
+	struct sys_pool_change c = {
+	    .label = req->label, .replicas = req->svcreps, .n_replicas = req->n_svcreps};
 	struct sys_pool p = {.uuid       = x->pool,
 			     .label      = req->label,
 			     .state      = SYS_POOL_READY,
@@ -243,7 +242,7 @@ register_pool(struct registration *x, const Shared__CheckRegPoolReq *req)
 			     .n_replicas = req->n_svcreps};
 	int             r;
 
-	if (other != NULL && !str_eq(other->uuid.s, x->pool.s))
+	if (srv_pool_reserve_free_label(x->s, &x->pool, req->label, NULL) < 0)
 		return -DER_EXIST;
 	r = sys_db_pool(srv_db_get(x->s->database), &x->pool) != NULL
 		? sys_db_pool_update(srv_db_get(x->s->database), &x->pool, &c, changed, x)
