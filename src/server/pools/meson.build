@@ -15,6 +15,7 @@ room_sources = files(
   'pool_lock.c',
   'pool_map.c',
   'pool_name.c',
+  'pool_progress.c',
   'pool_prop.c',
   'pool_ranks.c',
   'pool_reintegrate.c',

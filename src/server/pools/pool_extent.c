@@ -3,40 +3,71 @@
  * extensions, so this is known only of pools that this server has created or examined since it became
  * the leader. It sees each later extension.
  */
+#include <string.h>
+
 #include "common/ranks.h"
 #include "server/pools/pool_private.h"
+
+/* The index of the pool's entry, or else of the first one after it. */
+static size_t
+position(const struct srv_pools *s, const struct uuid *pool)
+{
+	size_t lo = 0, hi = s->extents.n;
+
+	while (lo < hi) {
+		size_t mid = lo + (hi - lo) / 2;
+
+		if (strcmp(s->extents.v[mid].pool.s, pool->s) < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	return lo;
+}
 
 static struct srv_pool_extent *
 find(const struct srv_pools *s, const struct uuid *pool)
 {
-	vec_foreach (&s->extents, x)
-		if (str_eq(x->pool.s, pool->s))
-			return x;
-	return NULL;
+	size_t at = position(s, pool);
+
+	return at < s->extents.n && str_eq(s->extents.v[at].pool.s, pool->s) ? &s->extents.v[at]
+									     : NULL;
 }
 
+/* It waits until half of the entries are outdated, so that a new pool costs no pass over all. */
 static void
-drop(struct srv_pools *s, size_t i)
+drop_destroyed(struct srv_pools *s)
 {
-	rank_set_fini(&s->extents.v[i].ranks);
-	vec_remove(&s->extents, i);
+	const struct sys_db *db   = srv_db_get(s->database);
+	size_t               kept = 0;
+
+	if (db != NULL && s->extents.n < 2 * sys_db_pools(db).n)
+		return;
+	vec_foreach (&s->extents, x)
+		if (db != NULL && sys_db_pool(db, &x->pool) != NULL)
+			s->extents.v[kept++] = *x;
+		else
+			rank_set_fini(&x->ranks);
+	s->extents.n = kept;
 }
 
 /* NULL without memory: the pool's ranks then stay unknown. */
 static struct srv_pool_extent *
 find_or_add(struct srv_pools *s, const struct uuid *pool)
 {
-	const struct sys_db    *db = srv_db_get(s->database);
-	struct srv_pool_extent *x  = find(s, pool);
+	struct srv_pool_extent *x = find(s, pool);
+	size_t                  at;
 
 	if (x != NULL)
 		return x;
-	for (size_t i = s->extents.n; i-- > 0;)
-		if (db == NULL || sys_db_pool(db, &s->extents.v[i].pool) == NULL)
-			drop(s, i);
-	if (vec_push(&s->extents, ((struct srv_pool_extent){.pool = *pool})) < 0)
+	drop_destroyed(s);
+	if (vec_reserve(&s->extents, s->extents.n + 1) < 0)
 		return NULL;
-	return &s->extents.v[s->extents.n - 1];
+	at = position(s, pool);
+	x  = &s->extents.v[at];
+	memmove(x + 1, x, (s->extents.n++ - at) * sizeof(*x));
+	*x = (struct srv_pool_extent){.pool = *pool};
+	return x;
 }
 
 void
@@ -55,8 +86,11 @@ srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const uint3
 {
 	struct srv_pool_extent *x = find_or_add(s, pool);
 
-	if (x != NULL)
-		x->is_whole = rank_set_add_array(&x->ranks, ranks, n) == 0;
+	if (x == NULL)
+		return;
+	rank_set_fini(&x->ranks); /* of an earlier attempt */
+	x->is_whole   = rank_set_add_array(&x->ranks, ranks, n) == 0;
+	x->created_ms = loop_now_ms(s->loop);
 }
 
 void
@@ -76,6 +110,24 @@ srv_pool_forget_extents(void *arg)
 	vec_foreach (&s->extents, x)
 		rank_set_fini(&x->ranks);
 	vec_fini(&s->extents);
+}
+
+const struct rank_set *
+srv_pool_extent(const struct srv_pools *s, const struct uuid *pool)
+{
+	const struct srv_pool_extent *x = find(s, pool);
+
+	/* Another leader may have extended the pool. */
+	return x != NULL && x->is_whole && srv_db_if_leading(s->database) != NULL ? &x->ranks
+										  : NULL;
+}
+
+uint64_t
+srv_pool_created_ms(const struct srv_pools *s, const struct uuid *pool)
+{
+	const struct srv_pool_extent *x = find(s, pool);
+
+	return x != NULL ? x->created_ms : 0;
 }
 
 bool

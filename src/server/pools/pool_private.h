@@ -33,6 +33,7 @@ struct srv_pool_extent {
 	struct uuid     pool;
 	struct rank_set ranks;
 	bool            is_whole; /* otherwise `ranks` may have only those of extensions */
+	uint64_t created_ms;      /* when this leader asked an engine to create it; 0: it has not */
 };
 
 /* Notices whether anybody locks a pool, without keeping them from it. */
@@ -57,7 +58,7 @@ struct srv_pools {
 
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch *watches;
-	VEC(struct srv_create *) creates; /* the first one runs, the others wait */
+	VEC(struct srv_create *) creates;     /* the first one runs, the others wait */
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
@@ -80,7 +81,7 @@ struct srv_pools {
 	srv_pool_locate_fn  locate;
 	void               *locate_arg;
 	struct srv_returns  returns;
-	VEC(struct srv_pool_extent) extents;
+	VEC(struct srv_pool_extent) extents; /* by UUID */
 };
 
 /* ---- pool_call.c ---- */
@@ -150,7 +151,7 @@ struct srv_pool_opts {
 	struct rpc_call *caller; /* that cb answers: gone, it ends what only reads. May be NULL */
 	srv_pool_cb      cb;
 	void            *arg;
-	bool            *is_no_op; /* set before cb if the map shows that no data moves. May be NULL */
+	bool *is_no_op; /* set before cb if the map shows that no data moves. May be NULL */
 };
 /*
  * Resolves the pool, fills the request in and has it answered by the pool's service. If this fails

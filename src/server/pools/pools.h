@@ -109,6 +109,18 @@ const struct pool_prop *srv_pool_prop_of(const char *sysprop);
 /* A property with a number, from the text of the system property. */
 int srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolProperty *ret);
 
+/* ---- pool_progress.c ---- */
+
+/* The time since the record was last changed. */
+uint64_t srv_pool_record_age_ms(const struct srv_pools *s, const struct sys_pool *p);
+/*
+ * Whether the pool's creation or destruction runs, and has not exceeded its time. Only the leader
+ * knows its operations, so another server answers srv_pool_may_be_in_progress().
+ */
+bool srv_pool_is_in_progress(const struct srv_pools *s, const struct sys_pool *p);
+/* Whether the record is unfinished, and so young that another server may be working on it. */
+bool srv_pool_may_be_in_progress(const struct srv_pools *s, const struct sys_pool *p);
+
 /* ---- pool_engine.c ---- */
 
 /*
@@ -190,6 +202,10 @@ int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bo
 
 /* A pool's service has listed its ranks, in any state. */
 void srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const struct rank_set *ranks);
+/* The ranks that the pool can have, until the next turn of the loop. NULL: they are not known. */
+const struct rank_set *srv_pool_extent(const struct srv_pools *s, const struct uuid *pool);
+/* The loop's time at which this leader began to create the pool; 0 if it has not. */
+uint64_t srv_pool_created_ms(const struct srv_pools *s, const struct uuid *pool);
 /* False if no pool can have any of the ranks. It asks nobody, and is true when in doubt. */
 bool srv_pools_may_use(const struct srv_pools *s, const uint32_t *ranks, size_t n);
 /* Whether this host has an engine through which it can ask the pools. */
