@@ -299,7 +299,11 @@ struct health_stop {
 	struct rank_set volatile_ranks; /* those of them whose storage does not survive a reboot */
 	enum health_purpose purpose;
 	bool                is_question; /* ok-to-stop: like a hold, but nothing is reserved */
+	bool is_final; /* no later check follows, so pools that are in progress count too */
 };
+
+/* Whether the pool is judged for this stop. Nothing needs one that is being destroyed. */
+bool health_stop_judges(const struct health_stop *stop, const Health__Pool *pool);
 
 void health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
 		      enum health_purpose purpose);

@@ -169,13 +169,13 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 	if (stop->purpose != HEALTH_FOR_DEGRADE)
 		return;
 	for (size_t i = 0; i < run->facts->n_pools; i++)
-		if (!str_eq(run->facts->pools[i]->state, "Destroying"))
+		if (health_stop_judges(stop, run->facts->pools[i]))
 			check_pool_degrade(run, run->facts->pools[i], stop);
 }
 
-int
-health_may_stop(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose purpose,
-		struct health_report *ret)
+static int
+judge(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose purpose,
+      bool is_final, struct health_report *ret)
 {
 	_cleanup_(health_stop_fini) struct health_stop stop = {0};
 	struct health_run                              run;
@@ -184,8 +184,23 @@ health_may_stop(const Health__SystemFacts *facts, const bool *hosts, enum health
 	if (r < 0)
 		return r;
 	health_stop_init(&stop, &run, hosts, purpose);
+	stop.is_final = is_final;
 	check_purpose(&run, &stop);
 	return health_run_finish(&run, ret);
+}
+
+int
+health_may_stop(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose purpose,
+		struct health_report *ret)
+{
+	return judge(facts, hosts, purpose, false, ret);
+}
+
+int
+health_may_stop_now(const Health__SystemFacts *facts, const bool *hosts,
+		    enum health_purpose purpose, struct health_report *ret)
+{
+	return judge(facts, hosts, purpose, true, ret);
 }
 
 enum health_override

@@ -31,6 +31,12 @@ health_stop_fini(struct health_stop *stop)
 	rank_set_fini(&stop->volatile_ranks);
 }
 
+bool
+health_stop_judges(const struct health_stop *stop, const Health__Pool *pool)
+{
+	return !str_eq(pool->state, "Destroying") && (stop->is_final || !pool->in_progress);
+}
+
 /* Without a leader and a quorum, the recorded states of ranks cannot be trusted. */
 bool
 health_check_known(struct health_run *run)
@@ -326,15 +332,21 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 	loss->failed_domains--;
 }
 
+static const char *
+why_unknown(const Health__Pool *pool)
+{
+	if (!str_eq(pool->state, "Ready"))
+		return pool->in_progress ? "it is being created" : "its creation has not finished";
+	return str_empty(pool->error) ? "no recent answer" : pool->error;
+}
+
 static void
 report_unknown_redundancy(struct health_run *run, const Health__Pool *pool)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
 	(void)marks_snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
-			     !str_eq(pool->state, "Ready") ? "it is being created"
-			     : str_empty(pool->error)      ? "no recent answer"
-							   : pool->error);
+			     why_unknown(pool));
 	health_add_reason(run, "STOP_UNKNOWN",
 			  (struct health_finding){
 			      .summary = summary, .fix = FIX(INSPECT, RUN_HEALTH), .pool = pool});
@@ -443,7 +455,7 @@ check_pools(struct health_run *run, const struct health_stop *stop)
 					      .rank    = &rank->rank});
 	}
 	for (size_t i = 0; i < facts->n_pools; i++)
-		if (!str_eq(facts->pools[i]->state, "Destroying"))
+		if (health_stop_judges(stop, facts->pools[i]))
 			check_pool(run, facts->pools[i], stop);
 }
 
@@ -497,7 +509,7 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct he
 	if (r < 0)
 		return r;
 	health_stop_init(&stop, &run, hosts, HEALTH_FOR_HOLD);
-	stop.is_question = true;
+	stop.is_question = stop.is_final = true;
 	health_assume_reserved_down(&run);
 	(void)health_check_stop(&run, &stop);
 	health_warn_of_unreported(&run, &stop);

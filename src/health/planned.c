@@ -265,7 +265,7 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 		return;
 	health_note_error(run, health_ranks_remove(&run->reserved_ranks, &stop->ranks));
 	for (size_t i = 0; n > 0 && i < facts->n_pools; i++)
-		if (!str_eq(facts->pools[i]->state, "Destroying"))
+		if (health_stop_judges(stop, facts->pools[i]))
 			check_pool_drain(run, facts->pools[i], stop);
 	health_check_unlisted(run, "STOP_POOL_DRAIN", &stop->ranks);
 	if (stop->purpose != HEALTH_FOR_REMOVAL)
@@ -464,7 +464,8 @@ judge_progress(struct health_run *run, const struct rank_set *ranks, enum health
 		const Health__Pool *pool = facts->pools[i];
 		struct obstacle     obstacle;
 
-		if (!str_eq(pool->state, "Ready"))
+		/* A new pool is whole, and no pool is created on ranks that are being drained. */
+		if (!str_eq(pool->state, "Ready") || pool->in_progress)
 			continue;
 		obstacle = pool_obstacle(run, pool, ranks, goal);
 		if (obstacle.progress == HEALTH_IN_PROGRESS)

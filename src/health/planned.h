@@ -5,6 +5,9 @@
 #include "common/str.h"
 #include "health/health.h"
 
+/* A pool that has become ready counts as in progress until its first probe ends, at most so long. */
+#define HEALTH_NEW_POOL_MS 10000
+
 /* The reservation of facts->hosts[index]; NULL: it has none. */
 const Admin__Reservation *health_host_reservation(const Health__SystemFacts *facts, size_t index);
 /* The same for all hosts at once. The caller frees the array. NULL: out of memory. */
@@ -22,9 +25,14 @@ enum health_purpose {
  * Whether the hosts with hosts[i] set may stop for a purpose; i is the index in facts->hosts. The
  * report is OK, or ERROR with the reasons. It has no conditions. A command that is repeated for
  * reserved hosts passes. Errors as for health_evaluate().
+ *
+ * Pools that are in progress are left out, because only a reservation keeps further ones off the ranks.
  */
 int health_may_stop(const Health__SystemFacts *facts, const bool *hosts,
 		    enum health_purpose purpose, struct health_report *ret);
+/* The same once the hosts are reserved. A pool in progress that may have their ranks is a reason. */
+int health_may_stop_now(const Health__SystemFacts *facts, const bool *hosts,
+			enum health_purpose purpose, struct health_report *ret);
 
 /*
  * Whether held hosts may also be rebooted. The report is OK, or WARN with a condition if that

@@ -172,6 +172,8 @@ health_check_missing_answers(struct health_run *run, const Health__Pool *pool,
 {
 	const struct answer_check c = {run, pool, loss};
 
+	if (pool->in_progress)
+		return; /* its first probe has not ended */
 	if (pool->status == NULL)
 		report_unanswered(&c);
 	else if (pool->status->n_tiers == 0 && !cannot_report_space(&c))

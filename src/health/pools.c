@@ -698,7 +698,8 @@ check_pool(struct pool_check *c)
 		return;
 	}
 	if (!str_eq(c->pool->state, "Ready")) {
-		report_unfinished(c);
+		if (!c->pool->in_progress)
+			report_unfinished(c);
 		return;
 	}
 	check_restored(c);

@@ -71,7 +71,9 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	const struct health_problem                       *found  = NULL;
-	int err = health_may_stop(facts, hosts, health_purpose_of(r), &report);
+	int                                                err    = reservation_is_plan(r)
+									? health_may_stop(facts, hosts, health_purpose_of(r), &report)
+									: health_may_stop_now(facts, hosts, health_purpose_of(r), &report);
 
 	vec_foreach (&report.problems, p)
 		if ((only == NULL || str_eq(p->id, only)) && !health_reason_passes(r, p) &&

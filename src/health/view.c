@@ -311,6 +311,8 @@ health_pool_avoids(struct health_run *run, const Health__Pool *pool, const struc
 	for (size_t i = 0; i < pool->n_service_ranks; i++)
 		if (rank_set_has(ranks, pool->service_ranks[i]))
 			return false;
+	if (!str_empty(pool->possible_ranks))
+		return !health_ranks_overlap(run, pool->possible_ranks, ranks);
 	health_note_error(
 	    run, rank_set_parse(&absent, pool->ranks_without_directory, NULL) < 0 ? -EBADMSG : 0);
 	return health_ranks_within(ranks, &absent);

@@ -102,7 +102,7 @@ health_check_volatile(struct health_run *run, const struct health_stop *stop)
 	    stop->purpose == HEALTH_FOR_HOLD && !rank_set_empty(&stop->volatile_ranks);
 
 	for (size_t i = 0; keeps_ranks && i < run->facts->n_pools; i++)
-		if (!str_eq(run->facts->pools[i]->state, "Destroying"))
+		if (health_stop_judges(stop, run->facts->pools[i]))
 			check_pool(run, run->facts->pools[i], &stop->volatile_ranks);
 	if (stop->purpose != HEALTH_FOR_REMOVAL)
 		check_database(run, stop);
@@ -114,6 +114,8 @@ pools_may_use(struct health_run *run, const struct rank_set *ranks)
 	for (size_t i = 0; !rank_set_empty(ranks) && i < run->facts->n_pools; i++) {
 		const Health__Pool *pool = run->facts->pools[i];
 
+		if (pool->in_progress && str_eq(pool->state, "Destroying"))
+			continue;
 		if (pool->status != NULL ? health_pool_uses(run, pool->status, ranks)
 					 : !health_pool_avoids(run, pool, ranks))
 			return true;

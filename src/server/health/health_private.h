@@ -48,9 +48,15 @@ struct srv_stray_shard {
 	uint32_t    rank;
 };
 
-/* The pools on a host's engines at a time when no pool was added, removed or changed its state. */
+/* A pool whose directories the database accounts for, or did so a moment ago. */
+struct srv_accounted_pool {
+	struct uuid uuid;
+	uint64_t    gone_ms; /* 0: it still does */
+};
+
+/* The pools on a host's engines. It says nothing about those that have changed since. */
 struct srv_inventory {
-	uint64_t              epoch; /* pools_epoch then; 0: there is none */
+	uint64_t              epoch; /* pools_epoch when the host was asked; 0: there is none */
 	uint64_t              asked_ms;
 	Health__EnginePools **engines;
 	size_t                n_engines;
@@ -150,6 +156,7 @@ struct srv_health {
 	uint32_t              pools_checksum;
 	struct srv_failed_pools failed_pools[HAR_INSTANCES_MAX];
 	uint64_t pools_version, pools_generation; /* of the database, for that checksum */
+	VEC(struct srv_accounted_pool) accounted; /* by UUID */
 
 	struct srv_storage_watch  *storage_watch; /* the worker's, during a listing */
 	struct srv_state_in_memory memory;        /* of the last listing */
@@ -259,6 +266,8 @@ struct srv_defects {
 
 int srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_members members);
 void srv_defects_fini(struct srv_defects *d);
+/* Sets *field to a text that stays d's, unless there are no ranks. -ENOMEM. */
+int srv_defects_keep_ranks(struct srv_defects *d, const struct rank_set *ranks, char **field);
 /* Adds the ranks to a pool that has its status and service ranks. The texts stay d's. -ENOMEM. */
 int srv_defects_find(struct srv_defects *d, const struct srv_health_pool *pool, Health__Pool *ret);
 

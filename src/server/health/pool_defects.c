@@ -69,8 +69,8 @@ is_valid_for(const struct srv_listing *l, const struct srv_health_pool *pool)
 	       l->inventory->asked_ms >= pool->changed_ms;
 }
 
-static int
-keep_ranks(struct srv_defects *d, const struct rank_set *ranks, char **field)
+int
+srv_defects_keep_ranks(struct srv_defects *d, const struct rank_set *ranks, char **field)
 {
 	char *text;
 
@@ -192,8 +192,8 @@ find_shards(struct srv_defects *d, const struct srv_health_pool *pool, const uin
 		return r;
 	return rank_set_intersect(&d->valid, &x->absent, &absent)
 		   ?: rank_set_intersect(&d->valid, &x->failed, &failed)
-		   ?: keep_ranks(d, &absent, &ret->ranks_without_directory)
-		   ?: keep_ranks(d, &failed, &ret->ranks_not_started);
+		   ?: srv_defects_keep_ranks(d, &absent, &ret->ranks_without_directory)
+		   ?: srv_defects_keep_ranks(d, &failed, &ret->ranks_not_started);
 }
 
 static int
@@ -222,7 +222,7 @@ find_replicas(struct srv_defects *d, const struct srv_health_pool *pool, const u
 		    srv_uuids_have(&l->pools->serviceless_uuids, uuid))
 			r = rank_set_add(&absent, l->pools->rank);
 	}
-	return r ?: keep_ranks(d, &absent, &ret->ranks_without_replica);
+	return r ?: srv_defects_keep_ranks(d, &absent, &ret->ranks_without_replica);
 }
 
 /* Every rank answers a space query, so a pool that has reported its space has all its shards. */
@@ -232,7 +232,8 @@ srv_defects_find(struct srv_defects *d, const struct srv_health_pool *pool, Heal
 	bool    has_space = ret->status != NULL && ret->status->n_tiers > 0;
 	uint8_t uuid[UUID_BYTES];
 
-	if (!pool->ready)
+	/* A host may answer with a listing that it began before it was asked. */
+	if (!pool->ready || ret->in_progress)
 		return 0;
 	uuid_to_bytes(&pool->uuid, uuid);
 	return find_replicas(d, pool, uuid, ret) ?: has_space ? 0 : find_shards(d, pool, uuid, ret);

@@ -1,6 +1,6 @@
 /*
- * Compares the pools on the engines with the database. A host's list counts only if no pool came,
- * went or changed its state while the host was asked, so a running command causes no false report.
+ * Compares the pools on the engines with the database. A host's list says nothing about a pool that
+ * came, went or changed its state while the host was asked, so a running command causes no false report.
  */
 #include <string.h>
 
@@ -10,50 +10,113 @@
 #include "server/pools/pools.h"
 #include "server/request/message.h"
 
-static void
-add_key(const char *key, const char *value, void *arg)
-{
-	uint32_t *crc = arg;
+#define LISTING_AGE_MS 2000  /* a host may answer with a listing that it began for another caller */
+#define GONE_KEPT_MS   30000 /* longer than a probe of a host takes */
 
-	*crc = crc32c(*crc, key, strlen(key));
+/* ---- the pools that the database accounts for ---- */
+
+/* Both an entry and a struct uuid begin with the text. */
+static int
+compare_accounted(const void *a, const void *b)
+{
+	return strcmp(((const struct uuid *)a)->s, ((const struct uuid *)b)->s);
+}
+
+/* Searches the first n entries. */
+static struct srv_accounted_pool *
+find_accounted(const struct srv_health *s, size_t n, const struct uuid *pool)
+{
+	return n == 0
+		   ? NULL
+		   : bsearch(pool, s->accounted.v, n, sizeof(*s->accounted.v), compare_accounted);
+}
+
+struct census {
+	struct srv_health *s;
+	size_t             n_sorted;
+	uint32_t           crc;
+};
+
+/* Without memory the pool counts as unlisted until the next change. */
+static void
+count_pool(struct census *c, const struct uuid *pool, uint32_t state)
+{
+	struct srv_accounted_pool *known = find_accounted(c->s, c->n_sorted, pool);
+
+	c->crc = crc32c(c->crc + state, pool->s, UUID_TEXT_LEN);
+	if (known != NULL)
+		known->gone_ms = 0;
+	else
+		(void)vec_push(&c->s->accounted, ((struct srv_accounted_pool){.uuid = *pool}));
+}
+
+/* The leader removes the shards of a destroyed pool when their ranks are back. */
+static void
+count_left(const char *key, const char *value, void *arg)
+{
+	struct census *c = arg;
+	struct uuid    pool;
+
+	if (uuid_from_text(key + strlen(SYS_ATTR_POOL_LEFT), &pool) == 0 &&
+	    sys_db_pool(srv_health_db(c->s), &pool) == NULL)
+		count_pool(c, &pool, _SYS_POOL_STATE_MAX);
+}
+
+/* Updates s->accounted, and returns a checksum of the pools and their states. */
+static uint32_t
+take_census(struct srv_health *s, const struct sys_db *db)
+{
+	struct sys_pools pools  = sys_db_pools(db);
+	uint64_t         now_ms = loop_now_ms(s->loop);
+	struct census    c      = {.s = s, .crc = 1};
+
+	vec_foreach (&s->accounted, known) {
+		known->gone_ms = known->gone_ms ?: now_ms;
+		if (now_ms - known->gone_ms < GONE_KEPT_MS)
+			s->accounted.v[c.n_sorted++] = *known;
+	}
+	s->accounted.n = c.n_sorted;
+	for (size_t i = 0; i < pools.n; i++)
+		count_pool(&c, &pools.v[i]->uuid, pools.v[i]->state);
+	sys_db_attrs(db, SYS_ATTR_POOL_LEFT, count_left, &c);
+	if (s->accounted.n > c.n_sorted)
+		qsort(s->accounted.v, s->accounted.n, sizeof(*s->accounted.v), compare_accounted);
+	return c.crc;
 }
 
 void
 srv_inventory_watch(struct srv_health *s)
 {
 	const struct sys_db *db         = srv_health_db(s);
-	struct sys_pools     pools      = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
-	uint32_t             crc        = db != NULL;
 	uint64_t             version    = db != NULL ? sys_db_data_version(db) : 0;
 	uint64_t             generation = db != NULL ? sys_db_generation(db)->id : 0;
+	uint32_t             crc;
 
 	if (version != 0 && version == s->pools_version && generation == s->pools_generation)
 		return;
+	/* The pools that a restored database lacks were not destroyed. */
+	if (db == NULL || generation != s->pools_generation)
+		s->accounted.n = 0;
 	s->pools_version    = version;
 	s->pools_generation = generation;
-	for (size_t i = 0; i < pools.n; i++)
-		crc = crc32c(crc + pools.v[i]->state, pools.v[i]->uuid.s, UUID_TEXT_LEN);
-	if (db != NULL)
-		sys_db_attrs(db, SYS_ATTR_POOL_LEFT, add_key, &crc);
+	crc                 = db != NULL ? take_census(s, db) : 0;
 	if (crc != s->pools_checksum)
 		s->pools_epoch++;
 	s->pools_checksum = crc;
 }
 
-/* The leader removes the shards of a destroyed pool when their ranks are back. */
-static bool
-is_accounted_for(const struct sys_db *db, const struct uuid *pool)
-{
-	char key[sizeof(SYS_ATTR_POOL_LEFT) + UUID_TEXT_LEN] = SYS_ATTR_POOL_LEFT;
+/* ---- a host's list ---- */
 
-	if (sys_db_pool(db, pool) != NULL)
-		return true;
-	memcpy(key + strlen(SYS_ATTR_POOL_LEFT), pool->s, sizeof(pool->s));
-	return sys_db_attr(db, key) != NULL;
+static bool
+is_stray(const struct srv_health *s, const struct uuid *pool, uint64_t asked_ms)
+{
+	const struct srv_accounted_pool *known = find_accounted(s, s->accounted.n, pool);
+
+	return known == NULL || (known->gone_ms != 0 && known->gone_ms + LISTING_AGE_MS < asked_ms);
 }
 
 static int
-find_strays(const struct sys_db *db, struct srv_inventory *inventory)
+find_strays(const struct srv_health *s, struct srv_inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->n_engines; i++) {
 		const Health__EnginePools *engine = inventory->engines[i];
@@ -62,7 +125,7 @@ find_strays(const struct sys_db *db, struct srv_inventory *inventory)
 			struct srv_stray_shard shard = {.rank = engine->rank};
 
 			uuid_from_bytes(engine->uuids.data + at, &shard.pool);
-			if (!is_accounted_for(db, &shard.pool) &&
+			if (is_stray(s, &shard.pool, inventory->asked_ms) &&
 			    vec_push(&inventory->strays, shard) < 0)
 				return -ENOMEM;
 		}
@@ -95,7 +158,7 @@ srv_inventory_store(struct srv_health_host *host)
 	fresh.epoch    = host->probe_epoch;
 	fresh.asked_ms = host->check.started_ms;
 	srv_inventory_watch(host->owner);
-	if (db == NULL || fresh.epoch != host->owner->pools_epoch || find_strays(db, &fresh) < 0) {
+	if (db == NULL || find_strays(host->owner, &fresh) < 0) {
 		srv_inventory_fini(&fresh);
 		return;
 	}
@@ -199,7 +262,7 @@ srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *re
 		if (db == NULL || !(*host)->in_use || !srv_refresh_is_current(s, &(*host)->check))
 			continue;
 		vec_foreach (&(*host)->inventory.strays, shard)
-			if (r == 0 && !is_accounted_for(db, &shard->pool))
+			if (r == 0 && is_stray(s, &shard->pool, (*host)->inventory.asked_ms))
 				r = vec_push(&shards, *shard);
 	}
 	if (r == 0 && shards.n > 0) {

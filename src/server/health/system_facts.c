@@ -2,7 +2,9 @@
 #include <stdio.h>
 
 #include "common/str.h"
+#include "health/planned.h"
 #include "server/health/health_private.h"
+#include "server/pools/pools.h"
 #include "server/request/message.h"
 #include "system/reservation.h"
 
@@ -54,6 +56,35 @@ describe_rank(const struct srv_health_host *host, const struct sys_member *membe
 	ret->loopback_fabric = member->uri != NULL && strstr(member->uri, "://127.") != NULL;
 }
 
+static bool
+is_in_progress(const struct srv_health *s, const struct sys_pool *record,
+	       const struct srv_health_pool *pool)
+{
+	if (record->state != SYS_POOL_READY)
+		return srv_pool_is_in_progress(s->deps.pools, record);
+	if (pool->result != NULL ||
+	    srv_pool_record_age_ms(s->deps.pools, record) >= HEALTH_NEW_POOL_MS)
+		return false;
+	/* A new leader has probed no pool, and the record of an old one can change too. */
+	return !srv_db_is_leading(s->deps.database) ||
+	       srv_pool_created_ms(s->deps.pools, &record->uuid) != 0;
+}
+
+/* A pool that is ready may have been extended, which its record does not show. */
+static int
+add_possible_ranks(const struct srv_health *s, const struct sys_pool *record,
+		   struct srv_defects *texts, Health__Pool *ret)
+{
+	const struct rank_set *extent;
+
+	if (record->state == SYS_POOL_CREATING && !ret->held)
+		ret->possible_ranks = TEXT(record->ranks != NULL ? record->ranks : "");
+	if (record->state != SYS_POOL_READY || !ret->in_progress)
+		return 0;
+	extent = srv_pool_extent(s->deps.pools, &record->uuid);
+	return extent != NULL ? srv_defects_keep_ranks(texts, extent, &ret->possible_ranks) : 0;
+}
+
 static void
 describe_pool(const struct srv_health *s, const struct sys_db *db, const struct sys_pool *record,
 	      const struct srv_health_pool *pool, uint64_t since_ms, Health__Pool *ret)
@@ -73,10 +104,12 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 	}
 	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
 	ret->held              = sys_pool_is_held(record);
+	ret->in_progress       = is_in_progress(s, record, pool);
 	ret->policy_overridden = sys_db_policy_is_overridden(db, &record->uuid);
 	if (ret->status == NULL || ret->status->n_tiers == 0)
 		ret->silent = srv_poolquery_is_silent(s->deps.poolquery, &pool->uuid);
-	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
+	if (ret->held ||
+	    (pool->ready && !ret->in_progress && !pool->has_answered && ret->status == NULL))
 		ret->missing = srv_inventory_lacks(s, sys_db_members(db), record, pool);
 }
 
@@ -139,6 +172,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.database         = srv_db_ref(s->deps.database).id;
 	facts.database_number  = srv_db_ref(s->deps.database).number;
 	facts.self_heal        = TEXT(db != NULL ? srv_self_heal_policy(s->deps.database) : "");
+	facts.reports_progress = true;
 	facts.hosts            = hosts;
 	facts.n_hosts          = s->hosts.n;
 	facts.ranks            = ranks;
@@ -149,6 +183,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.n_unlisted_pools = unlisted.n;
 	for (size_t i = 0; i < records.n; i++)
 		if (pools[i]->history == NULL ||
+		    add_possible_ranks(s, records.v[i], &defects, pools[i]) < 0 ||
 		    srv_defects_find(&defects, s->pools.v[i], pools[i]) < 0)
 			r = -ENOMEM;
 	if (r == 0)

@@ -268,6 +268,51 @@ drain_reasons(uint64_t hosts, bool removal)
 	return ids();
 }
 
+/* The pool has not answered, and can only be on hosts 3 to 7. */
+static void
+set_unfinished(const char *state, bool in_progress)
+{
+	s.pool.state          = TEXT(state);
+	s.pool.status         = NULL;
+	s.pool.in_progress    = in_progress;
+	s.pool.possible_ranks = TEXT("6-15");
+}
+
+static void
+only_an_abandoned_operation_is_a_problem(void **state)
+{
+	static const char *const cases[][2] = {{"Creating", "POOL_NOT_READY"},
+					       {"Ready", "POOL_UNCHECKED"},
+					       {"Destroying", "POOL_NOT_READY"}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		set_unfinished(cases[i][0], true);
+		assert_string_equal(problems(), "");
+		set_unfinished(cases[i][0], false);
+		assert_string_equal(problems(), cases[i][1]);
+	}
+}
+
+static void
+a_new_pool_counts_only_for_its_ranks_and_only_in_the_last_check(void **state)
+{
+	static const char *const states[]    = {"Creating", "Ready"};
+	const bool               stop[HOSTS] = {[7] = true};
+
+	for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
+		set_unfinished(states[i], true);
+		assert_string_equal(reasons(HOST(20)), "");
+		assert_string_equal(reasons(HOST(7)), "STOP_UNKNOWN");
+		assert_string_equal(drain_reasons(HOST(7), false), "");
+		health_report_fini(&report);
+		assert_int_equal(health_may_stop_now(&s.facts, stop, HEALTH_FOR_DRAIN, &report), 0);
+		assert_string_equal(ids(), "STOP_UNKNOWN");
+	}
+	set_unfinished("Creating", false);
+	assert_string_equal(drain_reasons(HOST(20), false), "");
+	assert_string_equal(drain_reasons(HOST(7), false), "STOP_UNKNOWN");
+}
+
 static void
 a_reserved_host_counts_as_down_while_it_runs(void **state)
 {
@@ -2385,6 +2430,8 @@ main(void)
 	    CASE(ranks_that_cannot_be_asked_are_not_called_stopped),
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
+	    CASE(only_an_abandoned_operation_is_a_problem),
+	    CASE(a_new_pool_counts_only_for_its_ranks_and_only_in_the_last_check),
 	    CASE(a_reserved_host_counts_as_down_while_it_runs),
 	    CASE(a_hold_is_no_error_unless_data_is_at_risk),
 	    CASE(a_system_whose_ranks_are_all_held_is_not_called_stopped),
