@@ -4,9 +4,10 @@
 #include "health/planned.h"
 #include "server/absence/machine_private.h"
 
-#define SECURE_MS   30000 /* for the pools to start waiting */
-#define SPREAD_MS   5000  /* active clients fetch the new map while the ranks still answer */
-#define DRAIN_TRIES 3
+#define SECURE_MS          30000 /* for the pools to start waiting */
+#define SPREAD_MS          5000  /* active clients fetch the new map while the ranks still answer */
+#define DRAIN_TRIES        3
+#define FORCED_CREATION_MS 30000 /* a forced stop waits no longer for a creation */
 
 #define OR_FORCE ", and --force accepts the damage"
 #define OR_FORCED_DRAIN                                                                            \
@@ -28,13 +29,62 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 		avail_begin_return(x);
 }
 
+/*
+ * Whether a pool is being created on the ranks. The reservation keeps further creations off them, and
+ * each has a time limit, so this wait ends.
+ */
+static bool
+awaits_creation(const struct avail_step *s, struct avail_item *x)
+{
+	if (!avail_overlap(&x->ranks, &s->in->creating))
+		return false;
+	if (x->msg->force && avail_elapsed_ms(s, x) >= FORCED_CREATION_MS)
+		return false;
+	x->progress->moved_ms = s->in->now_ms;
+	return true;
+}
+
+/* Whether a pool may have the ranks that was still in progress when the request was admitted. */
+static bool
+has_unjudged_pool(const struct avail_step *s, const struct avail_item *x)
+{
+	for (size_t i = 0; i < s->in->n_pools; i++) {
+		const struct avail_stored_pool *p = &s->in->pools[i];
+
+		if (p->new_until_wall_ms > x->msg->begin_ms &&
+		    (p->extent == NULL || avail_overlap(&x->ranks, p->extent)))
+			return true;
+	}
+	return avail_overlap(&x->ranks, &s->in->unfinished);
+}
+
+/* Whether the pools that the admission has left out can be drained too. */
+static bool
+may_drain_new_pools(struct avail_step *s, struct avail_item *x)
+{
+	enum avail_verdict verdict;
+
+	if (awaits_creation(s, x))
+		return false;
+	verdict = has_unjudged_pool(s, x) ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
+	if (verdict == AVAIL_REFUSE) {
+		avail_append(s, x, &x->msg->error, "the drain has not begun: %s",
+			     x->progress->error);
+		x->msg->drive = false;
+	}
+	return verdict == AVAIL_GO;
+}
+
 /* As after any failure of a drain the host stays reserved, since an earlier try may have moved data. */
 void
 avail_begin_drain(struct avail_step *s, struct avail_item *x)
 {
-	_cleanup_(strbuf_fini) struct strbuf why    = STRBUF_INIT;
-	enum avail_writes                    writes = avail_judge_writes(s, x, &why);
+	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
+	enum avail_writes                    writes;
 
+	if (!may_drain_new_pools(s, x))
+		return;
+	writes = avail_judge_writes(s, x, &why);
 	if (writes == AVAIL_WRITES_AT_RISK) {
 		avail_append(s, x, &x->msg->error, "the drain has not begun: %s%s",
 			     strbuf_str(&why),
@@ -140,11 +190,14 @@ needs_check(const Admin__Reservation *msg)
 void
 avail_in_checking(struct avail_step *s, struct avail_item *x)
 {
-	bool               checks  = needs_check(x->msg);
-	enum avail_verdict verdict = checks ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
+	bool               checks = needs_check(x->msg);
+	enum avail_verdict verdict;
 	const char        *reason =
             checks ? "its ranks may stop" : "the stop is forced, or part of a rolling restart";
 
+	if (awaits_creation(s, x))
+		return;
+	verdict = checks ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
 	if (verdict == AVAIL_WAIT)
 		return;
 	if (verdict == AVAIL_REFUSE) {

@@ -33,7 +33,10 @@ struct avail_stored_pool {
 	const char                   *name; /* for messages */
 	const uint32_t               *service_ranks;
 	size_t                        n_service_ranks;
-	const Admin__SavedPoolPolicy *saved; /* NULL: self_heal is the pool's own */
+	const Admin__SavedPoolPolicy *saved;  /* NULL: self_heal is the pool's own */
+	const struct rank_set        *extent; /* the ranks that it can have; NULL: not known */
+	uint64_t created_ms;        /* when this leader began to create it; 0: it has not */
+	uint64_t new_until_wall_ms; /* health may have counted it as in progress so long */
 
 	/*
 	 * The latest map in which the pool was whole (fully redundant). used is NULL if there is
@@ -53,11 +56,13 @@ struct avail_input {
 	struct sys_reservations        *table; /* a copy: the step edits its messages */
 	const struct avail_stored_pool *pools; /* those that are ready, by UUID */
 	size_t                          n_pools;
-	enum sys_pool_exclusion         exclusion;
-	bool                            pools_may_exclude; /* by the system's self_heal */
-	bool                            checker_enabled;
-	uint64_t                        power_on_wait_ms;
-	struct avail_times              times;
+	struct rank_set                 creating; /* the ranks of pools that are being created */
+	struct rank_set         unfinished;       /* those, and the ranks of abandoned creations */
+	enum sys_pool_exclusion exclusion;
+	bool                    pools_may_exclude; /* by the system's self_heal */
+	bool                    checker_enabled;
+	uint64_t                power_on_wait_ms;
+	struct avail_times      times;
 };
 
 struct avail_reservation_change {

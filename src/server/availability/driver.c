@@ -6,6 +6,7 @@
 #include "common/sysprop.h"
 #include "config/config.h"
 #include "config/defaults.h"
+#include "health/planned.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
 #include "server/poolquery/poolquery.h"
@@ -19,8 +20,10 @@ struct snapshot {
 	struct sys_reservations table;
 	VEC(struct avail_stored_pool) pools;
 	VEC(char *) orphans; /* keys of the saved policies of pools that are gone */
-	const struct sys_db *db;
-	size_t               n_policies;
+	struct rank_set         creating, unfinished; /* see struct avail_input */
+	const struct srv_pools *module;
+	const struct sys_db    *db;
+	size_t                  n_policies;
 };
 
 static void
@@ -32,6 +35,8 @@ snapshot_fini(struct snapshot *x)
 							 NULL);
 	vec_fini(&x->pools);
 	vec_fini(&x->orphans);
+	rank_set_fini(&x->creating);
+	rank_set_fini(&x->unfinished);
 	sys_reservations_fini(&x->table);
 }
 
@@ -53,7 +58,11 @@ add_pool(struct snapshot *x, const struct sys_pool *pool)
 	struct avail_stored_pool p = {.uuid = pool->uuid,
 				      .name = str_empty(pool->label) ? pool->uuid.s : pool->label,
 				      .service_ranks   = pool->replicas,
-				      .n_service_ranks = pool->n_replicas};
+				      .n_service_ranks = pool->n_replicas,
+				      .extent          = srv_pool_extent(x->module, &pool->uuid),
+				      .created_ms = srv_pool_created_ms(x->module, &pool->uuid),
+				      .new_until_wall_ms =
+					  pool->last_update_ns / 1000000 + HEALTH_NEW_POOL_MS};
 	char                     key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->uuid.s)];
 	const char              *text;
 
@@ -64,6 +73,20 @@ add_pool(struct snapshot *x, const struct sys_pool *pool)
 		    &admin__saved_pool_policy__descriptor, text);
 	x->pools.v[x->pools.n++] = p;
 	return text != NULL && p.saved == NULL ? -EBADMSG : 0;
+}
+
+/* The engine of a former leader may still finish a creation that it has begun. */
+static int
+add_creation(struct snapshot *x, const struct sys_pool *pool)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	int                                      r = rank_set_parse(&ranks, pool->ranks ?: "", NULL)
+							 ?: rank_set_merge(&x->unfinished, &ranks);
+
+	if (r == 0 && (srv_pool_is_in_progress(x->module, pool) ||
+		       srv_pool_may_be_in_progress(x->module, pool)))
+		r = rank_set_merge(&x->creating, &ranks);
+	return r;
 }
 
 /* Returns 1 if the machine has nothing to do. */
@@ -82,6 +105,8 @@ take_snapshot(struct snapshot *x)
 	for (size_t i = 0; r == 0 && i < pools.n; i++)
 		if (pools.v[i]->state == SYS_POOL_READY)
 			r = add_pool(x, pools.v[i]);
+		else if (pools.v[i]->state == SYS_POOL_CREATING && !sys_pool_is_held(pools.v[i]))
+			r = add_creation(x, pools.v[i]);
 	return r;
 }
 
@@ -271,13 +296,15 @@ run_step(struct srv_availability *s, struct snapshot *x)
 	_cleanup_(avail_actions_fini) struct avail_actions actions = {0};
 	int64_t                  wait_s = s->deps.host->cfg->power_on_wait;
 	const struct avail_input in     = {
-		.now_ms    = loop_now_ms(s->loop),
-		.wall_ms   = loop_wall_ms(s->loop),
-		.members   = sys_db_members(x->db),
-		.table     = &x->table,
-		.pools     = x->pools.v,
-		.n_pools   = x->pools.n,
-		.exclusion = sys_db_pool_exclusion(x->db),
+		.now_ms     = loop_now_ms(s->loop),
+		.wall_ms    = loop_wall_ms(s->loop),
+		.members    = sys_db_members(x->db),
+		.table      = &x->table,
+		.pools      = x->pools.v,
+		.n_pools    = x->pools.n,
+		.creating   = x->creating,
+		.unfinished = x->unfinished,
+		.exclusion  = sys_db_pool_exclusion(x->db),
 		.pools_may_exclude =
                 sysprop_policy_has(srv_self_heal_policy(s->deps.database), "pool_exclude"),
 		.times            = avail_times_of(s->deps.host->cfg),
@@ -310,7 +337,8 @@ void
 srv_availability_step(struct loop_timer *t, void *arg)
 {
 	struct srv_availability                 *s        = arg;
-	_cleanup_(snapshot_fini) struct snapshot x        = {.db = srv_availability_db(s)};
+	_cleanup_(snapshot_fini) struct snapshot x        = {.module = s->deps.pools,
+							     .db     = srv_availability_db(s)};
 	uint64_t                                 again_ms = RETRY_MS;
 	int                                      r;
 

@@ -1,0 +1,139 @@
+/* A reservation waits for the pools that are being created on its ranks, and then judges them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "rpc/message.h"
+#include "server/absence/machine.h"
+
+#define BEGIN_MS 1800000000000ULL
+#define STEP_MS  1000
+
+/* Rank 0 is reserved, and rank 1 is not. */
+static struct world {
+	struct sys_member        members[2];
+	const struct sys_member *member_list[2];
+	struct sys_reservations  table;
+	struct avail_stored_pool pool;
+	struct avail_input       in;
+	struct avail            *machine;
+	Admin__Reservation      *msg;
+	enum avail_verdict       verdict;
+	unsigned                 n_questions;
+} w;
+
+static struct rank_range     ranges[]      = {{0, 0}, {1, 1}};
+static const struct rank_set reserved_rank = {&ranges[0], 1, 1}, other_rank = {&ranges[1], 1, 1};
+
+static int
+setup(void **state)
+{
+	Admin__Reservation     msg    = ADMIN__RESERVATION__INIT;
+	struct sys_reservation stored = {0};
+
+	w = (struct world){.in = {.now_ms  = STEP_MS,
+				  .members = {w.member_list, 2},
+				  .table   = &w.table,
+				  .pools   = &w.pool,
+				  .times   = avail_times_of(NULL)}};
+	for (uint32_t rank = 0; rank < 2; rank++) {
+		w.members[rank]     = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
+		w.member_list[rank] = &w.members[rank];
+	}
+	msg.name     = TEXT("host");
+	msg.state    = AVAIL_STATE(CHECKING);
+	msg.drive    = true;
+	msg.begin_ms = BEGIN_MS;
+	w.msg = stored.msg = rpc_message_copy(&msg.base);
+	return w.msg == NULL || rank_set_add(&stored.ranks, 0) < 0 ||
+	       vec_push(&w.table.list, stored) < 0 || avail_new(&w.machine) < 0;
+}
+
+static int
+teardown(void **state)
+{
+	avail_free(w.machine);
+	sys_reservations_fini(&w.table);
+	return 0;
+}
+
+/* Returns whether the reservation has left its state, or has failed, within that time. */
+static bool
+moves_within(uint64_t ms)
+{
+	Admin__Reservation__State before = w.msg->state;
+
+	for (uint64_t end_ms = w.in.now_ms + ms; w.in.now_ms < end_ms; w.in.now_ms += STEP_MS) {
+		_cleanup_(avail_actions_fini) struct avail_actions actions = {0};
+
+		assert_int_equal(avail_step(w.machine, &w.in, &actions), 0);
+		w.in.exclusion = actions.exclusion;
+		vec_foreach (&actions.requests, request) {
+			w.n_questions += request->kind == AVAIL_JUDGE;
+			if (request->kind == AVAIL_JUDGE)
+				avail_judged(w.machine, request->id, w.verdict, "a reason",
+					     w.in.now_ms);
+			else if (request->kind <= AVAIL_POLL_MAP)
+				avail_hosts_polled(w.machine, &w.in.members, NULL, 0, w.in.now_ms);
+		}
+		if (w.msg->state != before || !w.msg->drive)
+			return true;
+	}
+	return false;
+}
+
+static void
+a_hold_is_judged_after_a_creation_on_its_ranks(void **state)
+{
+	w.in.creating = reserved_rank;
+	assert_false(moves_within(300000));
+	assert_int_equal(w.n_questions, 0);
+	w.in.creating = other_rank;
+	assert_true(moves_within(10000));
+	assert_int_equal(w.n_questions, 1);
+	assert_int_equal(w.msg->state, AVAIL_STATE(FLUSHING));
+}
+
+static void
+a_forced_hold_waits_only_briefly(void **state)
+{
+	w.msg->force  = true;
+	w.in.creating = reserved_rank;
+	assert_false(moves_within(20000));
+	assert_true(moves_within(20000));
+	assert_int_equal(w.msg->state, AVAIL_STATE(FLUSHING));
+}
+
+static void
+a_drain_does_not_begin_if_a_new_pool_cannot_be_drained(void **state)
+{
+	w.msg->state  = AVAIL_STATE(RESERVED);
+	w.msg->phase  = ADMIN__RESERVATION__PHASE__DRAINING;
+	w.verdict     = AVAIL_REFUSE;
+	w.in.creating = w.in.unfinished = reserved_rank;
+	assert_false(moves_within(300000));
+	w.in.creating = w.in.unfinished = other_rank;
+
+	w.pool = (struct avail_stored_pool){
+	    .name = "job", .extent = &reserved_rank, .new_until_wall_ms = BEGIN_MS + 1};
+	w.in.n_pools = 1;
+	assert_true(moves_within(10000));
+	assert_int_equal(w.msg->state, AVAIL_STATE(RESERVED));
+	assert_string_equal(w.msg->error, "the drain has not begun: a reason");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_setup_teardown(a_hold_is_judged_after_a_creation_on_its_ranks, setup,
+					    teardown),
+	    cmocka_unit_test_setup_teardown(a_forced_hold_waits_only_briefly, setup, teardown),
+	    cmocka_unit_test_setup_teardown(a_drain_does_not_begin_if_a_new_pool_cannot_be_drained,
+					    setup, teardown),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
