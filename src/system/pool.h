@@ -34,6 +34,7 @@ struct sys_pool {
 	enum sys_pool_state state;
 	uint32_t           *replicas; /* ranks of the pool service; none while it is created */
 	size_t              n_replicas;
+	uint64_t            service_term; /* of the report that last changed them; 0: not known */
 	char               *ranks;                      /* it was created on, "0-3,5" */
 	uint64_t            tier_bytes[SYS_POOL_TIERS]; /* given to each rank then */
 	size_t              n_tiers; /* 0: not known (registered by the checker) */

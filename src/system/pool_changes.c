@@ -41,15 +41,20 @@ update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, s
 
 	if (c->by_service && old->state == SYS_POOL_DESTROYING)
 		return 0;
-	if (c->by_service)
-		p.state = SYS_POOL_READY;
+	if (c->by_service && c->service_term < old->service_term)
+		return 0;
+	if (c->by_service) {
+		p.state        = SYS_POOL_READY;
+		p.service_term = c->service_term;
+	}
 	if (c->set_state)
 		p.state = c->state;
 	if ((c->by_service || c->set_state) && p.creator == SYS_POOL_HELD)
 		p.creator = 0;
 	if (c->label != NULL)
 		p.label = (char *)(uintptr_t)c->label;
-	if (c->replicas != NULL) {
+	/* A report that has overtaken the end of the creation is the newer one. */
+	if (c->replicas != NULL && !(c->set_state && old->state == SYS_POOL_READY)) {
 		p.replicas   = (uint32_t *)(uintptr_t)c->replicas;
 		p.n_replicas = c->n_replicas;
 	}
@@ -57,6 +62,7 @@ update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, s
 	r   = check_label(&all, &p, f);
 	if (r < 0)
 		return r;
+	/* Every election of a service is reported, so a new term alone is not worth a commit. */
 	same = p.state == old->state && p.creator == old->creator && str_eq(p.label, old->label) &&
 	       p.n_replicas == old->n_replicas &&
 	       memcmp(p.replicas, old->replicas, p.n_replicas * sizeof(*p.replicas)) == 0;

@@ -125,6 +125,7 @@ sys_pool_to_pb(const struct sys_pool *p, Sysdb__Pool **ret)
 	pb->last_update_ns      = p->last_update_ns;
 	pb->creator             = p->creator;
 	pb->creator_incarnation = p->creator_incarnation;
+	pb->service_term        = p->service_term;
 	pb->uuid                = strdup(p->uuid.s);
 	pb->label               = strdup(p->label != NULL ? p->label : "");
 	pb->ranks               = strdup(p->ranks != NULL ? p->ranks : "");
@@ -173,6 +174,7 @@ sys_pool_from_pb(const Sysdb__Pool *pb, struct sys_pool *ret, struct fault *f)
 				   .state               = (enum sys_pool_state)pb->state,
 				   .replicas            = pb->replicas,
 				   .n_replicas          = pb->n_replicas,
+				   .service_term        = pb->service_term,
 				   .ranks               = pb->ranks,
 				   .n_tiers             = pb->n_tier_bytes,
 				   .mem_ratio           = pb->mem_ratio,

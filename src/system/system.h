@@ -281,6 +281,8 @@ struct sys_pool_change {
 	 * to one in Destroying.
 	 */
 	bool by_service;
+	/* With by_service. A report of an earlier term than the record's changes nothing. */
+	uint64_t service_term;
 };
 /* -ENOENT: no such pool; fault 609: another pool has the label. What stays equal writes nothing. */
 int sys_db_pool_update(struct sys_db *db, const struct uuid *uuid, const struct sys_pool_change *c,

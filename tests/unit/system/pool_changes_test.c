@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "system/state_private.h"
 #include "system/system.h"
 
 #define ADDRESS "127.0.0.1:10001"
@@ -179,6 +180,44 @@ a_service_makes_its_pool_ready_but_not_alive_again(void **state)
 }
 
 static void
+older_ranks_do_not_replace_reported_ones(void **state)
+{
+	struct fixture        *x       = *state;
+	const uint32_t         ranks[] = {1, 2};
+	struct sys_pool_change newer   = {
+	      .by_service = true, .service_term = 5, .replicas = ranks, .n_replicas = 2};
+	struct sys_pool_change older = {
+	    .by_service = true, .service_term = 4, .replicas = ranks, .n_replicas = 1};
+	struct sys_pool_change created = {
+	    .set_state = true, .state = SYS_POOL_READY, .replicas = ranks, .n_replicas = 1};
+
+	assert_int_equal(add(x, &one, "tank"), 0);
+	assert_int_equal(outcome(x, sys_db_pool_update(x->db, &one, &newer, on_done, x)), 0);
+	assert_int_equal(outcome(x, sys_db_pool_update(x->db, &one, &older, on_done, x)), 0);
+	assert_int_equal(outcome(x, sys_db_pool_update(x->db, &one, &created, on_done, x)), 0);
+	assert_int_equal(sys_db_pool(x->db, &one)->n_replicas, 2);
+	assert_int_equal(sys_db_pool(x->db, &one)->service_term, 5);
+}
+
+/* The bytes are stored data: a Ready pool with the service ranks 1 and 2 of term 5. */
+static void
+a_stored_record_has_the_term_of_its_service(void **state)
+{
+	static const uint8_t stored[] = "\x0a\x24"
+					"11111111-1111-4111-8111-111111111111"
+					"\x18\x01\x22\x02\x01\x02\x58\x05";
+	Sysdb__Pool         *pb       = sysdb__pool__unpack(NULL, sizeof(stored) - 1, stored);
+	struct sys_pool      p;
+
+	assert_non_null(pb);
+	assert_int_equal(sys_pool_from_pb(pb, &p, NULL), 0);
+	assert_int_equal(p.n_replicas, 2);
+	assert_int_equal(p.service_term, 5);
+	sys_pool_fini(&p);
+	sysdb__pool__free_unpacked(pb, NULL);
+}
+
+static void
 pools_survive_a_restart(void **state)
 {
 	struct fixture *x = *state;
@@ -214,6 +253,9 @@ main(void)
 	    cmocka_unit_test_setup_teardown(uuids_and_labels_are_unique, setup, teardown),
 	    cmocka_unit_test_setup_teardown(a_service_makes_its_pool_ready_but_not_alive_again,
 					    setup, teardown),
+	    cmocka_unit_test_setup_teardown(older_ranks_do_not_replace_reported_ones, setup,
+					    teardown),
+	    cmocka_unit_test(a_stored_record_has_the_term_of_its_service),
 	    cmocka_unit_test_setup_teardown(pools_survive_a_restart, setup, teardown),
 	    cmocka_unit_test_setup_teardown(what_a_record_cannot_hold_is_refused_at_once, setup,
 					    teardown),
