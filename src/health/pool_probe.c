@@ -36,7 +36,7 @@ enum step {
 	STEP_SPACE,
 };
 
-enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, PROPERTIES };
+enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, SERVICE_RANKS, PROPERTIES };
 
 struct health_pool_probe {
 	enum step            step;
@@ -79,8 +79,9 @@ int
 health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service_ranks, size_t n,
 		      struct health_pool_probe **ret)
 {
-	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb", "self_heal", "label",
-						       "reintegration"};
+	/* The leader compares the label and the service ranks with its record. */
+	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb",      "self_heal",
+						       "label",  "reintegration", "svc_list"};
 	struct health_pool_probe *p = calloc(1, sizeof(*p) + n * sizeof(*service_ranks));
 
 	if (p == NULL)

@@ -69,7 +69,9 @@ engine_has() { grep -q "group version is [0-9]*, $1 ranks" "$H/log/engine0.log";
 
 	all_listed() { [ "$(dmg pool list --no-query | grep -c '^p-')" = 20 ]; }
 	wait_until 60 all_listed
-	calls PoolGetProp | grep 'number=8' >"$H/searches"
+	# A search ends with a query. Later requests for the service ranks check the record.
+	calls Pool | awk '{ match($0, / id=[^ ]*/); id = substr($0, RSTART, RLENGTH) }
+		/^PoolQuery/ { found[id] = 1 } /^PoolGetProp.*number=8/ && !found[id]' >"$H/searches"
 	[ "$(wc -l <"$H/searches")" = 20 ]
 	# Fewer than five, if a host was late.
 	[ "$(grep -cE 'svc_ranks=\[([0-9]+,){0,4}[0-9]+\]' "$H/searches")" = 20 ]

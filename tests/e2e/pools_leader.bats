@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Pools when the leader of the management service is killed: what it began is finished or undone by the next one.
+bats_require_minimum_version 1.5.0
 load lib
 load pools
 
@@ -34,7 +35,8 @@ others() {
 # Any replica tells of pools, and one that has not applied the last changes yet tells what was before.
 creating() { [[ $(pools) == *state=Creating* ]]; }
 no_pools() { [[ $(pools) != *pools=* ]]; }
-pool_ready() { [[ $(pools) == *" uuid=$U1 label=tank svc_reps=["*"] state=Ready"* ]]; }
+# pool_ready SERVICE_RANKS
+pool_ready() { [[ $(pools) == *" uuid=$U1 label=tank svc_reps=[$1] state=Ready"* ]]; }
 
 @test "the leader is killed at a creation: the client's next try gets the pool" {
 	scripted
@@ -44,7 +46,7 @@ pool_ready() { [[ $(pools) == *" uuid=$U1 label=tank svc_reps=["*"] state=Ready"
 	kill_host "$was"
 	wait "$client"
 	[[ $(cat "$H/created") == *' tgt_ranks=['* ]]
-	wait_until 20 pool_ready
+	wait_until 20 pool_ready "$(sed 's/.*svc_reps=\[\([^]]*\).*/\1/' "$H/created")"
 	[[ $(others calls PoolDestroy) == *" id=$U1 force=1 "* ]]
 }
 
@@ -81,9 +83,11 @@ begun() {
 
 @test "the leader and the client are gone at a creation: a pool whose service answers is ready" {
 	scripted
+	each_host answer PoolGetProp '{"properties": [{"number": 8, "strval": "[1]"}]}'
 	begun
 	on "$was" start_server
-	wait_until 30 pool_ready
+	wait_until 30 pool_ready 1
+	run ! grep 'is now listed with' "$H"/?/log/server.log # it needed no repair
 	[ -z "$(others calls PoolDestroy)" ]
 }
 
@@ -100,7 +104,7 @@ begun() {
 	dmg system replica transfer "$NET.$was"
 	touch "$H/late"
 	wait_until 20 grep -q 'tank.* was not created' "$H/$was/log/server.log"
-	pool_ready
+	pool_ready 0,1,2
 	[ -z "$(on "$was" calls PoolDestroy)" ]
 }
 
@@ -115,7 +119,8 @@ begun() {
 	kill_host "$was"
 	kill -CONT "$stopped"
 	wait "$client"
-	wait_until 20 pool_ready
+	has_own_ranks() { pool_ready "$(dmg_json pool get-prop tank svc_list | jq -r '.response[0].value | join(",")')"; }
+	wait_until 20 has_own_ranks
 	dmg pool query tank
 }
 

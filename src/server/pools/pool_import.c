@@ -85,19 +85,6 @@ property(const char *name)
 	return p;
 }
 
-/* "" if the answer lacks it. */
-static const char *
-text_property(const ProtobufCMessage *msg, const char *name)
-{
-	const Mgmt__PoolGetPropResp *resp = (const Mgmt__PoolGetPropResp *)msg;
-
-	for (size_t i = 0; i < resp->n_properties; i++)
-		if (resp->properties[i]->number == property(name).number &&
-		    resp->properties[i]->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL)
-			return resp->properties[i]->strval;
-	return "";
-}
-
 /* ---- the request ---- */
 
 static int
@@ -193,51 +180,42 @@ choose_ranks(const struct import *x, uint32_t *ret)
 static int
 import_find_service(void *arg)
 {
-	struct import             *x     = arg;
-	size_t                     n     = sys_db_members(x->op.db).n;
-	_cleanup_(freep) uint32_t *ranks = calloc(n + 1, sizeof(*ranks));
-	Mgmt__PoolGetPropReq       req   = MGMT__POOL_GET_PROP_REQ__INIT;
-	Mgmt__PoolProperty  label = property(POOL_PROP_LABEL), service = property("svc_list");
-	Mgmt__PoolProperty *list[] = {&label, &service};
-	int                 r;
+	struct import              *x     = arg;
+	size_t                      n     = sys_db_members(x->op.db).n;
+	_cleanup_(freep) uint32_t  *ranks = calloc(n + 1, sizeof(*ranks));
+	struct srv_identity_request q;
+	int                         r;
 
 	if (ranks == NULL)
 		return -ENOMEM;
-	req.sys          = x->s->cfg->name;
-	req.id           = x->record.uuid.s;
-	req.svc_ranks    = ranks;
-	req.n_svc_ranks  = choose_ranks(x, ranks);
-	req.properties   = list;
-	req.n_properties = ARRAY_SIZE(list);
-	if (req.n_svc_ranks == 0 && !is_command(x))
+	n = choose_ranks(x, ranks);
+	if (n == 0 && !is_command(x))
 		return -ENOENT;
-	r = srv_engine_call(x->s, DRPC_MGMT_POOL_GET_PROP, &req.base,
+	srv_identity_request_init(x->s, &x->record.uuid, ranks, n, &q);
+	r = srv_engine_call(x->s, DRPC_MGMT_POOL_GET_PROP, &q.req.base,
 			    &mgmt__pool_get_prop_resp__descriptor, time_ms(x), srv_op_on_engine, x,
 			    NULL);
 	return srv_op_wait(r);
 }
 
 static int
-take_service(struct import *x, const ProtobufCMessage *resp, struct fault *f)
+take_service(struct import *x, const Mgmt__PoolGetPropResp *resp, struct fault *f)
 {
-	_cleanup_(rank_set_fini) struct rank_set service = RANK_SET_INIT;
-	const char                              *own     = text_property(resp, POOL_PROP_LABEL);
-	int r = rank_set_parse(&service, text_property(resp, "svc_list"), f);
+	struct srv_pool_identity own = srv_pool_identity_of(resp);
 
-	if (r < 0)
-		return r;
-	if (rank_set_empty(&service))
+	if (own.n_replicas == 0)
 		return fault_plain(f, -EPROTO, "pool %s does not name its service ranks",
 				   x->record.uuid.s);
-	if (!x->renames && (!label_is_valid(own) || str_eq(own, POOL_LABEL_UNSET)))
+	if (!x->renames && str_empty(own.label))
 		return fault_plain(f, -EINVAL,
 				   "pool %s has no label; " MARK_FIX "give it one with --label",
 				   x->record.uuid.s);
 	if (!x->renames)
-		x->record.label = strdup(own);
+		x->record.label = strdup(own.label);
 	if (x->record.label == NULL)
 		return -ENOMEM;
-	return rank_set_array(&service, &x->record.replicas, &x->record.n_replicas);
+	return srv_set_ranks(&x->record.replicas, &x->record.n_replicas, own.replicas,
+			     own.n_replicas);
 }
 
 static int
@@ -440,15 +418,15 @@ import_ask_holder(void *arg)
 static int
 import_ask_holder_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct import *x = arg;
-	const char    *own;
+	struct import           *x = arg;
+	struct srv_pool_identity own;
 
 	if (x->op.db == NULL)
 		return srv_op_fail_db(&x->op, -ECANCELED, NULL);
 	if (outcome->failed != NULL)
 		return refuse_label(x);
-	own = text_property(outcome->value, POOL_PROP_LABEL);
-	if (str_empty(own) || str_eq(own, x->record.label))
+	own = srv_pool_identity_of(outcome->value);
+	if (str_empty(own.label) || str_eq(own.label, x->record.label))
 		return refuse_label(x);
 	return SRV_STEP_NEXT;
 }

@@ -1,6 +1,5 @@
 /*
- * What the leader does about pools by itself: it takes what their services report, and cleans up what
- * somebody began and nobody ended.
+ * The leader cleans up the creations and destructions of pools that somebody began and nobody ended.
  *
  * A pool in Destroying is destroyed again when this replica begins to lead and when an engine of this host
  * comes up. One in Creating that this leader did not begin may still become one: the engine that creates it
@@ -18,33 +17,6 @@
 
 #define CLEAN_AGAIN_MS 30000
 #define QUERY_SPACE    0x01U /* a bit of query_mask: every rank of the pool must answer */
-
-/* ---- reports of pool services ---- */
-
-static void
-replicas_stored(int err, const struct fault *f, void *arg)
-{
-	char text[1200];
-
-	if (err < 0)
-		log_notice("the ranks a pool service reported were not stored: %s",
-			   fault_format(f, text, sizeof(text)));
-}
-
-int
-srv_pool_reported(struct srv_pools *s, const struct srv_event *e, sys_done_cb cb, void *arg)
-{
-	struct sys_pool_change c = {
-	    .by_service = true, .replicas = e->svc_reps, .n_replicas = e->n_svc_reps};
-	struct uuid pool;
-
-	if (!e->has_svc || e->n_svc_reps == 0 ||
-	    uuid_from_text(e->pool_uuid == NULL ? "" : e->pool_uuid, &pool) < 0) {
-		log_notice("an event of a pool service says neither pool nor ranks");
-		return -EINVAL;
-	}
-	return sys_db_pool_update(srv_db_get(s->database), &pool, &c, cb, arg);
-}
 
 /* ---- leftovers ---- */
 
@@ -88,6 +60,7 @@ struct srv_search {
 	struct uuid       pool;
 	uint64_t          record_ns; /* identifies the record's version */
 	uint32_t          map_version;
+	uint32_t          service_leader; /* once it has answered */
 };
 
 static bool
@@ -129,48 +102,113 @@ ranks_are_joined(const struct sys_db *db, const struct sys_pool *p)
 }
 
 static void
-set_ready(struct srv_pools *s, const struct sys_pool *p, const Mgmt__PoolQueryResp *resp)
+on_ready_stored(int err, const struct fault *f, void *arg)
+{
+	char text[1200];
+
+	if (err < 0)
+		log_notice("a pool whose service answers was not recorded as ready: %s",
+			   fault_format(f, text, sizeof(text)));
+}
+
+static void
+set_ready(struct srv_pools *s, const struct sys_pool *p, const uint32_t *replicas, size_t n)
 {
 	struct srv_pool_name   name = srv_pool_name_of(p->uuid.s, p->label);
-	struct sys_pool_change c    = {.set_state  = true,
-				       .state      = SYS_POOL_READY,
-				       .replicas   = resp->svc_reps,
-				       .n_replicas = resp->n_svc_reps};
-	int                    r;
+	struct sys_pool_change c    = {
+	       .set_state = true, .state = SYS_POOL_READY, .replicas = replicas, .n_replicas = n};
+	int r;
 
 	log_notice("pool %s was recorded as %s, but its service answers: it is ready", name.s,
 		   sys_pool_state_name(p->state));
-	r = sys_db_pool_update(srv_db_get(s->database), &p->uuid, &c, replicas_stored, s);
+	r = sys_db_pool_update(srv_db_get(s->database), &p->uuid, &c, on_ready_stored, NULL);
 	if (r < 0)
 		log_error("pool %s was not stored: %s", name.s, strerror(-r));
+}
+
+/* NULL if this server no longer has to decide about the record. */
+static const struct sys_pool *
+unfinished_record(const struct srv_search *search)
+{
+	const struct sys_db   *db = srv_db_if_leading(search->s->database);
+	const struct sys_pool *p  = db != NULL ? sys_db_pool(db, &search->pool) : NULL;
+
+	return p != NULL && p->state != SYS_POOL_READY ? p : NULL;
+}
+
+static bool
+has_same_record(const struct srv_search *search, const struct sys_pool *p)
+{
+	return p->last_update_ns == search->record_ns && !srv_pool_is_locked(search->s, &p->uuid);
+}
+
+static bool
+has_same_ranks(const struct srv_search *search)
+{
+	return sys_db_map_version(srv_db_get(search->s->database)) == search->map_version;
+}
+
+static void
+seek_later(const struct srv_search *search)
+{
+	struct loop_timer *timer = search->s->left_timer;
+
+	log_debug("pool %s is kept and looked for later", search->pool.s);
+	if (!has_same_ranks(search))
+		loop_timer_start(timer, 0, 0);
+	else if (!loop_timer_active(timer))
+		loop_timer_start(timer, CLEAN_AGAIN_MS, 0);
+}
+
+static void
+replicas_read(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
+{
+	struct srv_search        search = *(struct srv_search *)arg;
+	const struct sys_pool   *p      = unfinished_record(&search);
+	struct srv_pool_identity own;
+
+	forget_search(arg);
+	if (p == NULL)
+		return;
+	if (err < 0 || srv_pool_status(msg) != 0 || !has_same_record(&search, p)) {
+		seek_later(&search);
+		return;
+	}
+	own = srv_pool_identity_of((const Mgmt__PoolGetPropResp *)msg);
+	if (own.n_replicas == 0) /* its leader is one, and a repair adds the others */
+		own.replicas[own.n_replicas++] = search.service_leader;
+	set_ready(search.s, p, own.replicas, own.n_replicas);
+}
+
+static int
+read_replicas(struct srv_search *search, uint32_t service_leader)
+{
+	struct srv_identity_request q;
+
+	search->service_leader = service_leader;
+	srv_identity_request_init(search->s, &search->pool, &search->service_leader, 1, &q);
+	return srv_engine_call(search->s, DRPC_MGMT_POOL_GET_PROP, &q.req.base,
+			       &mgmt__pool_get_prop_resp__descriptor, SRV_POOL_TIME_MS,
+			       replicas_read, search, NULL);
 }
 
 static void
 service_sought(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 {
 	struct srv_search          search = *(struct srv_search *)arg;
-	struct srv_pools          *s      = search.s;
-	const struct sys_db       *db     = srv_db_get(s->database);
 	const Mgmt__PoolQueryResp *resp   = (const Mgmt__PoolQueryResp *)msg;
-	const struct sys_pool     *p      = db != NULL ? sys_db_pool(db, &search.pool) : NULL;
-	bool                       same_record, same_ranks;
+	const struct sys_pool     *p      = unfinished_record(&search);
+	bool                       counts = p != NULL && err == 0 && has_same_record(&search, p);
 
-	forget_search(arg);
-	if (p == NULL || p->state == SYS_POOL_READY || srv_db_if_leading(s->database) == NULL)
+	if (counts && resp->status == 0 && read_replicas(arg, resp->svc_ldr) == 0)
 		return;
-	same_record = p->last_update_ns == search.record_ns && !srv_pool_is_locked(s, &p->uuid);
-	same_ranks  = sys_db_map_version(db) == search.map_version;
-	if (same_record && err == 0 && resp->status == 0 && resp->n_svc_reps > 0) {
-		set_ready(s, p, resp);
-	} else if (same_record && same_ranks && err == 0 && !sys_pool_is_held(p) &&
-		   (resp->status == -DER_NOTREPLICA || resp->status == -DER_NONEXIST) &&
-		   ranks_are_joined(db, p)) {
-		clean(s, &search.pool);
-	} else {
-		log_debug("pool %s is kept and looked for later", search.pool.s);
-		if (!same_ranks || !loop_timer_active(s->left_timer))
-			loop_timer_start(s->left_timer, same_ranks ? CLEAN_AGAIN_MS : 0, 0);
-	}
+	forget_search(arg);
+	if (counts && has_same_ranks(&search) && !sys_pool_is_held(p) &&
+	    (resp->status == -DER_NOTREPLICA || resp->status == -DER_NONEXIST) &&
+	    ranks_are_joined(srv_db_get(search.s->database), p))
+		clean(search.s, &search.pool);
+	else if (p != NULL)
+		seek_later(&search);
 }
 
 /* Asks all ranks of a pool whether they are its service. */

@@ -45,8 +45,11 @@ srv_pool_unlock(struct srv_pools *s, const struct uuid *pool)
 {
 	const struct srv_pool_lock *held = find(s, pool);
 
-	if (held != NULL)
-		vec_remove(&s->locks, (size_t)(held - s->locks.v));
+	if (held == NULL)
+		return;
+	if (!str_empty(held->label))
+		srv_pool_note_label_change(s, pool, held->label);
+	vec_remove(&s->locks, (size_t)(held - s->locks.v));
 }
 
 static int

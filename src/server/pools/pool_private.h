@@ -43,6 +43,15 @@ struct srv_pool_watch {
 	struct srv_pool_watch *next;
 };
 
+/* See pool_records_private.h. */
+struct srv_pool_records {
+	VEC(struct srv_record_state) states; /* by UUID */
+	struct loop_timer *timer;
+	uint64_t           term_began_ms;
+	uint64_t           next_check_ms, next_doubtful_ms;
+	unsigned           n_checks, n_asking_reports;
+};
+
 struct srv_pools {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -82,6 +91,7 @@ struct srv_pools {
 	void               *locate_arg;
 	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents; /* by UUID */
+	struct srv_pool_records records;
 };
 
 /* ---- pool_call.c ---- */
@@ -269,6 +279,31 @@ void srv_pool_check_left(struct srv_pools *s);
 
 /* Reports a full table. A leader also deletes the records whose ranks were all removed. */
 void srv_pool_prune_left(struct srv_pools *s);
+
+/* ---- pool_checks.c, pool_repair.c: the records follow the pools' services ---- */
+
+int  srv_pool_records_init(struct srv_pools *s);
+void srv_pool_records_fini(struct srv_pools *s);
+/* An operation that has reserved the label has ended, so earlier answers may be outdated. */
+void srv_pool_note_label_change(struct srv_pools *s, const struct uuid *pool, const char *label);
+
+/* ---- pool_identity.c: the label and the ranks that a pool's service gives as its own ---- */
+
+struct srv_identity_request {
+	Mgmt__PoolGetPropReq req;
+	Mgmt__PoolProperty   label, service, *list[2];
+};
+/* ret->req borrows the pool and the ranks. */
+void srv_identity_request_init(const struct srv_pools *s, const struct uuid *pool, uint32_t *ranks,
+			       size_t n, struct srv_identity_request *ret);
+
+struct srv_pool_identity {
+	char     label[SYS_POOL_LABEL_MAX + 1]; /* "": it has no valid one */
+	uint32_t replicas[SYS_POOL_REPLICAS_MAX];
+	size_t   n_replicas; /* 0: the answer does not name them */
+};
+/* Takes the answer to any PoolGetProp. A query would only repeat the ranks of its request. */
+struct srv_pool_identity srv_pool_identity_of(const Mgmt__PoolGetPropResp *resp);
 
 /* ---- pool_leader.c ---- */
 

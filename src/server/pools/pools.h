@@ -102,7 +102,10 @@ void srv_pools_set_locator(struct srv_pools *s, srv_pool_locate_fn fn, void *arg
 typedef void (*srv_import_cb)(const struct uuid *pool, const struct rpc_status *failed, void *arg);
 int srv_pool_relist(struct srv_pools *s, struct uuid pool, const struct srv_pool_location *found,
 		    srv_import_cb cb, void *arg);
-/* Stores the ranks that a pool's service has reported. If it returns 0, cb runs once. */
+/*
+ * Stores the ranks that a pool's service has reported, unless newer ones are known. If it returns 0,
+ * cb runs once, possibly inside this call.
+ */
 int srv_pool_reported(struct srv_pools *s, const struct srv_event *e, sys_done_cb cb, void *arg);
 /* The pool property that a system property sets for all pools, or NULL. */
 const struct pool_prop *srv_pool_prop_of(const char *sysprop);
