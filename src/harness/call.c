@@ -107,6 +107,16 @@ is_about_drives(const struct har_call *c)
 }
 
 static bool
+is_query(const struct har_call *c)
+{
+	return c->method == DRPC_MGMT_PING_RANK || c->method == DRPC_MGMT_SMD_DEVS ||
+	       c->method == DRPC_MGMT_BIO_HEALTH || c->method == DRPC_MGMT_POOL_QUERY ||
+	       c->method == DRPC_MGMT_POOL_GET_PROP || c->method == DRPC_MGMT_POOL_QUERY_TARGET ||
+	       c->method == DRPC_MGMT_POOL_GET_ACL || c->method == DRPC_MGMT_LIST_CONTAINERS ||
+	       c->method == DRPC_MGMT_GROUP_STATUS_GET;
+}
+
+static bool
 has_drive_request(const struct har_instance *i)
 {
 	vec_foreach (&i->running, c)
@@ -189,7 +199,9 @@ replied(int err, Drpc__Status status, const void *body, size_t len, void *arg)
 	struct fault     f = FAULT_INIT;
 
 	c->request = NULL;
-	if (err == -ECONNREFUSED || err == -ENOENT)
+	/* Another engine can repeat a query whose engine has exited. */
+	if (err == -ECONNREFUSED || err == -ENOENT ||
+	    (err == -ECONNRESET && c->purpose == TO_ANY && is_query(c)))
 		err = not_started(&f);
 	else if (err == -ETIMEDOUT)
 		describe_timeout(c, &f);
@@ -369,15 +381,6 @@ drop(struct har_call *c)
 	c->i         = NULL;
 	if (!c->posted) /* otherwise freed when the post arrives */
 		call_free(c);
-}
-
-static bool
-is_query(const struct har_call *c)
-{
-	return c->method == DRPC_MGMT_PING_RANK || c->method == DRPC_MGMT_SMD_DEVS ||
-	       c->method == DRPC_MGMT_BIO_HEALTH || c->method == DRPC_MGMT_POOL_QUERY ||
-	       c->method == DRPC_MGMT_POOL_GET_PROP || c->method == DRPC_MGMT_POOL_QUERY_TARGET ||
-	       c->method == DRPC_MGMT_POOL_GET_ACL || c->method == DRPC_MGMT_LIST_CONTAINERS;
 }
 
 bool

@@ -42,7 +42,7 @@ har_instance_activity(const struct har_instance *i)
 	if (i->work != NULL)
 		return "changing its storage";
 	/* A health probe of a broken pool may run most of the time, and can be dropped. */
-	return har_calls_must_finish(i) ? "working on a request" : NULL;
+	return har_calls_must_finish(i) ? HAR_ACTIVITY_REQUEST : NULL;
 }
 
 static ProtobufCBinaryData

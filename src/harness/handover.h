@@ -16,6 +16,8 @@ struct har_saved {
 	struct strbuf       superblock;
 };
 
+#define HAR_ACTIVITY_REQUEST "working on a request" /* and nothing else */
+
 /* What the instance is in the middle of, such as "joining"; NULL when it can be handed over. */
 const char *har_instance_activity(const struct har_instance *i);
 /*
