@@ -8,6 +8,7 @@
 #include "common/deadline.h"
 #include "common/histogram.h"
 #include "rpc/deferred.h"
+#include "rpc/in_flight.h"
 #include "security/revocation.h"
 #include "server_private.h"
 #include "session_private.h"
@@ -115,6 +116,8 @@ send_back(struct rpc_call *c, const struct rpc_status *status)
 	if (c->server->observer != NULL)
 		report_answer(c, status);
 	c->replied = true;
+	if (c->count != NULL)
+		--*c->count;
 	atomic_fetch_sub(&c->server->calls_in_flight, 1);
 	rpc_loop_post(c->loop, &c->msg, rpc_session_answer);
 }
@@ -183,6 +186,14 @@ bool
 rpc_call_was_deferred(const struct rpc_call *c)
 {
 	return c->was_deferred;
+}
+
+void
+rpc_call_count_in(struct rpc_call *c, size_t *count)
+{
+	assert(!c->replied && c->count == NULL);
+	c->count = count;
+	++*count;
 }
 
 void

@@ -155,6 +155,7 @@ struct rpc_call {
 	loop_fn on_cancel;
 	void   *on_cancel_arg;
 	void   *note; /* of the auditor */
+	size_t *count; /* see in_flight.h */
 };
 
 struct rpc_call *rpc_call_new(struct rpc_session *session, int32_t stream_id);
