@@ -41,6 +41,7 @@ static const struct rule rules[] = {
     {"pool-not-empty", .fault_code = FAULT_SERVER_POOL_HAS_CONTAINERS},
     {"no-space", .daos_status = -DER_NOSPACE},
     {"no-space", .phrase = CAUSE_TEXT_NO_SCM},
+    {"too-many-creations", .phrase = CAUSE_TEXT_QUEUE_FULL},
     {POOL_BUSY, .fault_code = FAULT_SYSTEM_POOL_LOCKED},
     {POOL_BUSY, .daos_status = -DER_BUSY, .needs_pools = true},
     {POOL_WAITING, .phrase = CAUSE_TEXT_HELD},

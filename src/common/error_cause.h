@@ -14,6 +14,7 @@
 #define CAUSE_TEXT_NO_ENGINE       "no replica of the management service has a running engine"
 #define CAUSE_TEXT_HELD            ", so the pool cannot be destroyed"
 #define CAUSE_TEXT_NO_SCM          "Not enough SCM storage available"
+#define CAUSE_TEXT_QUEUE_FULL      " pool creations are waiting already"
 #define CAUSE_TEXT_TIMED_OUT       "Req request timed out: "
 #define CAUSE_TEXT_SERVER_ABSENT   ") does not answer"
 #define CAUSE_TEXT_RANK_ABSENT     "does not run"

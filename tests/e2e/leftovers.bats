@@ -13,6 +13,8 @@ has_cleanup_records() {
 @test "the records of destroyed pools go with the rank that they wait for" {
 	new_hosts_system 2 1
 	dmg pool create --scm-size 32MB --ranks "$(rank_of 1)" tank
+	# A new leader does not know which ranks were given a shard.
+	"$BIN/daos_server" reexec -o "$H/1/conf/server.yml"
 	dmg system stop --ranks "$(rank_of 2)"
 	dmg system exclude --ranks "$(rank_of 2)"
 	kill_host 2

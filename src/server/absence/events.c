@@ -263,6 +263,14 @@ avail_ranks_changed(struct avail *a, uint64_t id, const char *error, const struc
 }
 
 void
+avail_repeat_request(struct avail *a, uint64_t id)
+{
+	vec_foreach (&a->progress, p)
+		if (p->request == id)
+			p->request = 0;
+}
+
+void
 avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, const char *why,
 	     uint64_t now_ms)
 {

@@ -185,6 +185,8 @@ void avail_pool_declined(struct avail *a, const struct uuid *pool, bool leads, u
 /* `silent` are the ranks whose hosts did not answer. They are no error. */
 void avail_ranks_changed(struct avail *a, uint64_t id, const char *error,
 			 const struct rank_set *silent);
+/* Instead of that: the outcome could not be stored for now, so the request must be repeated. */
+void avail_repeat_request(struct avail *a, uint64_t id);
 enum avail_verdict {
 	AVAIL_GO,
 	AVAIL_WAIT,   /* a rebuild runs */

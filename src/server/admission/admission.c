@@ -1,6 +1,6 @@
 /*
  * Runs before every handler: the checks of request/gate.h, then the size limits, then the waits of
- * hold.c.
+ * hold.c, then the pause of pool changes.
  */
 #include <string.h>
 
@@ -11,6 +11,7 @@
 #include "rpc/policy.h"
 #include "rpc/system_id.h"
 #include "server/admission/admission_private.h"
+#include "server/db/pause.h"
 #include "server/discovery/discovery.h"
 #include "server/request/error_advice.h"
 #include "server/request/request_limits.h"
@@ -86,9 +87,11 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 		}
 		(void)get_text(req, "hosts", &hosts); /* most have none */
 		/* What a leader says of itself counts, so it must be one. */
-		return !srv_hold(s, call, hosts,
-				 srv_gate_needs_leader(q.path) ||
-				     (srv_db_is_leading(s->database) && asks_for_standing(req)));
+		if (srv_hold(s, call, hosts,
+			     srv_gate_needs_leader(q.path) ||
+				 (srv_db_is_leading(s->database) && asks_for_standing(req))))
+			return false;
+		return !srv_gate_changes_pools(q.path) || srv_pause_admit(s->database, call);
 	}
 	log_debug("%s from %s refused: %s", q.path, rpc_call_peer_ip(call),
 		  status.message == NULL ? rpc_code_name(status.code) : status.message);

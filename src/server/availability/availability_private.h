@@ -160,8 +160,13 @@ void srv_request_pool(struct srv_availability *s, const struct avail_request *re
 /* Call it when the machine is gone. */
 void srv_map_queries_cancel(struct srv_availability *s);
 void srv_request_ranks(struct srv_availability *s, const struct avail_request *request);
-/* Starts ranks for an exit. error is NULL if all have started. If it returns 0, cb runs once. */
-typedef void (*srv_started_cb)(const char *error, void *arg);
+/* Whether a write was refused because the leadership is moving or has moved. */
+bool srv_lacks_leadership(int err);
+/*
+ * Starts ranks for an exit. error is NULL if all have started. err is that of storing the results.
+ * If it returns 0, cb runs once.
+ */
+typedef void (*srv_started_cb)(int err, const char *error, void *arg);
 int  srv_start_reserved(struct srv_availability *s, const struct rank_set *ranks, srv_started_cb cb,
 			void *arg);
 void srv_request_host(struct srv_availability *s, const struct avail_request *request);

@@ -146,14 +146,14 @@ srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 /* A rank that has not joined would not be reintegrated, so the client asks again. */
 static void
-on_started(const char *error, void *arg)
+on_started(int err, const char *error, void *arg)
 {
 	struct op               *op  = arg;
 	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)op->req;
 	const struct sys_db     *db  = srv_availability_db(op->s);
 	struct sys_members       ms  = db != NULL ? sys_db_members(db) : (struct sys_members){0};
 
-	if (db == NULL)
+	if (db == NULL || srv_lacks_leadership(err))
 		op_finish(-ECANCELED, NULL, op);
 	else if (error != NULL && !req->force)
 		op_reply(op, error);
@@ -182,7 +182,7 @@ srv_exit_maintenance(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 		    ms.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
 			r = rank_set_add(&op->ranks, ms.v[i]->rank);
 	if (r == 0 && rank_set_empty(&op->ranks))
-		on_started(NULL, op);
+		on_started(0, NULL, op);
 	else if (r == 0)
 		r = srv_start_reserved(op->s, &op->ranks, on_started, op);
 	if (r < 0)

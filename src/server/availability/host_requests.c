@@ -70,6 +70,14 @@ on_host_removed(const struct rpc_status *status, const ProtobufCMessage *resp, v
 static void
 on_replica_removed(int err, const struct fault *f, void *arg)
 {
+	struct job   *j = arg;
+	struct avail *a = srv_availability_wake(j->s, j->term);
+
+	if (a != NULL && srv_lacks_leadership(err)) {
+		avail_repeat_request(a, j->id);
+		job_free(j);
+		return;
+	}
 	finish_removal(arg, err == 0              ? NULL
 			    : f != NULL && f->set ? f->description
 						  : strerror(-err));

@@ -2,18 +2,25 @@
  * Stops, starts and excludes ranks for the machine. Engines are killed, as by dmg system stop.
  * Upstream's engine closes its containers on SIGINT while it still takes requests, and those then
  * fail with DER_NO_HDL. Clients repeat requests to an engine that is gone.
+ *
+ * A stop pauses the changes of pools until it is recorded, because they may ask any rank that is
+ * recorded as running. A leader first hands over if the ranks are its own, and the next one stops them.
  */
 #include <stdio.h>
 
+#include "common/log.h"
 #include "common/str.h"
 #include "control/fanout.h"
 #include "server/availability/availability_private.h"
+#include "server/db/pause.h"
+#include "server/eventlog/eventlog.h"
 #include "server/group/group.h"
 #include "server/mgmt/rank_results.h"
 
-#define STOP_MS  30000
-#define START_MS 180000
-#define DOWN_MS  1500 /* for a stop of ranks that are all recorded as down: no answer is needed */
+#define STOP_MS       30000
+#define START_MS      180000
+#define DOWN_MS       1500 /* for a stop of ranks that are all recorded as down: no answer is needed */
+#define DRAIN_POLL_MS 20
 
 #define MAY_RUN                                                                                    \
 	(SYS_MEMBERS_AVAILABLE | SYS_MEMBER_STARTING | SYS_MEMBER_STOPPING |                       \
@@ -30,7 +37,15 @@ struct job {
 	char                     error[400]; /* of the first rank that failed */
 	srv_started_cb           cb;         /* NULL: the machine gets the outcome */
 	void                    *arg;
+	struct rank_set          stopping; /* after the changes of pools */
+	struct loop_timer       *pause;    /* exists while the job pauses those */
 };
+
+bool
+srv_lacks_leadership(int err)
+{
+	return err == -EAGAIN || err == -ECANCELED;
+}
 
 static void
 finish(int err, const struct fault *f, void *arg)
@@ -42,13 +57,19 @@ finish(int err, const struct fault *f, void *arg)
 		(void)snprintf(j->error, sizeof(j->error), "%s",
 			       f != NULL && f->set ? f->description : strerror(-err));
 	if (j->cb != NULL) {
-		j->cb(j->error[0] != '\0' ? j->error : NULL, j->arg);
+		j->cb(err, j->error[0] != '\0' ? j->error : NULL, j->arg);
+	} else if (a != NULL && srv_lacks_leadership(err)) {
+		avail_repeat_request(a, j->id);
 	} else if (a != NULL) {
 		avail_ranks_changed(a, j->id, j->error[0] != '\0' ? j->error : NULL, &j->silent);
 		/* A map that still has a stopped rank would delay the next by an RPC timeout. */
 		if (j->leaves_group)
 			srv_group_update(j->s->deps.group, true);
 	}
+	if (j->pause != NULL)
+		srv_pause_end(j->s->deps.database);
+	j->pause = loop_timer_free(j->pause);
+	rank_set_fini(&j->stopping);
 	srv_rank_results_fini(&j->results);
 	rank_set_fini(&j->silent);
 	rank_set_fini(&j->ran);
@@ -134,6 +155,86 @@ ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 		   ?: srv_change_ranks(j->s, &opts);
 }
 
+/* ---- before a stop ---- */
+
+/* With an address, only the ranks of that host count. */
+static bool
+any_may_run(const struct sys_db *db, const struct rank_set *ranks, const char *address)
+{
+	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m != NULL && (m->state & MAY_RUN) != 0 &&
+		    (address == NULL || str_eq(m->addr, address)))
+			return true;
+	}
+	return false;
+}
+
+/* NULL once the term of the job has ended. */
+static struct sys_db *
+db_of(const struct job *j)
+{
+	return j->term == j->s->term ? srv_availability_db(j->s) : NULL;
+}
+
+static void
+send_stop(struct job *j)
+{
+	struct sys_db *db = db_of(j);
+	int            r  = db != NULL ? ask_hosts(j, db, &j->stopping) : -ECANCELED;
+
+	if (r < 0)
+		finish(r, NULL, j);
+}
+
+/* Without a successor this server keeps leading, and requests wait for its engines to return. */
+static void
+on_transferred(int err, const struct fault *f, void *arg)
+{
+	struct job *j = arg;
+
+	if (err != -EAGAIN) {
+		log_info("no other replica takes the leadership before this host's ranks stop");
+		send_stop(j);
+		return;
+	}
+	if (!j->s->deps.host->stopping)
+		srv_eventlog_note(j->s->deps.eventlog, "replica_transfer", SRV_SEV_NOTICE,
+				  "the leadership has moved, because the leader's ranks stop");
+	finish(err, NULL, j);
+}
+
+static void
+await_changes(struct loop_timer *timer, void *arg)
+{
+	struct job    *j        = arg;
+	struct srv_db *database = j->s->deps.database;
+	struct sys_db *db       = db_of(j);
+
+	if (db != NULL && !srv_pause_may_proceed(database))
+		loop_timer_start(timer, DRAIN_POLL_MS, 0);
+	else if (db == NULL || !any_may_run(db, &j->stopping, j->s->deps.host->net.replica_addr) ||
+		 srv_db_transfer(database, NULL, on_transferred, j) < 0)
+		send_stop(j);
+}
+
+static int
+begin_stop(struct job *j, const struct rank_set *ranks)
+{
+	int r = rank_set_copy(&j->stopping, ranks);
+
+	if (r == 0)
+		r = loop_timer_new(j->s->loop, await_changes, j, &j->pause);
+	if (r < 0)
+		return r;
+	srv_pause_begin(j->s->deps.database);
+	loop_timer_start(j->pause, 0, 0);
+	return 0;
+}
+
+/* ---- requests ---- */
+
 static int
 exclude_stopped(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 {
@@ -165,8 +266,12 @@ srv_request_ranks(struct srv_availability *s, const struct avail_request *reques
 		return;
 	}
 	*j = (struct job){.s = s, .term = s->term, .id = request->id, .kind = request->kind};
-	r  = request->kind == AVAIL_RANKS_EXCLUDE ? exclude_stopped(j, db, &request->ranks)
-						  : ask_hosts(j, db, &request->ranks);
+	if (request->kind == AVAIL_RANKS_EXCLUDE)
+		r = exclude_stopped(j, db, &request->ranks);
+	else if (request->kind != AVAIL_RANKS_START && any_may_run(db, &request->ranks, NULL))
+		r = begin_stop(j, &request->ranks);
+	else
+		r = ask_hosts(j, db, &request->ranks);
 	if (r < 0)
 		finish(r, NULL, j);
 }

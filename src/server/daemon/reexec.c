@@ -45,6 +45,7 @@ is_recovering(const struct srv_reexec *x)
 static void
 finish(struct srv_reexec *x)
 {
+	srv_reexec_pause_changes(x, false);
 	srv_warmup_end(&x->warmup);
 	srv_contact_reset(&x->contact);
 	srv_reexec_check_fini(&x->check);

@@ -36,10 +36,13 @@ struct srv_reexec {
 
 	struct srv_reexec_check check;
 	uint64_t                checked_ms;
-	uint64_t                paused_ms;     /* when the last attempt began */
-	char                    obstacle[160]; /* what the request last waited for */
-	Handover__Database      database;      /* as it was before it was closed */
+	uint64_t                paused_ms;        /* when the last attempt began */
+	uint64_t                only_requests_ms; /* when nothing else was last in its way */
+	uint64_t                resigned_ms;      /* when it last offered the leadership early */
+	char                    obstacle[160];    /* what the request last waited for */
+	Handover__Database      database;         /* as it was before it was closed */
 	bool                    database_closed;
+	bool                    pauses_changes; /* of pools */
 	struct fault            exec_fault;
 	struct srv_warmup       warmup;
 	struct srv_contact      contact;
@@ -57,6 +60,8 @@ bool srv_reexec_is_abandoned(const struct srv_reexec *x);
 
 /* ---- reexec_steps.c ---- */
 void srv_reexec_start_check(struct srv_reexec *x);
+/* Begins or ends this request's pause of pool changes, unless that is so already. */
+void srv_reexec_pause_changes(struct srv_reexec *x, bool pauses);
 /* Advances the phases from CHECKING to REOPENING. */
 void srv_reexec_step(struct srv_reexec *x);
 

@@ -1,6 +1,8 @@
 /*
  * From the check to the exec. Nothing in progress is interrupted: an attempt pauses the listeners
  * briefly, and if the server does not become idle in that time, it accepts again and tries later.
+ * A stream of requests would leave no idle moment, so the changes of pools are paused beforehand,
+ * and a leader that is still busy then hands its work to another replica.
  * Every step can be undone, because the exec happens in the running loop without a shutdown.
  */
 #include <stdio.h>
@@ -14,6 +16,7 @@
 #include "server/daemon/reexec_private.h"
 #include "server/daemon/reexec_socket.h"
 #include "server/db/handover.h"
+#include "server/db/pause.h"
 #include "server/eventlog/handover.h"
 #include "server/host/failures.h"
 
@@ -36,14 +39,15 @@ elapsed_ms(const struct srv_reexec *x, uint64_t since_ms)
 /* ---- what a reexec would interrupt ---- */
 
 static const char *
-engine_activity(const struct srv_reexec *x, char *buf, size_t size)
+engine_activity(const struct srv_reexec *x, bool with_requests, char *buf, size_t size)
 {
 	const struct har_harness *harness = srv_engines_harness(x->deps.modules->engines);
 
 	for (size_t i = 0; i < har_harness_count(harness); i++) {
 		const char *activity = har_instance_activity(har_harness_get(harness, i));
 
-		if (activity != NULL) {
+		if (activity != NULL &&
+		    (with_requests || !str_eq(activity, HAR_ACTIVITY_REQUEST))) {
 			(void)snprintf(buf, size, "engine %zu is %s", i, activity);
 			return buf;
 		}
@@ -78,7 +82,7 @@ save_database(struct srv_reexec *x)
 
 /* Work other than calls and upcalls, as a clause; NULL when there is none. */
 static const char *
-find_obstacle(const struct srv_reexec *x)
+find_work(const struct srv_reexec *x, bool with_requests)
 {
 	const struct srv_modules *m = x->deps.modules;
 	static char               buf[sizeof(x->obstacle)];
@@ -91,7 +95,7 @@ find_obstacle(const struct srv_reexec *x)
 	}
 	if (srv_ctl_is_formatting(m->ctl))
 		return "storage is being formatted";
-	activity = engine_activity(x, buf, sizeof(buf));
+	activity = engine_activity(x, with_requests, buf, sizeof(buf));
 	if (activity == NULL)
 		activity = srv_db_activity(m->database, !is_cut_off(x));
 	if (activity != NULL)
@@ -101,6 +105,12 @@ find_obstacle(const struct srv_reexec *x)
 	if (srv_backup_is_being_read(m->backup))
 		return "a backup is being downloaded";
 	return loop_has_jobs(x->loop) ? "a storage or device operation is running" : NULL;
+}
+
+static const char *
+find_obstacle(const struct srv_reexec *x)
+{
+	return find_work(x, true);
 }
 
 static bool
@@ -163,13 +173,49 @@ await_check(struct srv_reexec *x)
 	}
 }
 
+void
+srv_reexec_pause_changes(struct srv_reexec *x, bool pauses)
+{
+	if (pauses == x->pauses_changes)
+		return;
+	x->pauses_changes = pauses;
+	if (pauses)
+		srv_pause_begin(x->deps.modules->database);
+	else
+		srv_pause_end(x->deps.modules->database);
+}
+
+/* Clients need not wait for other work, such as a format, unless it is short. */
+static void
+shed_requests(struct srv_reexec *x)
+{
+	struct srv_db *database = x->deps.modules->database;
+
+	if (find_work(x, false) != NULL) {
+		if (elapsed_ms(x, x->only_requests_ms) >= RETRY_MS)
+			srv_reexec_pause_changes(x, false);
+		return;
+	}
+	x->only_requests_ms = loop_now_ms(x->loop);
+	srv_reexec_pause_changes(x, true);
+
+	/* The leader's own work and its other calls move with the leadership. */
+	if (srv_pause_has_drained(database) && (x->paused_ms != 0 || find_obstacle(x) != NULL) &&
+	    elapsed_ms(x, x->resigned_ms) >= BUSY_RETRY_MS && srv_db_transfer_leadership(database))
+		x->resigned_ms = loop_now_ms(x->loop);
+}
+
 static void
 await_idle(struct srv_reexec *x)
 {
-	const char  *obstacle = find_obstacle(x);
-	uint64_t     now      = loop_now_ms(x->loop);
-	struct fault f        = FAULT_INIT;
+	uint64_t     now = loop_now_ms(x->loop);
+	struct fault f   = FAULT_INIT;
+	const char  *obstacle;
 
+	shed_requests(x);
+	obstacle = find_obstacle(x);
+	if (obstacle == NULL && !srv_pause_has_drained(x->deps.modules->database))
+		obstacle = "a pool is being changed";
 	if (obstacle != NULL)
 		note_obstacle(x, obstacle);
 	if (now >= x->deadline_ms && x->obstacle[0] != '\0') {

@@ -118,8 +118,9 @@ bool srv_db_is_blank(const struct srv_db *s);
 bool srv_is_voter(const struct rep_info *info, const char *address);
 
 /*
- * Hands the leadership to that voter. If it returns 0, cb runs once, possibly inside this call:
- * with -EAGAIN when this server no longer leads.
+ * Hands the leadership to that voter, after the changes of pools that run (pause.h). NULL stands for
+ * any voter that has a joined engine and is not reserved. If it returns 0, cb runs once, possibly
+ * inside this call: with -EAGAIN when this server no longer leads.
  */
 int srv_db_transfer(struct srv_db *s, const char *address, sys_done_cb cb, void *arg);
 

@@ -28,6 +28,14 @@ struct srv_leader {
 	struct loop_timer *group_retry;
 };
 
+/* See pause.h. */
+struct srv_pause {
+	unsigned               depth;
+	uint64_t               since_ms;
+	size_t                 n_changes; /* admitted, and not answered yet */
+	struct srv_subscribers subscribers;
+};
+
 struct srv_db {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -53,6 +61,7 @@ struct srv_db {
 	unsigned                n_choices; /* running calls of ReplicaChoose */
 	uint64_t                chosen;    /* the generation that they are for */
 	struct srv_leader       leader;
+	struct srv_pause        pause;
 	struct rep_transport    raft_transport;
 	struct srv_dial        *raft_dials; /* links to other replicas that are coming up */
 	struct srv_subscribers  subscribers[_SRV_DB_TOPIC_MAX];

@@ -1,14 +1,26 @@
-/* The step-up of an elected replica: it checks the fabric provider, then notifies the subscribers. */
+/*
+ * The beginning and the planned end of a term. An elected replica checks the fabric provider, then
+ * notifies the subscribers. A transfer first waits for the changes of pools that run.
+ */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/log.h"
 #include "common/str.h"
 #include "server/db/db_private.h"
+#include "server/db/pause.h"
 #include "server/events/events.h"
+#include "server/request/call.h"
 #include "system/defect.h"
+#include "system/reservation.h"
 
 #define RETRY_MS    500 /* after a failed step-up */
 #define MAJORITY_MS 50  /* between checks whether a takeover has reached a majority */
+
+#define TRANSFER_POLL_MS  100
+#define TRANSFER_LIMIT_MS 10000
+
+/* ---- the step-up ---- */
 
 /* Offers leadership to the other replicas. If none takes it, this one stays elected and tries again. */
 static void
@@ -188,4 +200,168 @@ void
 srv_leader_fini(struct srv_db *s)
 {
 	s->leader.retry = loop_timer_free(s->leader.retry);
+}
+
+/* ---- the transfer ---- */
+
+struct transfer {
+	struct srv_db     *s;
+	sys_done_cb        cb;
+	void              *arg;
+	struct loop_timer *timer;
+	uint64_t           end_ms;                 /* 0 while changes of pools still run */
+	char               address[SYS_ADDR_SIZE]; /* empty: any replica that stays in service */
+};
+
+/* As sys_db_resign(). A host that is returning may be restarted too, and would hand back. */
+static int
+resign_to_unreserved(struct srv_db *s)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table   = {0};
+	struct sys_members                                       members = sys_db_members(s->db);
+	int r = sys_reservations_read(s->db, &table);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < members.n; i++) {
+		const struct sys_member *m = members.v[i];
+
+		if (m->state != SYS_MEMBER_JOINED || str_eq(m->addr, s->host->net.replica_addr) ||
+		    sys_reservations_find(&table, m->addr) != NULL)
+			continue;
+		r = sys_db_resign(s->db, m->addr);
+		if (r != -ENOENT && r != -EHOSTUNREACH)
+			return r;
+	}
+	return -ENOENT;
+}
+
+/* 0 or -EBUSY while the transfer goes on. */
+static int
+resign(struct transfer *t)
+{
+	struct srv_db *s = t->s;
+
+	if (s->db == NULL || s->host->stopping || !sys_db_is_leader(s->db))
+		return -EAGAIN;
+	if (!srv_pause_may_proceed(s))
+		return -EBUSY;
+	if (t->end_ms == 0)
+		t->end_ms = loop_now_ms(s->loop) + TRANSFER_LIMIT_MS;
+	return t->address[0] != '\0' ? sys_db_resign(s->db, t->address) : resign_to_unreserved(s);
+}
+
+static void
+transfer_step(struct loop_timer *timer, void *arg)
+{
+	struct transfer *t = arg;
+	struct fault     f = FAULT_INIT;
+	int              r = resign(t);
+
+	if (r == -ENOENT)
+		(void)fault_plain(&f, r, "%s is not a voting replica", t->address);
+	else if (r == -EHOSTUNREACH)
+		(void)fault_plain(&f, r, "replica %s does not answer the leader", t->address);
+	else if (r != -EAGAIN && t->end_ms != 0 && loop_now_ms(t->s->loop) >= t->end_ms)
+		r = fault_plain(&f, -ETIMEDOUT, "replica %s did not take over", t->address);
+	if (f.set)
+		fault_resolve(&f, "see " CMD("dmg system replica list"));
+	if (r == 0 || r == -EBUSY) {
+		loop_timer_start(timer, TRANSFER_POLL_MS, 0);
+		return;
+	}
+	srv_pause_end(t->s);
+	t->cb(r, &f, t->arg);
+	loop_timer_free(t->timer);
+	free(t);
+}
+
+int
+srv_db_transfer(struct srv_db *s, const char *address, sys_done_cb cb, void *arg)
+{
+	struct transfer *t = malloc(sizeof(*t));
+	int              r;
+
+	if (t == NULL)
+		return -ENOMEM;
+	*t = (struct transfer){.s = s, .cb = cb, .arg = arg};
+	(void)snprintf(t->address, sizeof(t->address), "%s", address != NULL ? address : "");
+	r = loop_timer_new(s->loop, transfer_step, t, &t->timer);
+	if (r < 0) {
+		free(t);
+		return r;
+	}
+	srv_pause_begin(s);
+	transfer_step(t->timer, t);
+	return 0;
+}
+
+/* ---- ReplicaTransfer: the old leader redirects the request, and the new one answers it ---- */
+
+static void
+reply(const struct srv_db *s, struct rpc_call *call)
+{
+	Replicas__ReplicaChangeResp resp   = REPLICAS__REPLICA_CHANGE_RESP__INIT;
+	char                       *leader = (char *)(uintptr_t)s->host->net.replica_addr;
+
+	resp.replicas   = &leader;
+	resp.n_replicas = 1;
+	rpc_call_reply(call, &resp.base);
+}
+
+static int
+check_reservation(const struct srv_db *s, const char *address, struct fault *f)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int r = sys_reservations_read(s->db, &table);
+
+	if (r < 0 || !srv_replica_is_reserved(&table, address))
+		return r;
+	r = fault_plain(f, -EINVAL, "%s is reserved for maintenance or removal", address);
+	fault_resolve(f,
+		      "name another replica, or first end its maintenance: " CMD(
+			  "dmg system maintenance exit " HOST_ARG),
+		      address);
+	return r;
+}
+
+struct request {
+	struct srv_db   *s;
+	struct rpc_call *call;
+};
+
+static void
+on_transferred(int err, const struct fault *f, void *arg)
+{
+	_cleanup_(freep) struct request *q = arg;
+
+	srv_call_fail_db(q->s, q->call, err, f);
+}
+
+void
+srv_replica_transfer(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct srv_db  *s = arg;
+	struct request *q = NULL;
+	struct fault    f = FAULT_INIT;
+	char            address[SYS_ADDR_SIZE];
+	int             r =
+	    srv_replica_address(s, ((const Replicas__ReplicaChangeReq *)msg)->hosts, address, &f);
+
+	if (r == 0 && strcmp(address, s->host->net.replica_addr) == 0) {
+		reply(s, call);
+		return;
+	}
+	if (r == 0)
+		r = check_reservation(s, address, &f);
+	if (r == 0 && (q = malloc(sizeof(*q))) == NULL)
+		r = -ENOMEM;
+	if (r == 0) {
+		*q = (struct request){s, call};
+		r  = srv_db_transfer(s, address, on_transferred, q);
+	}
+	if (r < 0) {
+		free(q);
+		srv_call_fail_db(s, call, r, &f);
+	}
 }

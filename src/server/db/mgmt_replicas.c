@@ -18,6 +18,7 @@
 #include "server/db/driver.h"
 #include "server/db/db_notices.h"
 #include "server/db/db_private.h"
+#include "server/db/pause.h"
 #include "server/request/host_list.h"
 #include "server/request/call.h"
 #include "server/request/names.h"
@@ -191,12 +192,15 @@ struct change {
 	bool                       has_reserved; /* one of those is in maintenance */
 	bool                       supersedes;   /* the host has left its own copy for this one */
 	bool                       is_choosing;
+	bool                       has_paused;
 };
 
 static struct change *
 change_free(struct change *c)
 {
 	c->s->n_choices -= c->is_choosing;
+	if (c->has_paused)
+		srv_pause_end(c->s);
 	(void)loop_timer_free(c->timer); /* always NULL */
 	strbuf_fini(&c->down);
 	free(c);
@@ -376,7 +380,10 @@ hand_over(struct loop_timer *t, void *arg)
 		change_fail(c, -ETIMEDOUT, &f);
 		return;
 	}
-	r = sys_db_resign(s->db, NULL);
+	if (!c->has_paused)
+		srv_pause_begin(s);
+	c->has_paused = true;
+	r             = srv_pause_may_proceed(s) ? sys_db_resign(s->db, NULL) : -EBUSY;
 	if (r < 0 && r != -EBUSY && r != -EAGAIN)
 		log_debug("leadership is not handed over: %s", strerror(-r));
 	loop_timer_start(t, STEP_MS, 0);

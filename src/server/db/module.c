@@ -89,6 +89,7 @@ srv_db_free(struct srv_db *s)
 		return NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(s->subscribers); i++)
 		srv_subscribers_fini(&s->subscribers[i]);
+	srv_subscribers_fini(&s->pause.subscribers);
 	srv_notices_fini(s);
 	free(s);
 	return NULL;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "admin/pools.pb-c.h"
+#include "server/db/pause.h"
 #include "server/engines/engines.h"
 #include "server/pools/pool_private.h"
 
@@ -95,6 +96,8 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 		r = srv_db_subscribe(s->database, SRV_DB_LEADING, check_all, s);
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_CHANGED, on_db_changed, s);
+	if (r == 0)
+		r = srv_pause_subscribe(s->database, srv_pool_return_creations, s);
 	if (r == 0)
 		r = srv_engines_subscribe_ready(deps->engines, check_all, s);
 	if (r == 0)

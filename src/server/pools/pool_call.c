@@ -458,6 +458,9 @@ note_extension(const struct pool_call *c)
 
 	if (c->m->drpc == DRPC_MGMT_POOL_EXTEND)
 		srv_pool_note_extension(c->s, &c->pool, q->ranks, q->n_ranks);
+	/* Upstream's engine creates the shard before it checks that the rank is one of the pool. */
+	if (c->m->drpc == DRPC_MGMT_POOL_REINTEGRATE)
+		srv_pool_note_extension(c->s, &c->pool, &((const Mgmt__PoolReintReq *)c->req)->rank, 1);
 }
 
 int

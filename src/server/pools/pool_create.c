@@ -1,5 +1,5 @@
 /*
- * Creating pools (ms-pools.md §3), one after the other. A creation that has begun goes on when its
+ * Creating pools (ms-pools.md §3), in the order of create_queue.h. A creation that has begun goes on when its
  * caller has gone. The record comes first and is removed or marked when the engines do not follow, so
  * whoever leads then knows what to look for; a repeated request of the same UUID finds what became of it.
  */
@@ -7,18 +7,19 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/error_cause.h"
 #include "common/log.h"
 #include "common/pool_prop.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
 #include "embedded/pool_ext.h"
 #include "rpc/message.h"
+#include "server/db/pause.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 
 #define PROP_LABEL  1
 #define PROP_RD_FAC 11
-#define WAITING_MAX 256
 
 /* What is known of the pool with the request's UUID. It decides which steps apply. */
 enum progress {
@@ -36,6 +37,7 @@ struct srv_create {
 	struct srv_pools     *s;
 	Mgmt__PoolCreateReq  *req;
 	struct uuid           pool;
+	struct srv_queue_entry turn;
 	bool                  has_lock;
 	uint64_t              term; /* in which it began */
 	enum progress         progress;
@@ -243,16 +245,28 @@ owns_record(const struct srv_create *c)
 	return srv_db_is_elected(c->s->database) && current_term(c->s) == c->term;
 }
 
-/* ---- the steps: one creation at a time ---- */
+/* ---- the steps: the queue ---- */
 
 static int
 create_enter_queue(void *arg)
 {
 	struct srv_create *c = arg;
+	int                r;
 
 	if (c->req == NULL)
 		return -ENOMEM;
-	return vec_push(&c->s->creates, c);
+	c->turn = (struct srv_queue_entry){
+	    .label = label_of(c->req), .uuid = c->pool.s, .owner = c};
+	(void)uuid_read(c->req->uuid, &c->pool); /* create_lock() refuses a bad one */
+	r = rank_set_add_array(&c->turn.ranks, c->req->ranks, c->req->n_ranks);
+	if (r == 0)
+		r = srv_queue_add(&c->s->creates, &c->turn);
+	if (r != -ENOBUFS)
+		return r;
+	r = fault_plain(&c->op.fault, r, "%d" CAUSE_TEXT_QUEUE_FULL ", so pool %s was not created",
+			SRV_QUEUE_WAITING_MAX, name_of(c).s);
+	fault_resolve(&c->op.fault, "repeat the command when some of them have finished");
+	return r;
 }
 
 static int
@@ -260,30 +274,42 @@ create_await_turn(void *arg)
 {
 	struct srv_create *c = arg;
 
-	return c->s->creates.v[0] == c ? SRV_STEP_NEXT : SRV_STEP_WAIT;
+	if (c->turn.runs)
+		return SRV_STEP_NEXT;
+	log_debug("pool %s waits for earlier creations", name_of(c).s);
+	return SRV_STEP_WAIT;
 }
 
 /* The repetition checks the needs again, and lets the loop run between two creations. */
 static int
 create_await_turn_done(void *arg, const struct srv_outcome *outcome)
 {
-	return SRV_STEP_REPEAT;
+	return outcome->failed != NULL ? srv_op_fail(arg, outcome->failed) : SRV_STEP_REPEAT;
 }
 
 static void
 create_leave_queue(void *arg)
 {
-	struct srv_create *c = arg;
-	struct srv_pools  *s = c->s;
+	struct srv_create      *c     = arg;
+	struct srv_queue       *queue = &c->s->creates;
+	struct srv_queue_entry *next;
 
-	for (size_t i = 0; i < s->creates.n; i++) {
-		if (s->creates.v[i] != c)
-			continue;
-		vec_remove(&s->creates, i);
-		if (i == 0 && s->creates.n > 0)
-			srv_op_on_done(s->creates.v[0]);
-		return;
-	}
+	srv_queue_remove(queue, &c->turn);
+	while ((next = srv_queue_start_next(queue)) != NULL)
+		srv_op_on_done(next->owner);
+}
+
+/* The newest goes first, so that none of them gets its turn by the end of another. */
+void
+srv_pool_return_creations(void *arg)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status paused = RPC_STATUS_INIT;
+	struct srv_pools                            *s      = arg;
+	struct srv_queue_entry                      *e;
+
+	srv_pause_status(s->database, &paused);
+	while ((e = srv_queue_last_waiting(&s->creates)) != NULL)
+		srv_op_on_status(&paused, e->owner);
 }
 
 static int
@@ -292,7 +318,7 @@ create_lock(void *arg)
 	struct srv_create *c = arg;
 	int                r;
 
-	assert(c->s->creates.v[0] == c);
+	assert(c->turn.runs);
 	c->term = current_term(c->s);
 
 	r = parse_uuid(c->req->uuid, &c->pool, &c->op.fault);
@@ -481,14 +507,11 @@ create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 		return srv_op_fail_db(&c->op, -ECANCELED, NULL);
 	if (outcome->err == -EAGAIN) {
 		c->progress = POOL_NOT_ASKED;
-		if (fault_is_coded(outcome->fault))
-			rpc_status_from_fault(&c->refusal, outcome->fault);
-		else /* an engine is starting */
-			rpc_status_from_daos(&c->refusal, -DER_AGAIN);
+		rpc_status_from_fault(&c->refusal, outcome->fault);
 		return SRV_STEP_NEXT;
 	}
 	if (outcome->failed != NULL)
-		return srv_op_fail(&c->op, outcome->failed);
+		return srv_pool_step_fail_call(c->s, &c->op, outcome);
 	if (resp->status != 0) {
 		c->progress = POOL_REFUSED;
 		explain_refusal(c->req, resp, &why);
@@ -632,7 +655,7 @@ create_finish(void *arg, struct rpc_status *failed)
 	struct srv_pools  *s = c->s;
 	char               text[1200];
 
-	if (failed != NULL && c->req != NULL)
+	if (failed != NULL && c->turn.runs)
 		log_notice("pool %s was not created: %s", name_of(c).s,
 			   rpc_status_format(failed, text, sizeof(text)));
 	if (c->has_lock)
@@ -653,6 +676,7 @@ create_fini(void *arg)
 	mgmt__pool_create_req__free_unpacked(c->req, NULL);
 	mgmt__pool_create_resp__free_unpacked(c->resp, NULL);
 	rpc_status_fini(&c->refusal);
+	rank_set_fini(&c->turn.ranks);
 }
 
 static const struct srv_op_type create_type = {
@@ -673,12 +697,6 @@ srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void
 	struct srv_create                           *c;
 
 	if (srv_pool_check_acl(req->acl, req->n_acl, &failed) < 0) {
-		rpc_call_fail(call, &failed);
-		return;
-	}
-	if (s->creates.n > WAITING_MAX) {
-		rpc_status_set(&failed, RPC_UNKNOWN, "%d pool creations are waiting already",
-			       WAITING_MAX);
 		rpc_call_fail(call, &failed);
 		return;
 	}

@@ -1,6 +1,6 @@
 /*
  * Destroying a pool (ms-pools.md §6): no containers, nobody connected, the record marked, the storage
- * freed on every rank, the record removed. From the mark on there is no way back; what is left undone is
+ * freed on its ranks, the record removed. From the mark on there is no way back; what is left undone is
  * done by the next destroy, the next leader or when an engine of this host comes up again.
  *
  * A pool without a record has only its storage freed. If that is interrupted, it stays unlisted.
@@ -254,30 +254,52 @@ destroy_mark_done(void *arg, const struct srv_outcome *outcome)
 }
 
 /*
- * Asks all ranks of the group, not the pool's service: that may be gone already, and ranks that were
- * excluded from the pool and are back hold parts of it too.
+ * Chooses the ranks to ask now, and notes those that are asked when they return. The pool's service
+ * cannot tell them: it may be gone, and ranks that it has excluded or never accepted hold shards too.
  */
 static int
-destroy_free_storage(void *arg)
+choose_ranks(struct destroy *d, struct rank_set *ret)
 {
-	struct destroy                           *d     = arg;
-	size_t                                    n     = sys_db_members(d->op.db).n;
-	_cleanup_(freep) struct sys_group_member *group = calloc(n + 1, sizeof(*group));
-	_cleanup_(freep) uint32_t                *ranks = calloc(n + 1, sizeof(*ranks));
-	Mgmt__PoolDestroyReq                      req   = MGMT__POOL_DESTROY_REQ__INIT;
-	int                                       r;
+	_cleanup_(rank_set_fini) struct rank_set  reachable = RANK_SET_INIT;
+	size_t                                    n         = sys_db_members(d->op.db).n;
+	_cleanup_(freep) struct sys_group_member *group     = calloc(n + 1, sizeof(*group));
+	const struct rank_set *shards = is_listed(d) ? srv_pool_shard_ranks(d->s, &d->o.pool) : NULL;
+	int                    r      = 0;
 
-	/* A pool that has lost storage must never return to service. */
-	assert(d->record == RECORD_MARKED || d->record == RECORD_NONE);
-
-	if (group == NULL || ranks == NULL)
+	if (group == NULL)
 		return -ENOMEM;
 	n = srv_pool_reachable(d->s, group);
 	if (n == 0)
 		return fault_plain(&d->op.fault, -ENOENT, "%s", SRV_TEXT_EMPTY_GROUP);
-	for (size_t i = 0; i < n; i++)
-		ranks[i] = group[i].rank;
-	r = srv_pool_absent(d->s, ranks, n, &d->absent_ranks);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = rank_set_add(&reachable, group[i].rank);
+	if (r == 0)
+		r = shards != NULL ? rank_set_intersect(&reachable, shards, ret)
+				   : rank_set_copy(ret, &reachable);
+	if (r < 0)
+		return r;
+	return srv_pool_absent(d->s, shards, ret, &d->absent_ranks);
+}
+
+static int
+destroy_free_storage(void *arg)
+{
+	struct destroy                          *d     = arg;
+	_cleanup_(rank_set_fini) struct rank_set asked = RANK_SET_INIT;
+	_cleanup_(freep) uint32_t               *ranks = NULL;
+	Mgmt__PoolDestroyReq                     req   = MGMT__POOL_DESTROY_REQ__INIT;
+	size_t                                   n;
+	int                                      r;
+
+	/* A pool that has lost storage must never return to service. */
+	assert(d->record == RECORD_MARKED || d->record == RECORD_NONE);
+
+	r = choose_ranks(d, &asked);
+	if (r < 0)
+		return r;
+	if (rank_set_empty(&asked)) /* all ranks of the pool are away */
+		return SRV_STEP_NEXT;
+	r = rank_set_array(&asked, &ranks, &n);
 	if (r < 0)
 		return r;
 
@@ -292,6 +314,16 @@ destroy_free_storage(void *arg)
 			    &mgmt__pool_destroy_resp__descriptor, srv_op_time_left_ms(&d->op),
 			    srv_op_on_engine, d, NULL);
 	return srv_op_wait(r);
+}
+
+static int
+destroy_free_storage_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct destroy *d = arg;
+
+	if (outcome->failed != NULL)
+		return srv_pool_step_fail_call(d->s, &d->op, outcome);
+	return srv_pool_step_check_status(d, outcome);
 }
 
 static int
@@ -341,7 +373,7 @@ static const struct srv_step destroy_steps[] = {
     {"mark the record", SRV_NEEDS_DATABASE, .start = destroy_mark, .done = destroy_mark_done,
      .only_if = is_listed},
     {"free the storage", SRV_NEEDS_LEADER, .start = destroy_free_storage,
-     .done = srv_pool_step_check_status},
+     .done = destroy_free_storage_done},
     {"record the absent ranks", SRV_NEEDS_DATABASE, .start = destroy_note_absent},
     {"remove the record", SRV_NEEDS_DATABASE, .start = destroy_remove_record, .only_if = is_listed},
     {"refresh health", SRV_NEEDS_NOTHING, .start = destroy_refresh_health, .only_if = is_unlisted},

@@ -30,6 +30,12 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 
 	if (err < 0)
 		srv_leader_engine_failed(c->s->group, f);
+	/* The engine is starting and has not got the request. Clients retry only on this fault. */
+	if (err == -EAGAIN && !fault_is_coded(f)) {
+		(void)fault_set(&told, FAULT_SERVER_DATA_PLANE_NOT_STARTED,
+				"DAOS I/O Engine instance not started or not responding on dRPC");
+		f = &told;
+	}
 	if (err == 0)
 		resp = protobuf_c_message_unpack(c->type, NULL, len, body);
 	message_defuse(resp);

@@ -77,7 +77,7 @@ srv_pool_note_extension(struct srv_pools *s, const struct uuid *pool, const uint
 	struct srv_pool_extent *x = find_or_add(s, pool);
 
 	if (x != NULL && rank_set_add_array(&x->ranks, ranks, n) < 0)
-		x->is_whole = false;
+		x->is_whole = x->has_all_shards = false;
 }
 
 void
@@ -89,8 +89,9 @@ srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const uint3
 	if (x == NULL)
 		return;
 	rank_set_fini(&x->ranks); /* of an earlier attempt */
-	x->is_whole   = rank_set_add_array(&x->ranks, ranks, n) == 0;
-	x->created_ms = loop_now_ms(s->loop);
+	x->is_whole       = rank_set_add_array(&x->ranks, ranks, n) == 0;
+	x->has_all_shards = x->is_whole;
+	x->created_ms     = loop_now_ms(s->loop);
 }
 
 void
@@ -100,6 +101,15 @@ srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const struct ra
 
 	if (x != NULL)
 		x->is_whole = !rank_set_empty(ranks) && rank_set_merge(&x->ranks, ranks) == 0;
+}
+
+/* A map does not tell this: an extension that fails leaves shards on ranks outside of it. */
+const struct rank_set *
+srv_pool_shard_ranks(const struct srv_pools *s, const struct uuid *pool)
+{
+	const struct srv_pool_extent *x = find(s, pool);
+
+	return x != NULL && x->has_all_shards ? &x->ranks : NULL;
 }
 
 void

@@ -320,7 +320,7 @@ void
 srv_pools_fini(struct srv_pools *s)
 {
 	vec_fini(&s->locks);
-	vec_fini(&s->creates);
+	vec_fini(&s->creates.entries);
 	vec_fini(&s->searches);
 	vec_fini(&s->evictions);
 	s->evict_timer = loop_timer_free(s->evict_timer);

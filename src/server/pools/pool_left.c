@@ -45,26 +45,20 @@ srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret)
 	return kept;
 }
 
-/* Members that are not among `ranks`. */
-static int
-find_absent(const struct sys_db *db, const uint32_t *ranks, size_t n, struct rank_set *ret)
-{
-	struct sys_members ms = sys_db_members(db);
-	int                r  = 0;
-
-	for (size_t i = 0; i < ms.n && r == 0; i++)
-		r = rank_set_add(ret, ms.v[i]->rank);
-	for (size_t i = 0; i < n && r == 0; i++)
-		r = rank_set_del(ret, ranks[i]);
-	return r;
-}
-
 int
-srv_pool_absent(const struct srv_pools *s, const uint32_t *ranks, size_t n, char **ret)
+srv_pool_absent(const struct srv_pools *s, const struct rank_set *shards,
+		const struct rank_set *asked, char **ret)
 {
-	struct rank_set absent = RANK_SET_INIT;
-	int             r      = find_absent(srv_db_get(s->database), ranks, n, &absent);
+	struct sys_members ms     = sys_db_members(srv_db_get(s->database));
+	struct rank_set    absent = RANK_SET_INIT;
+	int                r      = 0;
 
+	for (size_t i = 0; i < ms.n && r == 0; i++) {
+		uint32_t rank = ms.v[i]->rank;
+
+		if ((shards == NULL || rank_set_has(shards, rank)) && !rank_set_has(asked, rank))
+			r = rank_set_add(&absent, rank);
+	}
 	*ret = r == 0 ? rank_set_wire_text(&absent) : NULL;
 	rank_set_fini(&absent);
 	return *ret != NULL ? 0 : -ENOMEM;

@@ -16,6 +16,7 @@
 #include "server/pools/pool_guard.h"
 #include "server/pools/pools.h"
 #include "server/request/call.h"
+#include "server/request/create_queue.h"
 #include "server/request/message.h"
 
 /* Of one dRPC that pool services are given, and of what the leader starts by itself. */
@@ -34,6 +35,7 @@ struct srv_pool_extent {
 	struct rank_set ranks;
 	bool            is_whole; /* otherwise `ranks` may have only those of extensions */
 	uint64_t created_ms;      /* when this leader asked an engine to create it; 0: it has not */
+	bool     has_all_shards;  /* created in this term, so no other rank was given a shard */
 };
 
 /* Notices whether anybody locks a pool, without keeping them from it. */
@@ -67,7 +69,7 @@ struct srv_pools {
 
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch *watches;
-	VEC(struct srv_create *) creates;     /* the first one runs, the others wait */
+	struct srv_queue       creates;
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
@@ -107,6 +109,8 @@ void srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const 
 /* Call it before an engine is asked: a request that fails may still take effect. */
 void srv_pool_note_extension(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
 			     size_t n);
+/* Every rank that may have a shard of the pool, borrowed. NULL if that can be any rank. */
+const struct rank_set *srv_pool_shard_ranks(const struct srv_pools *s, const struct uuid *pool);
 /* A loop_fn on the module: another leader may have extended the pools. */
 void srv_pool_forget_extents(void *arg);
 
@@ -197,6 +201,12 @@ int srv_pool_step_call(struct srv_pools *s, struct srv_op *op, const char *metho
 		       const ProtobufCMessage *req, uint64_t time_ms);
 /* A `done` for srv_engine_call(): an answer with a status other than 0 fails too. */
 int srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome);
+/*
+ * Fails with the error of srv_engine_call(), for a change that is idempotent. If planned work has
+ * stopped the engine, the client repeats the request.
+ */
+int srv_pool_step_fail_call(struct srv_pools *s, struct srv_op *op,
+			    const struct srv_outcome *outcome);
 /* Waits for a struct srv_pool_location. If the hosts cannot be asked, op->status says why. */
 int srv_pool_step_locate(struct srv_pools *s, struct srv_op *op, const struct uuid *pool);
 /* Waits for srv_pool_note_left(), if that writes anything. */
@@ -257,8 +267,9 @@ void srv_pool_import(struct rpc_call *call, const ProtobufCMessage *req, void *a
 
 /* ---- pool_left.c: parts of destroyed pools on ranks that were away ---- */
 
-/* Ranks of members that are not among these, as text to free. 0 or -ENOMEM. */
-int srv_pool_absent(const struct srv_pools *s, const uint32_t *ranks, size_t n, char **ret);
+/* The members among `shards` (NULL: all) that are not asked, as text to free. 0 or -ENOMEM. */
+int srv_pool_absent(const struct srv_pools *s, const struct rank_set *shards,
+		    const struct rank_set *asked, char **ret);
 /*
  * The ranks that are asked to remove a pool now; ret has room for all members. They are those of the
  * group. The embedded engine would wait for one that does not run, so there it is left for later.
@@ -340,6 +351,8 @@ void srv_pool_evict(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 /* ---- pool_create.c, pool_size.c ---- */
 
 void srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+/* A loop_fn on the module, for a pause: the clients of the queued creations repeat them. */
+void srv_pool_return_creations(void *arg);
 
 /* Checks the ranks that a request names, or fills them in from those that are up. */
 int srv_pool_choose_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f);

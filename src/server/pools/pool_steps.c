@@ -1,4 +1,5 @@
 /* Parts of steps that several operations on pools share. */
+#include "server/db/pause.h"
 #include "server/pools/pool_private.h"
 
 void
@@ -39,6 +40,15 @@ srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome)
 	if (status != 0)
 		return srv_op_fail_daos(arg, status, NULL);
 	return SRV_STEP_NEXT;
+}
+
+int
+srv_pool_step_fail_call(struct srv_pools *s, struct srv_op *op, const struct srv_outcome *outcome)
+{
+	if (outcome->err == -ECONNRESET &&
+	    (srv_pause_is_active(s->database) || srv_db_if_leading(s->database) == NULL))
+		return srv_op_fail_db(op, -ECANCELED, NULL);
+	return srv_op_fail(op, outcome->failed);
 }
 
 static void

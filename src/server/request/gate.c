@@ -322,6 +322,14 @@ srv_gate_needs_leader(const char *path)
 }
 
 bool
+srv_gate_changes_pools(const char *path)
+{
+	const struct rpc_policy *p = rpc_policy_by_path(path);
+
+	return rpc_policy_has(p, RPC_POLICY_CALLS_RANKS) && p->audit.scope != RPC_AUDIT_NONE;
+}
+
+bool
 srv_gate_needs_current_data(const char *path)
 {
 	const struct rpc_policy *p = rpc_policy_by_path(path);

@@ -69,6 +69,8 @@ struct srv_gate_self {
 bool srv_gate_is_repeated(const char *path, int err);
 /* Whether a method is for the leader alone. */
 bool srv_gate_needs_leader(const char *path);
+/* Whether a method has an engine change pools, so that planned work must wait for it. */
+bool srv_gate_changes_pools(const char *path);
 /* Whether a follower may answer a method, but must show all completed writes. */
 bool srv_gate_needs_current_data(const char *path);
 /* What is refused while the system checker is enabled; returns a negative errno. */

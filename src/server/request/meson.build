@@ -1,5 +1,6 @@
 room_sources = files(
   'call.c',
+  'create_queue.c',
   'error_advice.c',
   'gate.c',
   'host_list.c',

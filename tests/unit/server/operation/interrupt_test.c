@@ -338,8 +338,9 @@ static struct scenario scenarios[] = {
     {CASE(clean_returned_rank), .effects = "destroy attrs", .has_no_reply = true},
     {CASE(create_pool), .effects = "Creating create Ready"},
     {CASE(create_refused_pool), .effects = "Creating attrs unlist", .error = "DER_NOSPACE"},
-    {CASE(create_pool_without_engine), .effects = "Creating unlist", .error = "DER_AGAIN"},
-    {CASE(create_pool_with_unknown_result), .effects = "Creating Destroying destroy attrs unlist",
+    {CASE(create_pool_without_engine), .effects = "Creating unlist", .error = "not started"},
+    /* The absent rank 3 is none of this pool, so nothing is noted for its return. */
+    {CASE(create_pool_with_unknown_result), .effects = "Creating Destroying destroy unlist",
      .error = "Broken pipe"},
     {CASE(create_left_over_pool), .effects = "Destroying destroy attrs unlist",
      .error = "DER_AGAIN"},

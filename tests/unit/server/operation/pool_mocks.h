@@ -9,6 +9,7 @@
 #include "health/health.pb-c.h"
 #include "rpc/caller.h"
 #include "rpc/message.h"
+#include "server/db/pause.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pool_private.h"
@@ -99,6 +100,11 @@ MOCK(const char *, srv_system_property, const struct srv_db *s, const struct sys
 MOCK(const char *, srv_self_heal_policy, const struct srv_db *s)
 {
 	return srv_system_property(s, sysprop_find(SYSPROP_SELF_HEAL));
+}
+
+MOCK(bool, srv_pause_is_active, const struct srv_db *s)
+{
+	return false;
 }
 
 MOCK(bool, srv_checker_is_enabled, const struct srv_db *s)
@@ -552,7 +558,7 @@ static void
 cluster_end(void)
 {
 	check(cluster.pools.locks.n == 0 && cluster.pools.watches == NULL);
-	check(cluster.pools.creates.n == 0 && !cluster.pools.is_cleaning);
+	check(cluster.pools.creates.entries.n == 0 && !cluster.pools.is_cleaning);
 	srv_pools_detach(&cluster.pools);
 	cluster.domains = sys_domain_free(cluster.domains);
 }

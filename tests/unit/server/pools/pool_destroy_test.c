@@ -147,7 +147,8 @@ MOCK(size_t, srv_pool_reachable, const struct srv_pools *s, struct sys_group_mem
 	return f.n_reachable;
 }
 
-MOCK(int, srv_pool_absent, const struct srv_pools *s, const uint32_t *ranks, size_t n, char **ret)
+MOCK(int, srv_pool_absent, const struct srv_pools *s, const struct rank_set *shards,
+     const struct rank_set *asked, char **ret)
 {
 	*ret = strdup("1-3");
 	return 0;

@@ -1,4 +1,5 @@
 unit_tests = [
+  'create_queue',
   'error_advice',
   'gate',
   'names',
