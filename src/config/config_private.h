@@ -37,6 +37,15 @@ enum cfg_field_flag {
 	CFG_FIELD_ALWAYS     = 1, /* printed even when zero */
 	CFG_FIELD_DEPRECATED = 2, /* not in samples, never printed */
 	CFG_FIELD_OURS       = 4, /* DAOS 2.8 does not know it */
+	/* Health judges it by the corrections that an engine has, and not by its value at the launch. */
+	CFG_FIELD_CORRECTIONS = 8,
+};
+
+/* When a changed key of daos_server.yml takes effect. */
+enum cfg_applies {
+	CFG_AT_RESTART, /* of the server; a reexec refuses the change */
+	CFG_AT_LAUNCH,  /* a reexec accepts it, and each engine gets it at its next start */
+	CFG_LIVE,       /* with the reexec */
 };
 
 struct cfg_schema;
@@ -56,6 +65,7 @@ struct cfg_field {
 	const char   *range; /* what is allowed, for samples and messages; NULL: the type says it */
 	const char   *help;  /* one sentence for samples */
 	unsigned      flags;
+	enum cfg_applies applies; /* unless a map needs a restart, its own rows decide */
 	const struct cfg_schema *schema; /* of maps and lists of maps */
 	int64_t                  min;    /* CFG_TYPE_OPT_INT: smallest value the type takes */
 	/* Without def, for samples: what the code that reads the key does when it is absent. */

@@ -27,18 +27,18 @@
 	    ROW(cfg_transport, allow_insecure, "allow_insecure", BOOL, .def = "false",             \
 		.flags = CFG_FIELD_ALWAYS,                                                         \
 		.help  = "true: no TLS, no certificates; anyone on the network is trusted"),        \
-	    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, __VA_ARGS__,            \
+	    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, .applies = CFG_LIVE, __VA_ARGS__,            \
 		.help = "servers only: directory of the certificates of known clients"),           \
-	    ROW(cfg_transport, ca_cert, "ca_cert", STRING, .def = CERTS "daosCA.crt",              \
+	    ROW(cfg_transport, ca_cert, "ca_cert", STRING, .applies = CFG_LIVE, .def = CERTS "daosCA.crt",              \
 		.flags = CFG_FIELD_ALWAYS, .help = "certificate of the authority"),                \
-	    ROW(cfg_transport, cert, "cert", STRING, .def = CERTS role ".crt",                     \
+	    ROW(cfg_transport, cert, "cert", STRING, .applies = CFG_LIVE, .def = CERTS role ".crt",                     \
 		.flags = CFG_FIELD_ALWAYS, .help = "certificate of this program"),                 \
-	    ROW(cfg_transport, key, "key", STRING, .def = CERTS role ".key",                       \
+	    ROW(cfg_transport, key, "key", STRING, .applies = CFG_LIVE, .def = CERTS role ".key",                       \
 		.flags = CFG_FIELD_ALWAYS, .help = "private key of that certificate"),             \
-	    ROW(cfg_transport, disable_static_rsa, "disable_static_rsa", BOOL,                     \
+	    ROW(cfg_transport, disable_static_rsa, "disable_static_rsa", BOOL, .applies = CFG_LIVE,                     \
 		.flags = CFG_FIELD_OURS,                                                           \
 		.help  = "true: require forward secrecy; locks out upstream's programs"),           \
-	    ROW(cfg_transport, disable_session_resumption, "disable_session_resumption", BOOL,     \
+	    ROW(cfg_transport, disable_session_resumption, "disable_session_resumption", BOOL, .applies = CFG_LIVE,     \
 		.flags = CFG_FIELD_OURS, .help = "true: never resume or store TLS sessions"),      \
 	}
 
@@ -62,10 +62,10 @@ static const struct cfg_schema admin_transport_schema = {
 	    ROW(t, fabric.fabric_iface_port, "fabric_iface_port", INT, .range = "1 or more",       \
 		.unset = "none",                                                                   \
 		.help  = "first fabric port; each engine needs its own key or the top level's"),    \
-	    ROW(t, fabric.bypass_health_chk, "bypass_health_chk", OPT_BOOL,                        \
+	    ROW(t, fabric.bypass_health_chk, "bypass_health_chk", OPT_BOOL, .applies = CFG_AT_LAUNCH,                        \
 		.help = "true: the engine never reads the drives' health logs, so the alerts "     \
 			"DaosDriveFailing, DaosDriveWorn and DaosDriveHot cannot fire"),           \
-	    ROW(t, fabric.crt_timeout, "crt_timeout", U32,                                         \
+	    ROW(t, fabric.crt_timeout, "crt_timeout", U32, .applies = CFG_AT_LAUNCH,                                         \
 		.help = "seconds until an RPC between engines times out; 0: engine default"),      \
 	    ROW(t, fabric.secondary_provider_endpoints, "secondary_provider_endpoints", INT_LIST,  \
 		.range = "1 or more",                                                              \
@@ -144,7 +144,7 @@ static const struct cfg_schema iobuf_schema       = {"spdk_iobuf", 0, iobuf_fiel
 	{.name = key, .type = CFG_TYPE_MAP, .offset = 0, .schema = &schema_, __VA_ARGS__}
 
 static const struct cfg_field engine_fields[] = {
-    ROW(cfg_engine, modules, "modules", STRING,
+    ROW(cfg_engine, modules, "modules", STRING, .applies = CFG_LIVE,
 	.help  = "no effect; use the option --modules of daos_server start",
 	.unset = "the engine's default"),
     ROW(cfg_engine, targets, "targets", INT, .range = "1 or more", .unset = "required",
@@ -153,10 +153,10 @@ static const struct cfg_field engine_fields[] = {
 	.flags = CFG_FIELD_ALWAYS, .help = "helper threads of the engine"),
     ROW(cfg_engine, first_core, "first_core", OPT_INT, .range = "0 or more", .min = INT64_MIN,
 	.unset = "none", .help = "first core of the engine; not together with pinned_numa_node"),
-    ROW(cfg_engine, log_mask, "log_mask", STRING,
+    ROW(cfg_engine, log_mask, "log_mask", STRING, .applies = CFG_AT_LAUNCH,
 	.unset = "D_LOG_MASK of env_vars, else the engine's default",
 	.help  = "engine log mask, e.g. ERR,mgmt=DEBUG"),
-    ROW(cfg_engine, log_file, "log_file", STRING, .help = "engine log file"),
+    ROW(cfg_engine, log_file, "log_file", STRING, .applies = CFG_AT_LAUNCH, .help = "engine log file"),
     ROW(cfg_engine, storage, "storage", TIERS, .schema = &cfg_tier_schema,
 	.flags = CFG_FIELD_ALWAYS, .unset = "required",
 	.help = "SCM tier first, then block device tiers"),
@@ -166,22 +166,22 @@ static const struct cfg_field engine_fields[] = {
     GROUP("bdev_auto_faulty", auto_faulty_schema, .help = "automatic eviction of devices"),
     GROUP("spdk_iobuf", iobuf_schema, .help = "SPDK buffer pools"),
     FABRIC_ROWS(cfg_engine),
-    ROW(cfg_engine, env_vars, "env_vars", LIST, .range = "NAME=VALUE",
+    ROW(cfg_engine, env_vars, "env_vars", LIST, .applies = CFG_AT_LAUNCH, .range = "NAME=VALUE",
 	.help = "environment variables of the engine; upstream's needs DAOS_DTX_BATCHED_ULT_MAX=0 "
 		"against stale reads after a restart, which slows writes"),
-    ROW(cfg_engine, env_pass_through, "env_pass_through", LIST,
+    ROW(cfg_engine, env_pass_through, "env_pass_through", LIST, .applies = CFG_AT_LAUNCH,
 	.help = "names of variables that the engine takes over from daos_server"),
     ROW(cfg_engine, pinned_numa_node, "pinned_numa_node", OPT_INT, .range = "0 or more",
 	.unset = "from fabric_iface, unless first_core is set",
 	.help  = "NUMA node whose cores the engine uses"),
-    ROW(cfg_engine, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
+    ROW(cfg_engine, engine_path, "engine_path", STRING, .applies = CFG_AT_LAUNCH, .flags = CFG_FIELD_OURS,
 	.unset = "the top level's", .help = "daos_engine program of this engine"),
 };
 const struct cfg_schema cfg_engine_schema = {"an engine", sizeof(struct cfg_engine), engine_fields,
 					     ARRAY_SIZE(engine_fields)};
 
 static const struct cfg_field support_fields[] = {
-    ROW(cfg_server, support_config.file_transfer_exec, "file_transfer_exec", STRING,
+    ROW(cfg_server, support_config.file_transfer_exec, "file_transfer_exec", STRING, .applies = CFG_LIVE,
 	.help = "program that copies collected logs away"),
 };
 static const struct cfg_field metadata_fields[] = {
@@ -205,7 +205,7 @@ static const struct cfg_field server_fields[] = {
     ROW(cfg_server, control_addr, "control_addr", STRING, .flags = CFG_FIELD_OURS,
 	.range = "numeric IPv4 address",
 	.help  = "listen on this address only, and be known by it; lets servers share a machine"),
-    ROW(cfg_server, transport_config, "transport_config", MAP, .schema = &server_transport_schema,
+    ROW(cfg_server, transport_config, "transport_config", MAP, .applies = CFG_LIVE, .schema = &server_transport_schema,
 	.flags = CFG_FIELD_ALWAYS, .help = "certificates"),
     ROW(cfg_server, engines, "engines", ENGINES, .schema = &cfg_engine_schema,
 	.flags = CFG_FIELD_ALWAYS,
@@ -230,80 +230,80 @@ static const struct cfg_field server_fields[] = {
 	.help  = "true: NUMA nodes may have different numbers of engines"),
     ROW(cfg_server, allow_thp, "allow_thp", BOOL, .def = "false", .flags = CFG_FIELD_ALWAYS,
 	.help = "true: transparent hugepages of the host are tolerated"),
-    ROW(cfg_server, kernel_config_path, "kernel_config_path", STRING,
+    ROW(cfg_server, kernel_config_path, "kernel_config_path", STRING, .applies = CFG_LIVE,
 	.help = "of releases after DAOS 2.8; accepted and not used"),
-    ROW(cfg_server, control_log_mask, "control_log_mask", LOG_LEVEL, .def = "INFO",
+    ROW(cfg_server, control_log_mask, "control_log_mask", LOG_LEVEL, .applies = CFG_LIVE, .def = "INFO",
 	.range = "DISABLED, TRACE, DEBUG, INFO, NOTICE or ERROR", .flags = CFG_FIELD_ALWAYS,
 	.help = "how much daos_server logs"),
-    ROW(cfg_server, control_log_file, "control_log_file", STRING,
+    ROW(cfg_server, control_log_file, "control_log_file", STRING, .applies = CFG_LIVE,
 	.help = "log file of daos_server, besides standard output and error"),
-    ROW(cfg_server, control_log_json, "control_log_json", BOOL,
+    ROW(cfg_server, control_log_json, "control_log_json", BOOL, .applies = CFG_LIVE,
 	.help = "true: one JSON object a log line"),
-    ROW(cfg_server, helper_log_file, "helper_log_file", STRING,
+    ROW(cfg_server, helper_log_file, "helper_log_file", STRING, .applies = CFG_LIVE,
 	.help = "log file of daos_server_helper"),
-    ROW(cfg_server, firmware_helper_log_file, "firmware_helper_log_file", STRING,
+    ROW(cfg_server, firmware_helper_log_file, "firmware_helper_log_file", STRING, .applies = CFG_LIVE,
 	.help = "log file of the firmware helper"),
     ROW(cfg_server, fault_path, "fault_path", STRING, .range = "1 or 2 levels",
 	.unset = "/HOSTNAME", .help = "fault domain of this host, e.g. /rack0/host1"),
-    ROW(cfg_server, telemetry_port, "telemetry_port", INT, .range = "0 to 65535",
+    ROW(cfg_server, telemetry_port, "telemetry_port", INT, .applies = CFG_LIVE, .range = "0 to 65535",
 	.help = "port of the metrics exporter; 0: none"),
-    ROW(cfg_server, core_dump_filter, "core_dump_filter", U8, .def = "19", .range = "0 to 255",
+    ROW(cfg_server, core_dump_filter, "core_dump_filter", U8, .applies = CFG_AT_LAUNCH, .def = "19", .range = "0 to 255",
 	.help = "bits for /proc/self/coredump_filter; 0: left alone"),
-    ROW(cfg_server, client_env_vars, "client_env_vars", LIST, .range = "NAME=VALUE",
+    ROW(cfg_server, client_env_vars, "client_env_vars", LIST, .applies = CFG_LIVE, .range = "NAME=VALUE",
 	.help = "environment variables that are passed to clients"),
-    GROUP("support_config", support_schema, .help = "collecting logs"),
+    GROUP("support_config", support_schema, .applies = CFG_LIVE, .help = "collecting logs"),
     ROW(cfg_server, name, "name", STRING, .def = DAOS_DEFAULT_SYSTEM, .range = "1 to 15 bytes",
 	.flags = CFG_FIELD_ALWAYS, .help = "name of the DAOS system"),
     ROW(cfg_server, socket_dir, "socket_dir", STRING, .def = CFG_SOCKET_DIR,
 	.flags = CFG_FIELD_ALWAYS,
 	.help  = "directory of the sockets between daos_server and its engines"),
     FABRIC_ROWS(cfg_server),
-    ROW(cfg_server, mgmt_svc_replicas, "mgmt_svc_replicas", LIST,
+    ROW(cfg_server, mgmt_svc_replicas, "mgmt_svc_replicas", LIST, .applies = CFG_LIVE,
 	.range = "HOST or HOST:PORT, an odd number", .flags = CFG_FIELD_ALWAYS,
 	.unset = "localhost:" PORT_TEXT, .help = "hosts that keep the system database"),
     GROUP("control_metadata", metadata_schema, .help = "where the control plane keeps its data"),
     ROW(cfg_server, fault_cb, "fault_cb", STRING, .flags = CFG_FIELD_ALWAYS,
 	.help = "program that prints the fault domain; instead of fault_path"),
-    ROW(cfg_server, hyperthreads, "hyperthreads", BOOL, .def = "false", .flags = CFG_FIELD_ALWAYS,
+    ROW(cfg_server, hyperthreads, "hyperthreads", BOOL, .applies = CFG_LIVE, .def = "false", .flags = CFG_FIELD_ALWAYS,
 	.help = "accepted and not used"),
-    ROW(cfg_server, disable_engine_auto_restart, "disable_engine_auto_restart", BOOL,
+    ROW(cfg_server, disable_engine_auto_restart, "disable_engine_auto_restart", BOOL, .applies = CFG_LIVE,
 	.def = "false", .flags = CFG_FIELD_ALWAYS,
 	.help = "true: do not restart an engine that terminated because it was excluded"),
-    ROW(cfg_server, engine_auto_restart_min_delay, "engine_auto_restart_min_delay", INT,
+    ROW(cfg_server, engine_auto_restart_min_delay, "engine_auto_restart_min_delay", INT, .applies = CFG_LIVE,
 	.range = "0 or more", .implied = "300",
 	.help = "minimum seconds between two automatic restarts; a restart that the leader orders "
 		"begins no delay; 0: the default"),
-    ROW(cfg_server, disable_engine_corrections, "disable_engine_corrections", BOOL,
-	.flags = CFG_FIELD_OURS,
+    ROW(cfg_server, disable_engine_corrections, "disable_engine_corrections", BOOL, .applies = CFG_AT_LAUNCH,
+	.flags = CFG_FIELD_OURS | CFG_FIELD_CORRECTIONS,
 	.help  = "true: start upstream's engine without the library that corrects its faults"),
-    ROW(cfg_server, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, engine_path, "engine_path", STRING, .applies = CFG_AT_LAUNCH, .flags = CFG_FIELD_OURS,
 	.unset = "the first on PATH, else the one beside daos_server",
 	.help  = "daos_engine program of all engines"),
-    ROW(cfg_server, engine_qualification, "engine_qualification", STRING, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, engine_qualification, "engine_qualification", STRING, .applies = CFG_AT_LAUNCH, .flags = CFG_FIELD_OURS | CFG_FIELD_CORRECTIONS,
 	.range = "an absolute path", .unset = "only a known engine version gets corrections",
 	.help = "result file of daos_qualify; read at each start of an engine"),
-    ROW(cfg_server, engine_ready_timeout, "engine_ready_timeout", INT, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, engine_ready_timeout, "engine_ready_timeout", INT, .applies = CFG_LIVE, .flags = CFG_FIELD_OURS,
 	.range = "0 or more", .implied = "300",
 	.help = "seconds an engine may take to become ready before it is stopped; 0: the default"),
-    ROW(cfg_server, disable_ms_backup, "disable_ms_backup", BOOL, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, disable_ms_backup, "disable_ms_backup", BOOL, .applies = CFG_LIVE, .flags = CFG_FIELD_OURS,
 	.help = "true: save no periodic backups of the system database"),
-    ROW(cfg_server, ms_backup_dir, "ms_backup_dir", STRING, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, ms_backup_dir, "ms_backup_dir", STRING, .applies = CFG_LIVE, .flags = CFG_FIELD_OURS,
 	.range = "an absolute path",
 	.unset = "backups in the service's state directory, if it has one",
 	.help  = "directory for backups of the system database"),
-    ROW(cfg_server, ms_backup_interval, "ms_backup_interval", INT, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, ms_backup_interval, "ms_backup_interval", INT, .applies = CFG_LIVE, .flags = CFG_FIELD_OURS,
 	.range = "0 or more", .implied = "3600",
 	.help = "seconds between periodic backups; 0: the default"),
-    ROW(cfg_server, ms_backup_keep, "ms_backup_keep", INT, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, ms_backup_keep, "ms_backup_keep", INT, .applies = CFG_LIVE, .flags = CFG_FIELD_OURS,
 	.range = "0 or more", .implied = "24",
 	.help = "number of periodic backups to keep; 0: the default"),
-    ROW(cfg_server, power_on_wait, "power_on_wait", INT, .flags = CFG_FIELD_OURS,
+    ROW(cfg_server, power_on_wait, "power_on_wait", INT, .applies = CFG_LIVE, .flags = CFG_FIELD_OURS,
 	.range = "0 or more", .implied = "1800",
 	.help = "seconds that ranks may be late after a stop or a power failure; 0: the default"),
-    ROW(cfg_server, telemetry_upstream_only, "telemetry_upstream_only", BOOL,
+    ROW(cfg_server, telemetry_upstream_only, "telemetry_upstream_only", BOOL, .applies = CFG_LIVE,
 	.flags = CFG_FIELD_OURS,
 	.help  = "true: /metrics omits the daos_ metrics, which DAOS 2.8 does not have"),
-    ROW(cfg_server, access_points, "access_points", LIST, .flags = CFG_FIELD_DEPRECATED,
+    ROW(cfg_server, access_points, "access_points", LIST, .applies = CFG_LIVE, .flags = CFG_FIELD_DEPRECATED,
 	.help = "old name of mgmt_svc_replicas"),
     ROW(cfg_server, enable_hotplug, "enable_hotplug", OPT_BOOL, .flags = CFG_FIELD_DEPRECATED,
 	.help = "opposite of disable_hotplug"),

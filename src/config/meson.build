@@ -9,6 +9,7 @@ room_sources = files(
   'control.c',
   'decode.c',
   'cores.c',
+  'changed_keys.c',
   'derive.c',
   'diagnose.c',
   'document.c',

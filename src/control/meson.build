@@ -9,6 +9,7 @@ room_sources = files(
   'change.c',
   'check.c',
   'client.c',
+  'config_edits.c',
   'context.c',
   'diagnosis.c',
   'erase.c',

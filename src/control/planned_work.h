@@ -35,6 +35,8 @@ void ctl_work_fini(struct ctl_work *w);
 /* Replaces the view. */
 int  ctl_work_poll(struct ctl_work *w, bool refresh);
 void ctl_work_say(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
+/* Says which hosts of w->ranks have an edit of their file that a restart of the engines will not apply. */
+void ctl_work_warn_of_edits(struct ctl_work *w);
 /* Fails unless health_replicas_drive(). */
 int ctl_work_require_driver(struct ctl_work *w);
 /* Sets the error for an errno, unless r is 0. Returns r. */

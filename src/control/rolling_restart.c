@@ -232,6 +232,7 @@ warn_of_engines(struct restart *x)
 {
 	_cleanup_(strbuf_fini) struct strbuf next = STRBUF_INIT, unseen = STRBUF_INIT;
 
+	ctl_work_warn_of_edits(&x->w);
 	health_note_next_engines(x->w.facts, &x->w.ranks, &next);
 	if (next.len > 0)
 		ctl_work_say(&x->w, "%s", strbuf_str(&next));

@@ -1,6 +1,6 @@
 /*
  * An engine has the faults of its version, less those that the library in its process reports as
- * corrected or not found. Both are read from the running process, so a reexec has nothing to hand over.
+ * corrected or not found. Both are read from the running process, so a reexec does not hand them over.
  */
 #include "harness/faults.h"
 
@@ -70,12 +70,27 @@ find_binary(const struct har_instance *i)
 		   : NULL;
 }
 
+/* Whether the next start looks for its program and libraries where the latest one did. */
+static bool
+has_same_paths(const struct har_instance *i)
+{
+	const struct cfg_server *then = har_instance_launch_config(i), *now = i->h->opts.cfg;
+	const struct cfg_engine *a = &then->engines[i->idx], *b = &now->engines[i->idx];
+
+	return str_eq(str_empty(a->engine_path) ? then->engine_path ?: "" : a->engine_path,
+		      str_empty(b->engine_path) ? now->engine_path ?: "" : b->engine_path) &&
+	       str_eq(cfg_engine_env(a, "LD_LIBRARY_PATH") ?: "",
+		      cfg_engine_env(b, "LD_LIBRARY_PATH") ?: "");
+}
+
 const struct har_next_start *
 har_instance_next_start(struct har_instance *i)
 {
-	struct har_sources    *s      = &i->sources;
-	_cleanup_(freep) char *binary = s->program == NULL ? find_binary(i) : NULL;
-	const char            *path   = s->program != NULL ? s->program : binary;
+	struct har_sources    *s       = &i->sources;
+	bool                   is_same = has_same_paths(i);
+	const char            *wrapped = is_same ? s->program : NULL;
+	_cleanup_(freep) char *binary  = wrapped == NULL ? find_binary(i) : NULL;
+	const char            *path    = wrapped ?: binary;
 	struct har_forecast    forecast;
 	struct stat            state;
 
@@ -84,7 +99,8 @@ har_instance_next_start(struct har_instance *i)
 	if (!is_same_file(&state, &s->program_state))
 		s->next_program = engine_program_read(path);
 	s->program_state = state;
-	forecast         = har_forecast(i->h->opts.cfg, i->idx, path, &s->next_program, &s->loaded);
+	forecast         = har_forecast(i->h->opts.cfg, i->idx, path, &s->next_program,
+                                is_same ? &s->loaded : NULL);
 	s->next.version  = judge_version(i, &s->next_program, forecast.left);
 	s->next.version.is_unqualified &=
 	    !s->next_program.is_script; /* its program is not known yet */
@@ -281,7 +297,7 @@ examine_corrections(struct har_instance *i, const struct engine_release *release
 void
 har_faults_examine(struct har_instance *i)
 {
-	const struct cfg_engine     *engine = &i->h->opts.cfg->engines[i->idx];
+	const struct cfg_engine     *engine = &har_instance_launch_config(i)->engines[i->idx];
 	const struct engine_release *release;
 	struct engine_program        program;
 

@@ -77,6 +77,7 @@ save_process(const struct har_instance *i, const struct loop_child_state *child,
 	s->process.ready          = &s->ready;
 	s->process.partial_stdout = partial_line(&child->streams[0]);
 	s->process.partial_stderr = partial_line(&child->streams[1]);
+	s->process.config_text    = har_settings_save(i);
 
 	s->engine.phase   = i->state == HAR_STATE_READY ? HANDOVER__ENGINE__PHASE__READY
 							: HANDOVER__ENGINE__PHASE__JOINING;
@@ -101,6 +102,7 @@ har_instance_save(const struct har_instance *i, struct har_saved *ret)
 	e->start_requested     = i->want_start;
 	e->start_in_check_mode = i->want_check_mode;
 	e->given_up            = i->given_up;
+	e->start_failed        = i->start_failed;
 	if (i->state == HAR_STATE_AWAIT_FORMAT)
 		e->phase = HANDOVER__ENGINE__PHASE__AWAIT_FORMAT;
 	if ((i->state == HAR_STATE_READY || is_retrying_join(i)) &&
@@ -270,6 +272,7 @@ har_instance_restore(struct har_instance *i, const Handover__Engine *saved, stru
 	i->want_start      = saved->start_requested;
 	i->want_check_mode = saved->start_in_check_mode;
 	i->given_up        = saved->given_up;
+	i->start_failed    = saved->start_failed;
 	if (saved->phase == HANDOVER__ENGINE__PHASE__AWAIT_FORMAT)
 		i->state = HAR_STATE_AWAIT_FORMAT;
 	if (saved->phase < HANDOVER__ENGINE__PHASE__READY)

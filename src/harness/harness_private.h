@@ -10,6 +10,7 @@
 #include "harness/embedded.h"
 #include "harness/faults.h"
 #include "harness/harness.h"
+#include "harness/settings.h"
 #include "harness/superblock.h"
 #include "loop/adopt.h"
 
@@ -70,6 +71,11 @@ struct har_instance {
 	bool was_ready;    /* this process has been ready */
 	bool join_retried; /* see har_instance_join_retried() */
 	bool given_up;     /* the other engines take this process for dead */
+	bool start_failed; /* the latest start did, and no stop was asked for since */
+
+	/* settings.c. Both are NULL unless the latest process has older settings. */
+	struct cfg_server *launch_config;
+	char              *outdated_keys;
 
 	struct loop_child     *child;
 	char                  *binary;
@@ -214,6 +220,13 @@ void har_harness_check_stopped(struct har_harness *h);
 /* Maps the memory that a crashed program left, or new memory. */
 int  har_memory_open(struct har_harness *h);
 void har_memory_close(struct har_harness *h);
+
+/* settings.c */
+/* For Process.config_text. It points into the instance. */
+ProtobufCBinaryData har_settings_save(const struct har_instance *i);
+/* From now on the engine has the server's settings. */
+void har_settings_forget(struct har_instance *i);
+void har_settings_fini(struct har_instance *i);
 
 /* set_up.c */
 /* The process ended: the next one is set up anew. */

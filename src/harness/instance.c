@@ -51,6 +51,7 @@ start_failed(struct har_instance *i, const struct fault *f)
 
 	loop_timer_stop(i->limit);
 	fault_format(f, i->last_error, sizeof(i->last_error));
+	i->start_failed = !i->expected;
 	if (har_state_has_process(i->state) && i->child != NULL) {
 		if (i->state != HAR_STATE_STOPPING)
 			set_state(i, HAR_STATE_STOPPING);
@@ -161,6 +162,7 @@ child_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 		fault_plain(&f, -ECHILD, "engine %u (%s, pid %d) ended before it was ready: %s%s",
 			    i->idx, i->binary, (int)report.pid, report.status, strbuf_str(&b));
 		fault_format(&f, i->last_error, sizeof(i->last_error));
+		i->start_failed = true;
 	} else if (i->last_error[0] == '\0') {
 		(void)snprintf(i->last_error, sizeof(i->last_error), "%s exited: %s", i->binary,
 			       report.status);
@@ -191,6 +193,7 @@ begin_start(struct har_instance *i)
 	i->give_up       = false;
 	i->was_ready     = false;
 	i->given_up      = false;
+	i->start_failed  = false;
 	i->last_error[0] = '\0';
 	har_output_clear(&i->output);
 	r = har_work_start(i, WORK_CHECK, check_done);
@@ -290,6 +293,7 @@ launch(struct har_instance *i, struct fault *f)
 	_cleanup_(freep) char *report  = NULL;
 	int                    r;
 
+	har_settings_forget(i);
 	free(i->binary);
 	i->binary = NULL;
 	r = har_launch_find_binary(cfg, e, i->h->server_path, getenv("PATH"), &i->binary, f);
@@ -622,7 +626,8 @@ har_instance_request_restart(struct har_instance *i)
 int
 har_instance_stop(struct har_instance *i, int signum)
 {
-	i->want_start = false;
+	i->want_start   = false;
+	i->start_failed = false;
 	if (i->state == HAR_STATE_CHECKING || i->state == HAR_STATE_PREPARING)
 		i->give_up = true;
 	if (i->child == NULL)
@@ -712,6 +717,7 @@ har_instance_fini(struct har_instance *i)
 	har_notify_clear(&i->notify);
 	har_output_clear(&i->output);
 	har_faults_fini(i);
+	har_settings_fini(i);
 	free(i->superblock_path);
 	free(i->binary);
 	i->superblock_path = i->binary = NULL;

@@ -16,6 +16,7 @@ room_sources = files(
   'launch.c',
   'process.c',
   'set_up.c',
+  'settings.c',
   'starts.c',
   'state.c',
   'superblock.c',

@@ -86,12 +86,14 @@ report_default_commits(struct health_run *run, const Health__Host *host,
 		.summary = "can lose updates; " ENGINE_SYNC_COMMITS " is safer but slower",
 		.host    = host,
 		.rank    = &engine->rank,
-		.fix     = FIX(EDIT_CONFIG,
-			       "by default the engine commits in batches, so reads after its restart "
-				   "can miss acknowledged writes. Add " ENGINE_SYNC_COMMITS
-			       " to env_vars of each engine, which costs " ENGINE_SYNC_COMMITS_COST
-			       ". To accept the risk instead, set the variable to its default, 32. "
-				   "Then " HEALTH_FIX_RESTART)});
+		.fix     = FIXES(
+                    STEP(EDIT_CONFIG,
+			     "by default the engine commits in batches, so reads after its restart "
+				 "can miss acknowledged writes. Add " ENGINE_SYNC_COMMITS
+			     " to env_vars of each engine, which costs " ENGINE_SYNC_COMMITS_COST
+			     ". To accept the risk instead, set the variable to its default, 32"),
+                    STEP(REEXEC_SERVER, "Then load the edit on these hosts: " RUN_REEXEC_ON_HOSTS),
+                    STEP(ROLLING_RESTART, "Then restart their engines: " HARM_ROLLING_RESTART))});
 }
 
 /* Why corrections that were due are off, unless a restart is the remedy; else NULL. */

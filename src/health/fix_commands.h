@@ -18,6 +18,7 @@
 #define RUN_CERT_RENEW                  CMD("daos_server cert renew CA_DIR")
 #define RUN_CERT_SHOW                   CMD("daos_server cert show")
 #define RUN_REEXEC                      CMD("daos_server reexec")
+#define RUN_REEXEC_ON_HOSTS             CMD("clush -bS -f1 -w HOSTS daos_server reexec")
 #define RUN_CHECK_DISABLE               CMD("dmg check disable")
 #define RUN_POOL_ACKNOWLEDGE            CMD("dmg pool acknowledge {pool}")
 #define RUN_POOL_DRAIN                  CMD("dmg pool drain {pool} --ranks RANKS")

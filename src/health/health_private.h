@@ -241,6 +241,7 @@ void health_add_pool_failure(struct health_run *run, enum health_check check,
 
 /* ---- corrections.c ---- */
 
+void health_check_settings(struct health_run *run, const Health__Host *host);
 void health_check_corrections(struct health_run *run, const Health__Host *host,
 			      const Health__Engine *engine);
 void health_check_data_risks(struct health_run *run, const Health__Pool *pool);

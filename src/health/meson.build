@@ -39,6 +39,7 @@ room_sources = files(
   'replicas.c',
   'report.c',
   'reservations.c',
+  'settings.c',
   'survey_cache.c',
   'target_survey.c',
   'upstream.c',

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/user_file.h"
 #include "common/zombie.h"
+#include "config/changed_keys.h"
 #include "config/compare.h"
 #include "config/config.h"
 #include "support_private.h"
@@ -41,6 +42,38 @@ write_text(const char *file, const char *text)
 	return fd < 0 ? fd : dprintf(fd, "%s", text) < 0 ? -errno : 0;
 }
 
+/* The configuration of an engine that was launched with older settings, or NULL. */
+static struct cfg_server *
+load_launched(const struct cfg_server *cfg, size_t index)
+{
+	_cleanup_(freep) char *path     = cfg_launched_path(cfg, index);
+	struct cfg_problems    problems = CFG_PROBLEMS_INIT;
+	struct cfg_server     *launched = NULL;
+
+	if (path != NULL && cfg_server_load(path, &launched, &problems) == 0 &&
+	    launched->n_engines <= index)
+		launched = cfg_server_free(launched);
+	cfg_problems_fini(&problems);
+	return launched;
+}
+
+static int
+write_launched(const struct cfg_server *cfg, const char *dir)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && cfg != NULL && i < cfg->n_engines; i++) {
+		struct cfg_server     *launched = load_launched(cfg, i);
+		_cleanup_(freep) char *file = str_format("%s/daos_engine%zu.launched.yml", dir, i);
+
+		if (launched != NULL)
+			r = file == NULL ? -ENOMEM
+					 : write_text(file, cfg_server_text(launched, &(size_t){0}));
+		(void)cfg_server_free(launched); /* always NULL */
+	}
+	return r;
+}
+
 int
 sup_write_config(const struct sup_request *req, const char *part, struct fault *f)
 {
@@ -65,7 +98,7 @@ sup_write_config(const struct sup_request *req, const char *part, struct fault *
 				   req->config_file);
 	file = str_format("%s/%s", dir, name);
 	if (r == 0)
-		r = file == NULL ? -ENOMEM : write_text(file, text);
+		r = file == NULL ? -ENOMEM : write_text(file, text) ?: write_launched(req->cfg, dir);
 	return r < 0 ? fault_plain(f, r, "cannot write %s: %s", file ? file : "", strerror(-r)) : 0;
 }
 
@@ -170,6 +203,21 @@ copy_engine_log(const struct sup_request *req, const char *file, const char *dir
 
 /* Every file that begins with the name: earlier logs are kept beside it. */
 static int
+copy_logs_named(const struct sup_request *req, const char *name, const char *dir, struct fault *f)
+{
+	_cleanup_(freep) char *pattern = str_empty(name) ? NULL : str_format("%s*", name);
+	glob_t                 found   = {0};
+	int                    r       = 0;
+
+	if (pattern == NULL || glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
+		return 0; /* an engine that never ran has none */
+	for (size_t k = 0; r == 0 && k < found.gl_pathc; k++)
+		r = copy_engine_log(req, found.gl_pathv[k], dir, f);
+	globfree(&found);
+	return r;
+}
+
+static int
 copy_engine_logs(const struct sup_request *req, const char *dir, struct fault *f)
 {
 	int r = 0;
@@ -177,17 +225,14 @@ copy_engine_logs(const struct sup_request *req, const char *dir, struct fault *f
 	if (req->cfg->n_engines == 0)
 		return fault_plain(f, -ENOENT, "the configuration has no engines");
 	for (size_t i = 0; r == 0 && i < req->cfg->n_engines; i++) {
-		_cleanup_(freep) char *pattern =
-		    str_empty(req->cfg->engines[i].log_file)
-			? NULL
-			: str_format("%s*", req->cfg->engines[i].log_file);
-		glob_t found = {0};
+		const char        *name     = req->cfg->engines[i].log_file;
+		struct cfg_server *launched = load_launched(req->cfg, i);
 
-		if (pattern == NULL || glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
-			continue; /* an engine that never ran has none */
-		for (size_t k = 0; r == 0 && k < found.gl_pathc; k++)
-			r = copy_engine_log(req, found.gl_pathv[k], dir, f);
-		globfree(&found);
+		r = copy_logs_named(req, name, dir, f);
+		if (r == 0 && launched != NULL &&
+		    !str_eq(launched->engines[i].log_file ?: "", name ?: ""))
+			r = copy_logs_named(req, launched->engines[i].log_file, dir, f);
+		(void)cfg_server_free(launched); /* always NULL */
 	}
 	return r;
 }

@@ -54,6 +54,38 @@ new_site_with_data() {
 	wait_until 60 dmg system health
 }
 
+@test "an edit, a reexec and a rolling restart turn on synchronous commits, after a setting that failed" {
+	all_have() {
+		local i
+		for i in 1 2 3; do grep -qzx "$1" "/proc/$(on $i engine_pids)/environ" || return; done
+	}
+	reexec_all() { server_command 1 reexec && server_command 2 reexec && server_command 3 reexec; }
+	unset DAOS_DTX_BATCHED_ULT_MAX
+	new_site_with_data 3
+	daos container create tank load
+	each_host config_set 's/DAOS_TARGET_OVERSUBSCRIBE=1/DAOS_TARGET_OVERSUBSCRIBE=1, ABT_THREAD_STACKSIZE=99999999999999/'
+	start_load tank load
+	reexec_all
+	run -1 dmg system health
+	[[ $output == *ENGINE_ASYNC_COMMITS*clush*reexec*rolling-restart*'ENGINE_SETTINGS_OUTDATED (ranks 0-2'* ]]
+	stop_load # these engines still commit in batches
+	run -1 dmg system rolling-restart
+	echo "$output"
+	[[ $output == *'[1/3]'*'did not start'* && $output != *'[2/3]'* ]]
+
+	each_host config_set 's/ABT_THREAD_STACKSIZE=[0-9]*/DAOS_DTX_BATCHED_ULT_MAX=0/'
+	run -0 dmg system rolling-restart --dry-run
+	[[ $output == *'will not apply the edit'* ]]
+	reexec_all
+	wait_until 120 all_joined 3
+	dmg system rolling-restart
+	all_have DAOS_DTX_BATCHED_ULT_MAX=0
+	wait_until 60 dmg system health
+	never_rebuilt tank
+	is_intact tank single
+	is_intact tank mirrored
+}
+
 @test "reboot-hosts reboots all hosts in turn: no failed I/O, no rebuild" {
 	new_site_with_data 3 synchronous
 	daos container create tank load

@@ -25,6 +25,8 @@ static const struct cli_page pages[] = {
 	 "Use this after an upgrade, or after a change of keys such as the log settings. No "
 	 "rank is excluded, and client I/O continues. A change of a key that needs a restart "
 	 "is refused. If the new program cannot start, the previous one runs again.\n"
+	 "Engines get new settings, such as env_vars, at their next start: run `dmg system "
+	 "rolling-restart` afterwards.\n"
 	 "Run it as root or as the server's user, on one host at a time.",
      .examples = "daos_server reexec"},
     {.path = "config",

@@ -11,7 +11,7 @@
 #include "common/names.h"
 #include "common/signal_mask.h"
 #include "common/str.h"
-#include "config/compare.h"
+#include "config/changed_keys.h"
 #include "daos_server.h"
 #include "image.h"
 #include "pbin/user.h"
@@ -203,7 +203,7 @@ start_over(const struct srv_opts *opts, char *const *argv, struct cli_error *e)
 	return cli_error_set(e, -errno, "cannot start %s again: %s", opts->program, strerror(errno));
 }
 
-/* The configuration that the engines were started with. */
+/* The configuration that the previous program had loaded. */
 static int
 load_previous(const struct ds_start_args *a, const struct srv_resume *resume,
 	      struct cfg_server **ret, struct cli_error *e)

@@ -1,4 +1,4 @@
-/* The leader knows only its own configuration. The settings must be equal on all hosts anyway. */
+/* The leader knows only the settings of its own host. The settings must be equal on all hosts anyway. */
 #include "server/absence/times.h"
 
 #include "common/str.h"
@@ -60,4 +60,22 @@ avail_times_of(const struct cfg_server *cfg)
 	t.evict_ms    = timeout_ms + MAX(t.queue_ms + 15000, (uint64_t)30000);
 	t.converge_ms = timeout_ms + 30000;
 	return t;
+}
+
+struct avail_times
+avail_times_for_both(struct avail_times a, struct avail_times b)
+{
+	return (struct avail_times){
+	    .rpc_ms   = MAX(a.rpc_ms, b.rpc_ms),
+	    .death_ms = MAX(a.death_ms, b.death_ms),
+	    /* The leader must act within this one, and waits for all others. */
+	    .event_delay_ms = MIN(a.event_delay_ms, b.event_delay_ms),
+	    .detect_ms      = MAX(a.detect_ms, b.detect_ms),
+	    .queue_ms       = MAX(a.queue_ms, b.queue_ms),
+	    .change_ms      = MAX(a.change_ms, b.change_ms),
+	    .resume_ms      = MAX(a.resume_ms, b.resume_ms),
+	    .restore_ms     = MAX(a.restore_ms, b.restore_ms),
+	    .evict_ms       = MAX(a.evict_ms, b.evict_ms),
+	    .converge_ms    = MAX(a.converge_ms, b.converge_ms),
+	};
 }

@@ -22,3 +22,5 @@ struct avail_times {
 
 /* The slowest settings among the engines of this configuration. NULL: the engine's defaults. */
 struct avail_times avail_times_of(const struct cfg_server *cfg);
+/* The limits that are safe while some engines have the times of a, and others those of b. */
+struct avail_times avail_times_for_both(struct avail_times a, struct avail_times b);

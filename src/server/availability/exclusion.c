@@ -8,6 +8,7 @@
 #include "common/sysprop.h"
 #include "harness/harness.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/engine_times.h"
 #include "server/eventlog/eventlog.h"
 #include "server/group/group.h"
 #include "server/host/failures.h"
@@ -304,7 +305,7 @@ srv_examine_ranks(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg,
 static void
 schedule_map_poll(struct srv_availability *s)
 {
-	uint64_t rpc_ms = avail_times_of(s->deps.host->cfg).rpc_ms;
+	uint64_t rpc_ms = srv_engine_times(&s->deps).rpc_ms;
 
 	if (!s->exclusion.map_has_left && !loop_timer_active(s->exclusion.map_timer))
 		loop_timer_start(s->exclusion.map_timer, MAX(rpc_ms / 2, (uint64_t)5000), 0);

@@ -17,6 +17,7 @@
 #include "harness/harness.h"
 #include "rpc/message.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/engine_times.h"
 #include "server/availability/fabric_probe.h"
 #include "server/group/group.h"
 
@@ -101,7 +102,7 @@ static void
 update_unproven(struct srv_availability *s)
 {
 	struct srv_map_delivery *d        = &s->delivery;
-	uint64_t                 death_ms = avail_times_of(s->deps.host->cfg).death_ms;
+	uint64_t                 death_ms = srv_engine_times(&s->deps).death_ms;
 	uint64_t                 now_ms   = loop_now_ms(s->loop);
 
 	rank_set_fini(&d->unproven);

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/logmask.h"
 #include "ctl/server.pb-c.h"
+#include "harness/settings.h"
 #include "server/ctl/ctl_private.h"
 
 struct masks_op;
@@ -88,13 +89,14 @@ start_mask(const struct cfg_engine *e)
 	return str_empty(mask) ? "INFO" : mask;
 }
 
-/* What the engine is sent: values from the request or, when reset, from the configuration, merged
+/* What the engine is sent: values from the request or, when reset, from its launch, merged
  * into one mask. */
 static int
 call_engine(struct srv_ctl *s, struct masks_row *row, const Ctl__SetLogMasksReq *req,
 	    struct fault *f)
 {
-	const struct cfg_engine *e     = &s->cfg->engines[row->idx];
+	const struct cfg_engine *e =
+	    &har_instance_launch_config(har_harness_get(s->harness, row->idx))->engines[row->idx];
 	const char              *masks = req->reset_masks ? start_mask(e) : req->masks;
 	const char              *subsystems =
             req->reset_subsystems ? cfg_engine_env(e, "DD_SUBSYS") : req->subsystems;

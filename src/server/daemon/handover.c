@@ -13,7 +13,7 @@
 #include "server/engines/handover.h"
 #include "server/eventlog/handover.h"
 
-#define STATE_MAX_BYTES (8 * MIB)
+#define STATE_MAX_BYTES (16 * MIB) /* each engine can have a configuration of its own */
 
 /* checksum may be NULL. */
 static int

@@ -146,7 +146,7 @@ srv_stall_new(const struct srv_stall_deps *deps, struct srv_stall **ret)
 	*s = (struct srv_stall){.deps = *deps, .scope = SRV_DISKS_ALL, .is_running = true};
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_cond_init(&s->ended, NULL);
-	r = srv_disk_set_new(deps->host, deps->storage, &s->disks);
+	r = srv_disk_set_new(deps->host, deps->storage, NULL, &s->disks);
 	if (r == 0)
 		r = loop_timer_new(deps->host->loop, on_beat, s, &s->beat);
 	if (r == 0)

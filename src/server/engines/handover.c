@@ -2,6 +2,7 @@
 #include "server/engines/handover.h"
 
 #include "common/log.h"
+#include "harness/settings.h"
 #include "server/engines/engines_private.h"
 #include "storage/add_device.h"
 
@@ -85,6 +86,22 @@ srv_engines_saved_fini(struct srv_engines_saved *saved)
 	}
 }
 
+/* An engine that could not start tries again if its settings have changed, as when an edit is undone. */
+static int
+restore_instance(struct srv_engines *s, unsigned idx, const Handover__State *state, struct fault *f)
+{
+	struct har_instance *instance = har_harness_get(s->harness, idx);
+	Handover__Engine     e        = *state->engines[idx];
+	int                  r = har_instance_restore_settings(instance, &e, state->config_text, f);
+
+	if (r > 0 && !e.refused && !e.start_requested) {
+		log_notice("engine %u starts again, because its settings have changed", idx);
+		e.start_requested     = true;
+		e.start_in_check_mode = e.check_mode;
+	}
+	return r < 0 ? r : har_instance_restore(instance, &e, f);
+}
+
 int
 srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct fault *f)
 {
@@ -95,7 +112,7 @@ srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct 
 	for (size_t i = 0; i < state->n_engines; i++) {
 		const Handover__Engine *e  = state->engines[i];
 		struct srv_restart     *to = &s->restarts[i];
-		int r = har_instance_restore(har_harness_get(s->harness, i), e, f);
+		int                     r  = restore_instance(s, (unsigned)i, state, f);
 
 		if (r == 0)
 			r = restore_tiers(s, (unsigned)i, e, f);

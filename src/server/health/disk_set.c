@@ -135,7 +135,8 @@ add_engine(struct srv_disk_set *d, const struct cfg_engine *engine, unsigned ind
 }
 
 static void
-add_all(struct srv_disk_set *d, const struct srv_host *host, const struct stor_host *storage)
+add_all(struct srv_disk_set *d, const struct srv_host *host, const struct stor_host *storage,
+	const char *const *engine_logs)
 {
 	const struct cfg_server    *cfg        = host->cfg;
 	const struct cfg_transport *tls        = &cfg->transport_config;
@@ -162,7 +163,7 @@ add_all(struct srv_disk_set *d, const struct srv_host *host, const struct stor_h
 	add_parent(d, (struct disk){.name = "helper_log_file"}, cfg->helper_log_file);
 	for (size_t i = 0; i < cfg->n_engines; i++)
 		add_parent(d, (struct disk){.name = "log_file", .users = 1U << i},
-			   cfg->engines[i].log_file);
+			   engine_logs != NULL ? engine_logs[i] : cfg->engines[i].log_file);
 	add(d, (struct disk){.name = "the state directory"}, probe_written, state);
 	if (is_replica && !cfg->disable_ms_backup)
 		add(d, (struct disk){.name = "ms_backup_dir", .is_only_for_backups = true},
@@ -269,13 +270,13 @@ srv_disk_set_slow_path(const struct srv_disk_set *d)
 
 int
 srv_disk_set_new(const struct srv_host *host, const struct stor_host *storage,
-		 struct srv_disk_set **ret)
+		 const char *const *engine_logs, struct srv_disk_set **ret)
 {
 	struct srv_disk_set *d = calloc(1, sizeof(*d));
 
 	if (d == NULL)
 		return -ENOMEM;
-	add_all(d, host, storage);
+	add_all(d, host, storage, engine_logs);
 	if (d->error < 0) {
 		(void)srv_disk_set_free(d);
 		return -ENOMEM;

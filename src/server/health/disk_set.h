@@ -21,8 +21,9 @@ enum srv_disk_weight {
 	SRV_DISK_HOLDS_STORAGE,  /* also engines, the database and a format */
 };
 
+/* engine_logs has the log_file of each engine. NULL stands for those of the configuration. */
 int                  srv_disk_set_new(const struct srv_host *host, const struct stor_host *storage,
-				      struct srv_disk_set **ret);
+				      const char *const *engine_logs, struct srv_disk_set **ret);
 struct srv_disk_set *srv_disk_set_free(struct srv_disk_set *d);
 
 /* Call it once a second. Returns whether a result has changed. */

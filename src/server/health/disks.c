@@ -2,6 +2,8 @@
 #include "server/health/disks.h"
 
 #include "common/log.h"
+#include "harness/harness.h"
+#include "harness/settings.h"
 #include "server/ctl/ctl.h"
 #include "server/db/db.h"
 #include "server/db/handover.h"
@@ -15,6 +17,7 @@ struct srv_disks {
 	const struct srv_health_deps *deps;
 	struct loop_timer            *timer;
 	struct srv_disk_set          *set;
+	unsigned older_logs; /* a bit for each engine for which the set has an earlier log_file */
 };
 
 static void
@@ -31,12 +34,37 @@ report(const struct srv_disks *d)
 	}
 }
 
+/* An engine keeps its log_file until it restarts. Without memory, the next tick tries again. */
+static void
+follow_engine_logs(struct srv_disks *d)
+{
+	const struct srv_health_deps *deps = d->deps;
+	const char                   *logs[HAR_INSTANCES_MAX];
+	struct srv_disk_set          *set   = NULL;
+	unsigned                      older = 0;
+
+	for (unsigned i = 0; i < har_harness_count(deps->harness); i++) {
+		logs[i] = har_instance_launch_config(har_harness_get(deps->harness, i))
+			      ->engines[i]
+			      .log_file;
+		if (!str_eq(logs[i] ?: "", deps->host->cfg->engines[i].log_file ?: ""))
+			older |= 1U << i;
+	}
+	if (older == d->older_logs || srv_disk_set_new(deps->host, deps->storage, logs, &set) < 0)
+		return;
+	(void)srv_disk_set_free(d->set); /* always NULL */
+	d->set        = set;
+	d->older_logs = older;
+	srv_failure_clear(SRV_FAILURE_DISK); /* the new probes report what still fails */
+}
+
 static void
 on_tick(struct loop_timer *timer, void *arg)
 {
 	struct srv_disks *d  = arg;
 	struct sys_db    *db = srv_db_get(d->deps->database);
 
+	follow_engine_logs(d);
 	if (srv_disk_set_tick(d->set, srv_ctl_is_formatting(d->deps->ctl) ? SRV_DISKS_BESIDE_FORMAT
 									  : SRV_DISKS_ALL))
 		report(d);
@@ -62,7 +90,7 @@ srv_disks_new(const struct srv_health_deps *deps, struct srv_disks **ret)
 	if (d == NULL)
 		return -ENOMEM;
 	d->deps = deps;
-	r       = srv_disk_set_new(deps->host, deps->storage, &d->set)
+	r       = srv_disk_set_new(deps->host, deps->storage, NULL, &d->set)
 		      ?: loop_timer_new(deps->host->loop, on_tick, d, &d->timer);
 	if (r < 0) {
 		(void)srv_disks_free(d);

@@ -100,6 +100,11 @@ struct srv_client_certs {
 	struct sec_identities agents;
 };
 
+/* As in Health__ConfigEdit. */
+struct srv_config_edit {
+	struct strbuf reexec_keys, restart_keys, error;
+};
+
 struct srv_pool_dirs;
 
 /* The pools that one process of an engine has failed to start. */
@@ -136,11 +141,13 @@ struct srv_health {
 	bool                   detached;
 	uint64_t               changed_ms; /* when the database last changed */
 
-	/* local.c, client_certs.c */
+	/* local.c, client_certs.c, config_edit.c */
 	struct srv_local_probe   *local_probe; /* NULL: none is running */
 	struct srv_engine_silence silences[HAR_INSTANCES_MAX];
 	struct srv_client_certs   client_certs;
 	bool                      scanning;
+	struct srv_config_edit    config_edit;
+	bool                      reads_config;
 	struct srv_disks         *disks;
 
 	/* hosts.c, pools.c */
@@ -185,6 +192,14 @@ void srv_client_certs_scan(struct srv_health *s);
 /* Whether there are agents, and all of them are revoked. */
 bool srv_client_certs_revoked(const struct srv_client_certs *certs);
 void srv_client_certs_fini(struct srv_client_certs *certs);
+
+/* ---- config_edit.c ---- */
+
+/* Reads the configuration file on a worker, then calls srv_local_progress(). */
+void srv_config_edit_find(struct srv_health *s);
+/* Returns ret, which borrows from s, or NULL if there is nothing to report. */
+Health__ConfigEdit *srv_config_edit_describe(const struct srv_health *s, Health__ConfigEdit *ret);
+void                srv_config_edit_fini(struct srv_config_edit *edit);
 
 /* ---- local.c ---- */
 

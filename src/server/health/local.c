@@ -8,6 +8,7 @@
 #include "common/der.h"
 #include "common/str.h"
 #include "ctl/smd.pb-c.h"
+#include "harness/settings.h"
 #include "mgmt/svc.pb-c.h"
 #include "rpc/message.h"
 #include "security/expiry.h"
@@ -69,6 +70,8 @@ struct host_message {
 	uint32_t              volatile_ranks[HAR_INSTANCES_MAX], md_on_ssd_ranks[HAR_INSTANCES_MAX];
 	Health__StateInMemory memory;
 	uint32_t              memory_ranks[HAR_INSTANCES_MAX];
+	Health__OutdatedEngine outdated[HAR_INSTANCES_MAX], *outdated_list[HAR_INSTANCES_MAX];
+	Health__ConfigEdit     config_edit;
 };
 
 static void
@@ -347,6 +350,23 @@ add_state_in_memory(const struct srv_health *s, struct host_message *m)
 	m->facts.memory = &m->memory;
 }
 
+static void
+add_settings(const struct srv_health *s, struct host_message *m)
+{
+	m->facts.config_edit      = srv_config_edit_describe(s, &m->config_edit);
+	m->facts.outdated_engines = m->outdated_list;
+	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
+		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
+		Health__OutdatedEngine    *row    = &m->outdated[i];
+
+		health__outdated_engine__init(row);
+		row->rank = har_instance_rank(engine);
+		row->keys = TEXT(har_instance_outdated_keys(engine));
+		if (!str_empty(row->keys))
+			m->outdated_list[m->facts.n_outdated_engines++] = row;
+	}
+}
+
 static Health__HostFacts__BackupGap
 backup_gap(const struct srv_health *s)
 {
@@ -438,6 +458,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	add_failures(&m);
 	add_volatile_storage(s, probe->pools, &m);
 	add_state_in_memory(s, &m);
+	add_settings(s, &m);
 	m.facts.crash = TEXT(recent_crash(s));
 	if (db != NULL) {
 		add_copy(s, db, probe->pools != NULL, &m);
@@ -480,7 +501,8 @@ on_probe_timer(struct loop_timer *timer, void *arg)
 void
 srv_local_progress(struct srv_health *s)
 {
-	if (s->local_probe == NULL || s->scanning || s->local_probe->awaits_pools)
+	if (s->local_probe == NULL || s->scanning || s->reads_config ||
+	    s->local_probe->awaits_pools)
 		return;
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		if (s->local_probe->engines[i].call != NULL)
@@ -568,6 +590,7 @@ start_probe(struct srv_health *s, bool is_routine)
 		query_engine(s, i, is_routine);
 	probe->awaits_pools = srv_pool_dirs_list(s);
 	srv_client_certs_scan(s);
+	srv_config_edit_find(s);
 	srv_local_progress(s);
 	return 0;
 }

@@ -1,5 +1,6 @@
 room_sources = files(
   'client_certs.c',
+  'config_edit.c',
   'disk_probe.c',
   'disk_set.c',
   'disks.c',

@@ -123,6 +123,7 @@ srv_health_free(struct srv_health *s)
 		return NULL;
 	(void)srv_storage_watch_free(s->storage_watch);
 	srv_client_certs_fini(&s->client_certs);
+	srv_config_edit_fini(&s->config_edit);
 	vec_fini(&s->accounted);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		vec_fini(&s->failed_pools[i].pools);

@@ -1,5 +1,20 @@
 # shellcheck shell=bash
-configure 1
+command -v clush >/dev/null || skip "needs clush"
+new_system 3
+new_value
+for host in host1 host2 host3; do
+	sed -i 's/^\( *\)log_file:.*/&\n\1env_vars: [SITE_SETTING=1]/' "$HOSTS/$host/etc/daos/daos_server.yml"
+done
+output=$(dmg system rolling-restart --dry-run)
+printed 'will not apply the edit of /etc/daos/daos_server.yml on .*1-3'
+block change-a-running-system
+output=$(fails dmg system health)
+printed 'ENGINE_SETTINGS_OUTDATED \(ranks 0-2'
+block change-a-running-system 2
+[ "$(for pid in $(pidof daos_engine); do grep -zx SITE_SETTING=1 "/proc/$pid/environ"; done | tr -cd '\0' | wc -c)" = 3 ]
+eventually dmg system health
+eventually value_is_intact
+
 block check-a-configuration
 sed -i '5s/^/\t/' /etc/daos/daos_server.yml
 fails block check-a-configuration

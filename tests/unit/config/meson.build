@@ -1,6 +1,6 @@
 unit_tests = [
   'agent',
-  'compare',
+  'changed_keys',
   'control',
   'decode',
   'cores', 'derive',

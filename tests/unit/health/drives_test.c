@@ -336,6 +336,26 @@ ranks_without_a_faulty_drive_restart_for_their_corrections(void **state)
 }
 
 static void
+a_rank_with_a_faulty_drive_does_not_restart_for_new_settings(void **state)
+{
+	static Health__OutdatedEngine rows[HOSTS], *list[HOSTS];
+
+	for (unsigned i = 1; i < HOSTS; i++) {
+		health__outdated_engine__init(&rows[i]);
+		rows[i].rank                       = i;
+		rows[i].keys                       = TEXT("log_mask");
+		list[i]                            = &rows[i];
+		s.host_facts[i].outdated_engines   = &list[i];
+		s.host_facts[i].n_outdated_engines = i != LAST;
+	}
+	assert_fix("ENGINE_SETTINGS_OUTDATED", "dmg system rolling-restart --ranks 1-2");
+	assert_int_equal(report.status, HEALTH_WARN);
+	for (unsigned i = 1; i < HOSTS; i++)
+		s.host_facts[i].n_outdated_engines = i == LAST;
+	assert_fix("ENGINE_SETTINGS_OUTDATED", "replace the faulty drive first");
+}
+
+static void
 the_other_ranks_return_before_the_leader_restarts(void **state)
 {
 	const struct health_problem *first;
@@ -562,6 +582,7 @@ main(void)
 	    CASE(a_corrected_leader_needs_no_detour),
 	    CASE(the_only_service_replica_is_neither_formatted_nor_restarted_in_vain),
 	    CASE(ranks_without_a_faulty_drive_restart_for_their_corrections),
+	    CASE(a_rank_with_a_faulty_drive_does_not_restart_for_new_settings),
 	    CASE(the_other_ranks_return_before_the_leader_restarts),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
 	    CASE(the_last_copies_are_not_replaced),

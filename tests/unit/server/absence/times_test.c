@@ -61,10 +61,28 @@ fast_settings_do_not_shorten_the_limits(void **state)
 	assert_int_equal(times_with(10, "OTHER=1").change_ms, avail_times_of(NULL).change_ms);
 }
 
+static void
+limits_cover_old_and_new_settings(void **state)
+{
+	struct avail_times slow   = times_with(300, "SWIM_SUSPECT_TIMEOUT=90000");
+	struct avail_times late   = times_with(0, "CRT_EVENT_DELAY=40");
+	struct avail_times both   = avail_times_for_both(slow, late);
+	struct avail_times turned = avail_times_for_both(late, slow);
+
+	assert_memory_equal(&both, &turned, sizeof(both));
+	assert_int_equal(both.rpc_ms, 300000);
+	assert_int_equal(both.death_ms, slow.death_ms);
+	assert_int_equal(both.queue_ms, late.queue_ms);
+	assert_int_equal(both.event_delay_ms, 10000);
+	both = avail_times_for_both(slow, slow);
+	assert_memory_equal(&both, &slow, sizeof(both));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(limits_cover_old_and_new_settings),
 	    cmocka_unit_test(unset_and_unreadable_settings_are_the_defaults),
 	    cmocka_unit_test(limits_outlast_the_rpc_timeout),
 	    cmocka_unit_test(limits_outlast_the_suspicion_and_the_event_delay),

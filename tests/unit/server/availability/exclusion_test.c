@@ -64,6 +64,11 @@ MOCK(void, srv_eventlog_note, struct srv_eventlog *s, const char *id,
 	note_step(id);
 }
 
+MOCK(size_t, har_harness_count, const struct har_harness *h)
+{
+	return 0;
+}
+
 MOCK(struct har_instance *, har_harness_find_rank, const struct har_harness *h, uint32_t rank)
 {
 	return rank == 0 ? (struct har_instance *)&f : NULL;

@@ -12,6 +12,7 @@
 
 #include "common/fs.h"
 #include "harness/handover.h"
+#include "harness/settings.h"
 #include "server/daemon/resume_private.h"
 #include "storage/storage.h"
 
@@ -19,9 +20,9 @@
 #define VERSION_OFFSET 1
 
 static int
-open_fixture(int version)
+open_fixture(const char *name)
 {
-	char *path = str_format("%s/../stored/handover-%d.hex", getenv("TEST_DATA_DIR"), version);
+	char *path = str_format("%s/../stored/handover-%s.hex", getenv("TEST_DATA_DIR"), name);
 	char *text = NULL;
 	int   fd   = memfd_create("state", MFD_CLOEXEC);
 
@@ -73,7 +74,7 @@ restore_engines(const Handover__State *saved, struct har_harness *harness)
 static void
 version_1_is_taken_over(void **state)
 {
-	_cleanup_(closep) int fd      = open_fixture(1);
+	_cleanup_(closep) int fd      = open_fixture("1");
 	struct srv_resume    *resume  = NULL;
 	struct cfg_server    *cfg     = NULL;
 	struct stor_host     *storage = NULL;
@@ -111,7 +112,7 @@ version_1_is_taken_over(void **state)
 static void
 version_2_is_taken_over_with_its_joining_engine(void **state)
 {
-	_cleanup_(closep) int fd      = open_fixture(2);
+	_cleanup_(closep) int fd      = open_fixture("2");
 	struct srv_resume    *resume  = NULL;
 	struct cfg_server    *cfg     = NULL;
 	struct stor_host     *storage = NULL;
@@ -145,10 +146,59 @@ version_2_is_taken_over_with_its_joining_engine(void **state)
 	srv_resume_free(resume);
 }
 
+/* Engine 0 was launched before an edit, and engine 1 could not start after it. */
+static void
+older_settings_and_a_failed_start_are_taken_over(void **state)
+{
+	static const char other_text[] = "engines: [{log_mask: ERR}, {}]";
+
+	_cleanup_(closep) int fd      = open_fixture("settings");
+	struct srv_resume    *resume  = NULL;
+	struct cfg_server    *cfg     = NULL;
+	struct stor_host     *storage = NULL;
+	struct har_harness   *harness = NULL;
+	struct loop          *loop    = NULL;
+	struct har_instance  *running, *failed;
+	Handover__Engine    **saved;
+
+	assert_int_equal(srv_resume_open(fd, &resume, NULL), 0);
+	assert_int_equal(resume->state->version, 1); /* earlier releases can take it over */
+	assert_int_equal(srv_resume_load_config(resume, &cfg, NULL), 0);
+	free(cfg->socket_dir);
+	cfg->socket_dir = strdup("/dev/null"); /* so that no file is written */
+	assert_int_equal(loop_new(&loop), 0);
+	assert_int_equal(stor_host_new(&(struct stor_host_opts){.cfg = cfg}, &storage, NULL), 0);
+	assert_int_equal(har_harness_new(loop, &(struct har_opts){.cfg = cfg, .storage = storage},
+					 &harness, NULL),
+			 0);
+	running = har_harness_get(harness, 0);
+	failed  = har_harness_get(harness, 1);
+	saved   = resume->state->engines;
+
+	assert_int_equal(
+	    har_instance_restore_settings(running, saved[0], resume->state->config_text, NULL), 0);
+	assert_string_equal(cfg->engines[0].log_mask, "ERR");
+	assert_null(har_instance_launch_config(running)->engines[0].log_mask);
+	assert_int_equal(
+	    har_instance_restore_settings(failed, saved[1], resume->state->config_text, NULL), 0);
+	assert_int_equal(har_instance_restore_settings(
+			     failed, saved[1],
+			     (ProtobufCBinaryData){strlen(other_text), (uint8_t *)other_text},
+			     NULL),
+			 1);
+	assert_ptr_equal(har_instance_launch_config(failed), cfg);
+
+	har_harness_free(harness);
+	loop_free(loop);
+	stor_host_free(storage);
+	cfg_server_free(cfg);
+	srv_resume_free(resume);
+}
+
 static void
 a_newer_version_is_refused(void **state)
 {
-	_cleanup_(closep) int fd     = open_fixture(1);
+	_cleanup_(closep) int fd     = open_fixture("1");
 	const uint8_t         newer  = SRV_HANDOVER_VERSION + 1;
 	struct srv_resume    *resume = NULL;
 	struct fault          f      = FAULT_INIT;
@@ -161,7 +211,7 @@ a_newer_version_is_refused(void **state)
 static void
 every_truncated_state_is_refused(void **state)
 {
-	_cleanup_(closep) int fd     = open_fixture(1);
+	_cleanup_(closep) int fd     = open_fixture("1");
 	struct srv_resume    *resume = NULL;
 	struct fault          f      = FAULT_INIT;
 
@@ -177,6 +227,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(version_1_is_taken_over),
 	    cmocka_unit_test(version_2_is_taken_over_with_its_joining_engine),
+	    cmocka_unit_test(older_settings_and_a_failed_start_are_taken_over),
 	    cmocka_unit_test(a_newer_version_is_refused),
 	    cmocka_unit_test(every_truncated_state_is_refused),
 	};

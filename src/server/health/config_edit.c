@@ -1,0 +1,104 @@
+/* Compares the server's configuration file with the text that it has loaded. */
+#include <sys/stat.h>
+
+#include "common/fs.h"
+#include "config/changed_keys.h"
+#include "config/compare.h"
+#include "server/health/health_private.h"
+
+struct comparison {
+	struct srv_health       *owner;
+	const struct cfg_server *cfg; /* its path and text never change */
+	struct srv_config_edit   found;
+};
+
+void
+srv_config_edit_fini(struct srv_config_edit *edit)
+{
+	strbuf_fini(&edit->reexec_keys);
+	strbuf_fini(&edit->restart_keys);
+	strbuf_fini(&edit->error);
+}
+
+static int
+compare_texts(struct comparison *c, const char *text, size_t len)
+{
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_server  *before = NULL, *after = NULL;
+	size_t              loaded_len;
+	const char         *loaded = cfg_server_text(c->cfg, &loaded_len);
+	int                 r;
+
+	if (len == loaded_len && memcmp(text, loaded, len) == 0)
+		return 0;
+	r = cfg_server_load_text(c->cfg->path, loaded, loaded_len, &before, &problems)
+		?: cfg_server_load_text(c->cfg->path, text, len, &after, &problems)
+		?: cfg_server_restart_keys(before, after, &c->found.restart_keys)
+		?: cfg_server_reexec_keys(before, after, &c->found.reexec_keys);
+	(void)cfg_server_free(before); /* always NULL */
+	(void)cfg_server_free(after);  /* always NULL */
+	cfg_problems_fini(&problems);
+	return r;
+}
+
+/* The problems of a file can quote its values, which not every reader of health may see. */
+static void
+compare_file(void *arg)
+{
+	struct comparison     *c    = arg;
+	_cleanup_(freep) char *text = NULL;
+	size_t                 len  = 0;
+	struct stat            st;
+	int                    r;
+
+	if (stat(c->cfg->path, &st) == 0 && !S_ISREG(st.st_mode))
+		return; /* a pipe cannot be read twice */
+	r = fs_read_file(c->cfg->path, (size_t)CFG_MAX_BYTES, &text, &len)
+		?: compare_texts(c, text, len);
+	if (r < 0)
+		strbuf_add(&c->found.error, r == -EINVAL ? "it has errors" : strerror(-r));
+}
+
+static void
+compared(void *arg)
+{
+	struct comparison *c = arg;
+	struct srv_health *s = c->owner;
+
+	srv_config_edit_fini(&s->config_edit);
+	s->config_edit  = c->found;
+	s->reads_config = false;
+	free(c);
+	srv_local_progress(s);
+}
+
+void
+srv_config_edit_find(struct srv_health *s)
+{
+	struct comparison *c;
+
+	if (s->reads_config || str_empty(s->deps.host->cfg->path))
+		return;
+	c = calloc(1, sizeof(*c));
+	if (c == NULL)
+		return;
+	c->owner        = s;
+	c->cfg          = s->deps.host->cfg;
+	s->reads_config = loop_work_submit(s->loop, compare_file, compared, c) == 0;
+	if (!s->reads_config)
+		free(c);
+}
+
+Health__ConfigEdit *
+srv_config_edit_describe(const struct srv_health *s, Health__ConfigEdit *ret)
+{
+	const struct srv_config_edit *edit = &s->config_edit;
+
+	health__config_edit__init(ret);
+	ret->path         = TEXT(s->deps.host->cfg->path);
+	ret->reexec_keys  = TEXT(strbuf_str(&edit->reexec_keys));
+	ret->restart_keys = TEXT(strbuf_str(&edit->restart_keys));
+	ret->error = TEXT(s->reads_config ? "it was not read in time" : strbuf_str(&edit->error));
+	return edit->reexec_keys.len + edit->restart_keys.len > 0 || !str_empty(ret->error) ? ret
+											    : NULL;
+}
