@@ -23,15 +23,37 @@ now_ms(const struct srv_op *op)
 
 /* ---- needs ---- */
 
+static uint64_t
+current_term(const struct srv_op *op)
+{
+	struct rep_info info;
+
+	sys_db_info(srv_db_get(op->runner->database), &info);
+	return info.term;
+}
+
+/*
+ * Another leader may have changed what the operation has read or locked. As a follower this replica
+ * can write nothing, but after a new election it could.
+ */
+static bool
+has_outlived_term(const struct srv_op *op)
+{
+	return op->term != 0 && srv_db_is_elected(op->runner->database) &&
+	       current_term(op) != op->term;
+}
+
 static enum srv_need
 find_unmet_need(const struct srv_op *op)
 {
 	const struct srv_runner *runner = op->runner;
 	unsigned                 needs  = op->step->needs;
 
-	if ((needs & SRV_NEEDS_LEADER) && srv_db_if_leading(runner->database) == NULL)
+	if ((needs & SRV_NEEDS_LEADER) &&
+	    (srv_db_if_leading(runner->database) == NULL || has_outlived_term(op)))
 		return SRV_NEEDS_LEADER;
-	if ((needs & SRV_NEEDS_DATABASE) && srv_db_get(runner->database) == NULL)
+	if ((needs & SRV_NEEDS_DATABASE) &&
+	    (srv_db_get(runner->database) == NULL || has_outlived_term(op)))
 		return SRV_NEEDS_DATABASE;
 	if ((needs & SRV_NEEDS_SERVER) && runner->host->stopping)
 		return SRV_NEEDS_SERVER;
@@ -200,6 +222,8 @@ start_step(struct srv_op *op)
 	r = check_needs(op);
 	if (r < 0)
 		return r;
+	if (step->needs & SRV_NEEDS_LEADER)
+		op->term = current_term(op);
 
 	op->db    = srv_db_get(op->runner->database);
 	op->state = SRV_OP_STARTING;

@@ -13,7 +13,11 @@ struct srv_db;
 struct srv_host;
 struct sys_db;
 
-/* What must hold for a step to start. A step outlives whatever it does not name. */
+/*
+ * What must hold for a step to start. A step outlives whatever it does not name. The first step that
+ * needs the leader binds the operation to that term: in a later one, both SRV_NEEDS_LEADER and
+ * SRV_NEEDS_DATABASE fail on the elected replica.
+ */
 enum srv_need {
 	SRV_NEEDS_NOTHING  = 0,
 	SRV_NEEDS_SERVER   = 1 << 0, /* it is not shutting down */
@@ -105,6 +109,7 @@ struct srv_op {
 	const struct srv_step    *step;
 	enum srv_op_state         state;
 	int                       early_result; /* of a step that was resumed inside `start` */
+	uint64_t                  term;         /* 0 until a step has needed the leader */
 	uint64_t                  deadline_ms;
 	uint64_t                  pause_ms;
 	struct loop_timer        *timer; /* made when first needed */

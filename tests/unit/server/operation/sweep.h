@@ -1,7 +1,8 @@
 /*
- * Interrupts operations at every step: by a shutdown, a loss of leadership, a closed database, a caller
- * that goes away, and the deadline. There must be exactly one reply, it must never claim what was not
- * done, and nothing may leak. Link with sweep_wraps of tests/unit/meson.build.
+ * Interrupts operations at every step: by a shutdown, a loss of leadership, a later term, a closed
+ * database, a caller that goes away, and the deadline. There must be exactly one reply, it must never
+ * claim what was not done, and nothing may leak.
+ * Link with sweep_wraps of tests/unit/meson.build.
  *
  * It runs a scenario undisturbed, and then again with each interruption before each of its events. An
  * event is a callback of the mocked loop, so these are all the moments at which anything can interfere.
@@ -24,6 +25,7 @@ enum interruption {
 	UNDISTURBED,
 	SHUTDOWN,
 	LEADERSHIP_LOST,
+	ELECTED_AGAIN,
 	DATABASE_CLOSED,
 	CALLER_GONE,
 	DEADLINE_PASSED,
@@ -33,6 +35,7 @@ enum interruption {
 static const char *const interruption_names[] = {
     [UNDISTURBED] = "no interruption",          [SHUTDOWN] = "a shutdown",
     [LEADERSHIP_LOST] = "a loss of leadership", [DATABASE_CLOSED] = "a closed database",
+    [ELECTED_AGAIN] = "a later term as the leader",
     [CALLER_GONE] = "a caller that goes away",  [DEADLINE_PASSED] = "the deadline",
 };
 
@@ -65,6 +68,8 @@ static struct world {
 	bool              is_abandoned;
 	enum interruption interruption; /* that has happened */
 	bool              fails_pending_work;
+	const void       *leading_ops[16]; /* that have needed the leader in the first term */
+	size_t            n_leading_ops;
 	char              run[200]; /* for the report of a failure */
 } world;
 
@@ -143,7 +148,7 @@ MOCK(bool, srv_db_is_leading, const struct srv_db *s)
 MOCK(void, sys_db_info, const struct sys_db *db, struct rep_info *ret)
 {
 	check(db != NULL);
-	*ret = (struct rep_info){.term = world.is_elected ? 1 : 2};
+	*ret = (struct rep_info){.term = world.is_elected && world.interruption != ELECTED_AGAIN ? 1 : 2};
 }
 
 MOCK(void, srv_db_status, const struct srv_db *s, int err, const struct fault *f,
@@ -178,6 +183,32 @@ static struct traced_type {
 	bool                      has_run[STEPS_MAX];
 } traced_types[48];
 
+/* An operation that has acted as the leader must not do so again in a later term. */
+static void
+check_term(const struct srv_op *op)
+{
+	bool has_led = false;
+
+	for (size_t i = 0; i < world.n_leading_ops; i++)
+		has_led |= world.leading_ops[i] == op;
+	if (world.interruption == ELECTED_AGAIN) {
+		check(!has_led || (op->step->needs & (SRV_NEEDS_LEADER | SRV_NEEDS_DATABASE)) == 0);
+	} else if (!has_led && (op->step->needs & SRV_NEEDS_LEADER)) {
+		check(world.n_leading_ops < ARRAY_SIZE(world.leading_ops));
+		world.leading_ops[world.n_leading_ops++] = op;
+	}
+}
+
+/* A new operation can have the address of one that has ended. */
+static void *
+forget_address(void *op)
+{
+	for (size_t i = 0; i < world.n_leading_ops; i++)
+		if (world.leading_ops[i] == op)
+			world.leading_ops[i] = NULL;
+	return op;
+}
+
 static int
 traced_start(void *arg)
 {
@@ -187,6 +218,7 @@ traced_start(void *arg)
 	while (&t->copy != op->type)
 		t++;
 	t->has_run[op->step - t->steps] = true;
+	check_term(op);
 	return t->real->steps[op->step - t->steps].start(op);
 }
 
@@ -214,13 +246,13 @@ __typeof__(srv_op_for_call) __real_srv_op_for_call;
 MOCK(void *, srv_op_new, struct srv_runner *runner, const struct srv_op_type *type,
      uint64_t time_ms)
 {
-	return __real_srv_op_new(runner, trace(type), time_ms);
+	return forget_address(__real_srv_op_new(runner, trace(type), time_ms));
 }
 
 MOCK(void *, srv_op_for_call, struct srv_runner *runner, const struct srv_op_type *type,
      struct rpc_call *call)
 {
-	return __real_srv_op_for_call(runner, trace(type), call);
+	return forget_address(__real_srv_op_for_call(runner, trace(type), call));
 }
 
 static void
@@ -315,7 +347,8 @@ check_reply(const struct scenario *s)
 		return;
 	/* A client that repeats a destroy takes this error for success. */
 	check(!has_error("unable to find pool"));
-	if (world.interruption == LEADERSHIP_LOST || world.interruption == DATABASE_CLOSED)
+	if (world.interruption == LEADERSHIP_LOST || world.interruption == ELECTED_AGAIN ||
+	    world.interruption == DATABASE_CLOSED)
 		check(has_error(NOT_LEADER) || has_error(s->leader_error));
 	if (has_error(strerror(ETIMEDOUT)))
 		check(has_error("waiting to "));

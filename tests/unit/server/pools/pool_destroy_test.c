@@ -34,6 +34,16 @@ static struct fixture {
 	bool is_locked;
 } f;
 
+MOCK(bool, srv_db_is_elected, const struct srv_db *s)
+{
+	return !mock.is_not_leading;
+}
+
+MOCK(void, sys_db_info, const struct sys_db *db, struct rep_info *ret)
+{
+	*ret = (struct rep_info){.term = 1};
+}
+
 static bool
 has_failure(enum failure failure)
 {
