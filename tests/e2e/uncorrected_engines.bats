@@ -126,3 +126,36 @@ warns() {
 	[ -z "$(finding)" ]
 	warns '' system stop
 }
+
+@test "a risk is kept after a timeout, and withdrawn after a refusal" {
+	use_uncorrected_engine
+	start_system
+	leader_is 1
+	answer PoolDrain '{"status": -1003}'
+	run -1 dmg pool drain pond --ranks 0
+	dmg system set-attr committed:1
+	[ -z "$(finding)" ]
+
+	answer PoolExclude '{"status": -1011}' # DER_TIMEDOUT
+	run -1 mgmt PoolExclude '{"id": "pond"}' 3
+	[[ $(finding) == *'wrong blocks'* ]]
+}
+
+@test "a risk and a drain survive a server that is killed while the engine works" {
+	use_uncorrected_engine
+	start_system
+	leader_is 1
+	answer PoolDrain '{"_wait": "/nonexistent"}'
+	"$LIB/mgmt_call" "$H/conf/control.yml" PoolDrain '{"id": "pond"}' 3>&- &
+	client=$!
+	wait_until 20 grep -q ^PoolDrain "$H/scm0/fake_engine.calls"
+	kill -KILL $client
+	stop_server KILL
+	BIN=$H/bin start_server
+	await_ranks 1
+	has_risk() { [[ $(finding) == *'wrong blocks'* ]]; }
+	wait_until 10 has_risk
+	# Rank 0 is out of both pools, but of pond on purpose.
+	degraded() { dmg_json system health --refresh 2>/dev/null | jq -r '.response.problems[] | select(.summary | endswith("targets are excluded")).pool'; }
+	[ "$(degraded)" = tank ]
+}

@@ -168,6 +168,18 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 
 /* ---- while data moves ---- */
 
+/* The leader's request is still to come, so the risk can be stored before the engine acts. */
+static bool
+is_about_to_move(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	AVAIL_RANKS(lacking);
+
+	if (x->state == AVAIL_STATE(DRAINING_POOLS))
+		return avail_overlap(&x->ranks, &p->map.used);
+	avail_lacking_ranks(s, x, p, &lacking);
+	return !rank_set_empty(&lacking);
+}
+
 /* Such work cannot be refused any more, and a return never is. */
 static bool
 moves_data_at_risk(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
@@ -177,7 +189,9 @@ moves_data_at_risk(struct avail_step *s, const struct avail_item *x, const struc
 	AVAIL_RANKS(ranks);
 	AVAIL_RANKS(running);
 
-	if (!p->known || !p->map.busy || !avail_moves_data(x->state))
+	if (!p->known || !avail_moves_data(x->state))
+		return false;
+	if (!p->map.busy && (p->map.single_copy || !is_about_to_move(s, x, p)))
 		return false;
 	avail_own_ranks(s, x, p, &ranks);
 	if (rank_set_empty(&ranks))

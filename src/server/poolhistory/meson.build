@@ -1,4 +1,5 @@
 room_sources = files(
+  'intents.c',
   'module.c',
   'store.c',
   'watch.c',

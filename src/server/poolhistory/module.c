@@ -9,6 +9,13 @@ srv_poolhistory_db(const struct srv_poolhistory *s)
 								: NULL;
 }
 
+bool
+srv_poolhistory_may_record(const struct srv_poolhistory *s)
+{
+	return !s->detached && srv_db_if_leading(s->deps.database) != NULL &&
+	       srv_poolhistory_db(s) != NULL && !srv_checker_is_enabled(s->deps.database);
+}
+
 int
 srv_poolhistory_new(const struct srv_poolhistory_deps *deps, struct srv_poolhistory **ret)
 {
@@ -19,6 +26,7 @@ srv_poolhistory_new(const struct srv_poolhistory_deps *deps, struct srv_poolhist
 	s->deps = *deps;
 	/* The database keeps its subscribers, so the caller owns s from here on. */
 	*ret = s;
+	srv_intents_init(s);
 	return srv_watch_init(s);
 }
 

@@ -20,6 +20,12 @@ struct srv_poolhistory {
 
 /* NULL unless the database runs. */
 struct sys_db *srv_poolhistory_db(const struct srv_poolhistory *s);
+/* Whether this server changes the histories. */
+bool srv_poolhistory_may_record(const struct srv_poolhistory *s);
+
+/* ---- intents.c ---- */
+
+void srv_intents_init(struct srv_poolhistory *s);
 
 /* ---- store.c ---- */
 
@@ -28,6 +34,9 @@ bool srv_poolhistory_differs(const struct srv_poolhistory *s, const struct uuid 
 /* Reads return it at once. If the commit fails, they return the stored one again. */
 int srv_poolhistory_write(struct srv_poolhistory *s, const struct uuid *pool,
 			  const Health__PoolHistory *history);
+/* The same for a caller that waits. 0: the history is stored already; 1: cb, if any, will run. */
+int srv_poolhistory_commit(struct srv_poolhistory *s, const struct uuid *pool,
+			   const Health__PoolHistory *history, sys_done_cb cb, void *arg);
 /* Removes the histories of pools that the database no longer has. */
 void srv_poolhistory_prune(struct srv_poolhistory *s);
 void srv_acknowledge_pool(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -22,6 +22,8 @@ struct srv_history_write {
 	char                   *text;
 	struct rpc_call        *call; /* of AcknowledgePool, or NULL */
 	bool                    acknowledged;
+	sys_done_cb             cb; /* may be NULL */
+	void                   *arg;
 };
 
 static struct key
@@ -78,6 +80,8 @@ on_written(int err, const struct fault *f, void *arg)
 		srv_call_fail_db(w->owner->deps.database, w->call, err, f);
 	else if (w->call != NULL)
 		rpc_call_reply(w->call, &resp.base);
+	if (w->cb != NULL)
+		w->cb(err, f, w->arg);
 }
 
 static int
@@ -111,6 +115,21 @@ srv_poolhistory_write(struct srv_poolhistory *s, const struct uuid *pool,
 	return srv_poolhistory_differs(s, pool, history)
 		   ? submit(history, (struct srv_history_write){.owner = s, .pool = *pool})
 		   : 0;
+}
+
+int
+srv_poolhistory_commit(struct srv_poolhistory *s, const struct uuid *pool,
+		       const Health__PoolHistory *history, sys_done_cb cb, void *arg)
+{
+	struct srv_history_write how       = {.owner = s, .pool = *pool, .cb = cb, .arg = arg};
+	bool                     is_stored = !srv_poolhistory_differs(s, pool, history);
+
+	/* A pending write may still fail. */
+	vec_foreach (&s->writes, w)
+		is_stored = is_stored && !str_eq((*w)->pool.s, pool->s);
+	if (is_stored)
+		return 0;
+	return submit(history, how) ?: 1;
 }
 
 /* ---- pools that are gone ---- */

@@ -1,9 +1,8 @@
-/* Records the failures that the maps of the pools show, and the drains and risks of commands. */
+/* Records the failures that the maps of the pools show. */
 #include "common/log.h"
 #include "common/marks.h"
 #include "server/poolhistory/poolhistory_private.h"
 #include "server/pools/pool_name.h"
-#include "server/pools/pools.h"
 #include "system/reservation.h"
 
 static const char *
@@ -41,13 +40,6 @@ log_loss(const struct srv_poolhistory *s, const struct uuid *pool,
 		  srv_pool_name(srv_poolhistory_db(s), pool).s, failure->rd_fac);
 }
 
-static bool
-may_record(const struct srv_poolhistory *s)
-{
-	return !s->detached && srv_db_if_leading(s->deps.database) != NULL &&
-	       srv_poolhistory_db(s) != NULL && !srv_checker_is_enabled(s->deps.database);
-}
-
 /* A change is recorded only with the pool's rd_fac. */
 static bool
 on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed, void *arg)
@@ -56,7 +48,7 @@ on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed,
 	_cleanup_(rank_set_fini) struct rank_set             vouched = RANK_SET_INIT;
 	struct srv_poolhistory                              *s       = arg;
 
-	if (!may_record(s) ||
+	if (!srv_poolhistory_may_record(s) ||
 	    (status->degraded && list_vouched(srv_poolhistory_db(s), &vouched) < 0))
 		return false;
 	history = srv_poolhistory_read(s, pool);
@@ -79,45 +71,14 @@ on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed,
 static void
 on_changed(void *arg)
 {
-	if (may_record(arg))
+	if (srv_poolhistory_may_record(arg))
 		srv_poolhistory_prune(arg);
-}
-
-static void
-on_map_request(const struct uuid *pool, uint32_t rank, bool is_drain, void *arg)
-{
-	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
-	struct srv_poolhistory                              *s       = arg;
-
-	if (!may_record(s) || sys_db_pool(srv_poolhistory_db(s), pool) == NULL)
-		return;
-	history = srv_poolhistory_read(s, pool);
-	/* Without the record, a drained rank is reported like an excluded one. */
-	if (history != NULL && health_history_set_drained(history, rank, is_drain) == 0)
-		(void)srv_poolhistory_write(s, pool, history);
-	srv_poolquery_poll(s->deps.poolquery, pool);
-}
-
-static void
-on_risk(const struct uuid *pool, enum engine_fault fault, const struct rank_set *ranks, void *arg)
-{
-	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
-	struct srv_poolhistory                              *s       = arg;
-
-	if (!may_record(s) || sys_db_pool(srv_poolhistory_db(s), pool) == NULL)
-		return;
-	history = srv_poolhistory_read(s, pool);
-	if (history != NULL &&
-	    health_history_add_risk(history, fault, ranks, loop_wall_ms(s->deps.host->loop)) == 0)
-		(void)srv_poolhistory_write(s, pool, history); /* the log has the warning too */
 }
 
 int
 srv_watch_init(struct srv_poolhistory *s)
 {
 	srv_poolquery_subscribe(s->deps.poolquery, on_map, s);
-	srv_pools_on_map_request(s->deps.pools, on_map_request, s);
-	srv_pools_on_risk(s->deps.pools, on_risk, s);
 	return srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s)
 		   ?: srv_db_subscribe(s->deps.database, SRV_DB_LEADING, on_changed, s);
 }

@@ -178,7 +178,7 @@ static const struct method methods[] = {
 
 /* ---- the way of all of them ---- */
 
-struct pool_call {
+struct srv_pool_request {
 	struct srv_pools          *s;
 	const struct method       *m;
 	ProtobufCMessage          *req;
@@ -186,12 +186,15 @@ struct pool_call {
 	bool                       has_lock;
 	srv_pool_cb                cb;
 	void                      *arg;
+	struct rpc_call           *caller;
 	struct srv_engine_request *engine;
 };
 
-static void
-call_free(struct pool_call *c)
+void
+srv_pool_request_free(struct srv_pool_request *c)
 {
+	if (c == NULL)
+		return;
 	if (c->has_lock)
 		srv_pool_unlock(c->s, &c->pool);
 	if (c->req != NULL)
@@ -314,7 +317,7 @@ fill_svc_ranks(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMes
 
 /* Other reads may wait for service ranks that restart, but not for the end of a hold. */
 static bool
-hurries(const struct pool_call *c, const struct sys_pool *p)
+hurries(const struct srv_pool_request *c, const struct sys_pool *p)
 {
 	for (size_t i = 0; c->m->reads && i < p->n_replicas; i++)
 		if (sys_db_rank_state(srv_db_get(c->s->database), p->replicas[i]) == SYS_RANK_HELD)
@@ -323,7 +326,7 @@ hurries(const struct pool_call *c, const struct sys_pool *p)
 }
 
 static int
-prepare(struct pool_call *c, struct rpc_status *ret)
+prepare(struct srv_pool_request *c, struct rpc_status *ret)
 {
 	struct fault           f = FAULT_INIT;
 	const struct sys_pool *p;
@@ -365,28 +368,10 @@ prepare(struct pool_call *c, struct rpc_status *ret)
 	return r == 0 && hurries(c, p) ? srv_pool_check_quorum(c->s, p, ret) : r;
 }
 
-void
-srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg)
-{
-	s->on_map_request     = fn;
-	s->on_map_request_arg = arg;
-}
-
-static void
-notify_map_request(const struct pool_call *c)
-{
-	bool is_drain = c->m->drpc == DRPC_MGMT_POOL_DRAIN;
-
-	if (c->s->on_map_request != NULL && (is_drain || c->m->drpc == DRPC_MGMT_POOL_EXCLUDE ||
-					     c->m->drpc == DRPC_MGMT_POOL_REINTEGRATE))
-		c->s->on_map_request(&c->pool, *(uint32_t *)field_of(c->req, "rank", NULL),
-				     is_drain, c->s->on_map_request_arg);
-}
-
 static void
 answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 {
-	struct pool_call *c      = arg;
+	struct srv_pool_request *c      = arg;
 	struct rpc_status failed = RPC_STATUS_INIT;
 	struct fault      copy   = FAULT_INIT;
 
@@ -405,8 +390,6 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 		if (err == -ETIMEDOUT)
 			failed.cause = RPC_CAUSE_SILENT_POOL;
 	}
-	if (failed.code == RPC_OK)
-		notify_map_request(c);
 	if (c->has_lock) { /* before the caller hears of it and may want it again */
 		srv_pool_unlock(c->s, &c->pool);
 		c->has_lock = false;
@@ -416,21 +399,21 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	else
 		c->cb(NULL, resp, c->arg);
 	rpc_status_fini(&failed);
-	call_free(c);
+	srv_pool_request_free(c);
 }
 
 /* The client has gone. What changes nothing ends then. */
 static void
 given_up(void *arg)
 {
-	struct pool_call *c      = arg;
+	struct srv_pool_request *c      = arg;
 	struct rpc_status failed = RPC_STATUS_INIT;
 
 	srv_engine_cancel(c->engine);
 	rpc_status_set(&failed, RPC_CANCELLED, "the caller has given up");
 	c->cb(&failed, NULL, c->arg);
 	rpc_status_fini(&failed);
-	call_free(c);
+	srv_pool_request_free(c);
 }
 
 static const struct method *
@@ -452,7 +435,7 @@ srv_pool_method_needs_running_rank(const char *name)
 }
 
 static void
-note_extension(const struct pool_call *c)
+note_extension(const struct srv_pool_request *c)
 {
 	const Mgmt__PoolExtendReq *q = (const Mgmt__PoolExtendReq *)c->req;
 
@@ -464,42 +447,48 @@ note_extension(const struct pool_call *c)
 }
 
 int
-srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
+srv_pool_prepare(struct srv_pools *s, const struct srv_pool_opts *o, struct srv_pool_request **ret,
+		 struct rpc_status *ret_failed)
 {
-	struct pool_call *c = calloc(1, sizeof(*c));
+	struct srv_pool_request *c = malloc(sizeof(*c));
 	int               r = -ENOMEM;
 
-	if (c != NULL) {
-		const ProtobufCMethodDescriptor *grpc =
-		    protobuf_c_service_descriptor_get_method_by_name(&mgmt__mgmt_svc__descriptor,
-								     o->method);
+	if (c != NULL)
+		*c = (struct srv_pool_request){.s      = s,
+					.m      = find_method(o->method),
+					.req    = rpc_message_copy(o->req),
+					.cb     = o->cb,
+					.arg    = o->arg,
+					.caller = o->caller};
+	if (c != NULL && c->req != NULL)
+		r = prepare(c, ret_failed);
+	else
+		srv_error_status(r, &(struct fault)FAULT_INIT, ret_failed);
+	if (r < 0)
+		srv_pool_request_free(c);
+	else
+		*ret = c;
+	return r;
+}
 
-		*c = (struct pool_call){.s   = s,
-					.m   = find_method(o->method),
-					.req = rpc_message_copy(o->req),
-					.cb  = o->cb,
-					.arg = o->arg};
-		if (c->req != NULL) {
-			r = prepare(c, ret);
-			if (r < 0) {
-				call_free(c);
-				return r;
-			}
-			note_extension(c);
-			r = c->m->reads ? srv_engine_read(s, c->req, grpc->output, o->time_ms,
-							  answered, c, &c->engine)
-					: srv_engine_call(s, c->m->drpc, c->req, grpc->output,
-							  o->time_ms, answered, c, &c->engine);
-			if (r == 0 && c->m->reads && o->caller != NULL)
-				rpc_call_on_cancel(o->caller, given_up, c);
-		}
-	}
+int
+srv_pool_send_take(struct srv_pool_request *c, uint64_t time_ms, struct rpc_status *ret)
+{
+	const ProtobufCMethodDescriptor *grpc =
+	    protobuf_c_service_descriptor_get_method_by_name(&mgmt__mgmt_svc__descriptor, c->m->name);
+	int r;
+
+	note_extension(c);
+	if (c->m->reads)
+		r = srv_engine_read(c->s, c->req, grpc->output, time_ms, answered, c, &c->engine);
+	else
+		r = srv_engine_call(c->s, c->m->drpc, c->req, grpc->output, time_ms, answered, c,
+				    &c->engine);
 	if (r < 0) {
-		struct fault f = FAULT_INIT;
-
-		srv_error_status(r, &f, ret);
-		if (c != NULL)
-			call_free(c);
+		srv_error_status(r, &(struct fault)FAULT_INIT, ret);
+		srv_pool_request_free(c);
+	} else if (c->m->reads && c->caller != NULL) {
+		rpc_call_on_cancel(c->caller, given_up, c);
 	}
 	return r;
 }
@@ -507,11 +496,20 @@ srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_sta
 int
 srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
 {
-	int r;
+	const ProtobufCMessageDescriptor *type = o->req->descriptor;
+	struct srv_pool_request                 *c;
+	int                               r;
 
-	if (o->req->descriptor != &mgmt__pool_reint_req__descriptor)
-		return srv_pool_send(s, o, ret);
-	r = srv_pool_reintegrate(s, o);
+	if (type == &mgmt__pool_reint_req__descriptor) {
+		r = srv_pool_reintegrate(s, o);
+	} else if (type == &mgmt__pool_drain_req__descriptor ||
+		   type == &mgmt__pool_exclude_req__descriptor ||
+		   type == &mgmt__pool_extend_req__descriptor) {
+		r = srv_pool_change_map(s, o, (struct srv_map_change){0});
+	} else {
+		r = srv_pool_prepare(s, o, &c, ret);
+		return r < 0 ? r : srv_pool_send_take(c, o->time_ms, ret);
+	}
 	if (r < 0)
 		srv_error_status(r, &(struct fault)FAULT_INIT, ret);
 	return r;
@@ -636,7 +634,7 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .arg     = call};
 
 	if (check_acl(req, &failed) < 0 || check_ranks(arg, call, req, &failed) < 0 ||
-	    srv_pool_command(arg, &o, &failed) < 0)
+	    srv_pool_call(arg, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);
 }

@@ -81,10 +81,6 @@ struct srv_pools {
 	bool               is_pruning;
 	VEC(struct srv_props_call *) props_calls; /* oldest first; see upcall_props.c */
 	struct ctl_ms_call *props_request;
-	srv_pool_map_fn     on_map_request;
-	void               *on_map_request_arg;
-	srv_pool_risk_fn    on_risk;
-	void               *on_risk_arg;
 	srv_writes_poll_fn  poll_writes;
 	void               *poll_writes_arg;
 	srv_pool_admit_fn   admit;
@@ -94,6 +90,7 @@ struct srv_pools {
 	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents; /* by UUID */
 	struct srv_pool_records records;
+	struct srv_pool_recorder recorder;
 };
 
 /* ---- pool_call.c ---- */
@@ -165,7 +162,6 @@ struct srv_pool_opts {
 	struct rpc_call *caller; /* that cb answers: gone, it ends what only reads. May be NULL */
 	srv_pool_cb      cb;
 	void            *arg;
-	bool *is_no_op; /* set before cb if the map shows that no data moves. May be NULL */
 };
 /*
  * Resolves the pool, fills the request in and has it answered by the pool's service. If this fails
@@ -177,8 +173,15 @@ int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc
  * label stays. 0 or -ENOMEM.
  */
 int srv_pool_name_by_uuid(const struct srv_pools *s, ProtobufCMessage *req);
-/* srv_pool_call() without the checks of a reintegration. */
-int srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
+/* A request that has passed the server's checks, and holds the pool's lock if it needs that. */
+struct srv_pool_request;
+/* The first half of srv_pool_call(), without the steps of a change of the map. */
+int srv_pool_prepare(struct srv_pools *s, const struct srv_pool_opts *o,
+		     struct srv_pool_request **ret, struct rpc_status *ret_failed);
+/* The second half. If this fails, *ret says why and the callback never runs. */
+int srv_pool_send_take(struct srv_pool_request *c, uint64_t time_ms, struct rpc_status *ret);
+/* Of one that was not sent. Accepts NULL. */
+void srv_pool_request_free(struct srv_pool_request *c);
 /* Whether the method can only time out unless the rank that it names runs. */
 bool srv_pool_method_needs_running_rank(const char *name);
 /* Fails if most service ranks are down, which an engine notices only after a long wait. */
@@ -223,14 +226,19 @@ int srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o);
 
 /* ---- pool_risks.c ---- */
 
-/* Logs and records that the rank may skip objects, and warns in resp, which may be NULL. */
-void srv_pool_warn_of_skips(struct srv_pools *s, const struct uuid *pool, uint32_t rank,
-			    ProtobufCMessage *resp);
+/* What the checks of a reintegration have found. */
+struct srv_map_change {
+	bool skips_objects; /* the rank's engine may */
+	bool moves_no_data;
+};
 /*
- * srv_pool_call() for an administrator. It warns if the request moves data that is at risk. cb may run
- * inside this call.
+ * Sends a drain, an exclusion, an extension or a reintegration, once the pool's history has it. The
+ * answer warns of the risks. If this fails cb never runs.
  */
-int srv_pool_command(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
+int srv_pool_change_map(struct srv_pools *s, const struct srv_pool_opts *o,
+			struct srv_map_change change);
+/* Records that the rank is no longer out of the pool on purpose. */
+void srv_pool_end_drain(struct srv_pools *s, const struct uuid *pool, uint32_t rank);
 
 /* ---- pool_map.c ---- */
 

@@ -34,6 +34,7 @@ struct reintegration {
 	Health__HostFactsReq facts_req;
 
 	struct health_gate_input      state;
+	struct srv_map_change         change;
 	struct health_blocked_targets blocked;
 	char                          drive[UUID_TEXT_LEN + 1];
 	struct strbuf                 left_out; /* why targets stay out; empty: none do */
@@ -137,7 +138,7 @@ reintegrate_ask_host(void *arg)
 					 .arg = x};
 
 	if (m == NULL)
-		return SRV_STEP_NEXT; /* srv_pool_send() refuses it */
+		return SRV_STEP_NEXT; /* srv_pool_prepare() refuses it */
 	opts.address = m->addr;
 	if (ctl_call_start(x->s->client, &opts, NULL) < 0)
 		return refuse_silent_host(x);
@@ -264,9 +265,8 @@ refuse_leader(struct reintegration *x)
 {
 	struct uuid pool;
 
-	if (srv_db_if_leading(x->s->database) != NULL && x->s->on_map_request != NULL &&
-	    uuid_read(x->req->id, &pool) == 0)
-		x->s->on_map_request(&pool, x->req->rank, false, x->s->on_map_request_arg);
+	if (uuid_read(x->req->id, &pool) == 0)
+		srv_pool_end_drain(x->s, &pool, x->req->rank);
 	return refuse(x, SRV_POOL_RANK_LEADS,
 		      "the rank leads the pool, and its uncorrected engine would skip objects");
 }
@@ -330,8 +330,7 @@ reintegrate_read_map_done(void *arg, const struct srv_outcome *outcome)
 	returns             = returns_any_target(x->req, status);
 	x->state.leads_pool = returns && health_leads_refill(status, x->req->rank);
 	/* A rebuild can be that of an earlier request, whose answer was lost. */
-	if (x->o.is_no_op != NULL)
-		*x->o.is_no_op = !returns && status->rebuild == HEALTH__POOL_STATUS__REBUILD__IDLE;
+	x->change.moves_no_data = !returns && status->rebuild == HEALTH__POOL_STATUS__REBUILD__IDLE;
 	if (!may_send(x))
 		return refuse_leader(x);
 	return SRV_STEP_NEXT;
@@ -352,17 +351,9 @@ reintegrate_send(void *arg)
 	o.time_ms = srv_op_time_left_ms(&x->op);
 	o.cb      = srv_pool_step_on_answer;
 	o.arg     = x;
-	return srv_op_wait(srv_pool_send(x->s, &o, &x->op.status));
-}
 
-static void
-warn_of_skips(struct reintegration *x)
-{
-	struct uuid pool;
-
-	if (health_gate_decide(x->state).verdict == HEALTH_GATE_WARN &&
-	    uuid_read(x->req->id, &pool) == 0)
-		srv_pool_warn_of_skips(x->s, &pool, x->req->rank, x->resp);
+	x->change.skips_objects = health_gate_decide(x->state).verdict == HEALTH_GATE_WARN;
+	return srv_op_wait(srv_pool_change_map(x->s, &o, x->change));
 }
 
 static void
@@ -381,14 +372,9 @@ reintegrate_send_done(void *arg, const struct srv_outcome *outcome)
 {
 	struct reintegration *x = arg;
 
-	if (outcome->failed != NULL) {
-		/* A request that has timed out can still take effect. */
-		if (outcome->failed->cause == RPC_CAUSE_SILENT_POOL)
-			warn_of_skips(x);
+	if (outcome->failed != NULL)
 		return srv_op_fail(&x->op, outcome->failed);
-	}
 	x->resp = rpc_message_copy(outcome->value);
-	warn_of_skips(x);
 	if (x->resp == NULL)
 		return -ENOMEM;
 	if (x->left_out.len > 0)

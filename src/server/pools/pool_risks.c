@@ -1,7 +1,9 @@
 /*
  * Scripts rely on upstream's commands, so a fault of the engine refuses none that changes a pool's
- * map. Where one may do damage, the answer and the log get a warning, and health a record.
+ * map. Where one may do damage, the answer and the log get a warning, and health a record. The record
+ * is committed before the engine acts, because a timeout or a failover can hide that it has acted.
  */
+#include "common/der.h"
 #include "common/log.h"
 #include "control/message.h"
 #include "embedded/pool_ext.h"
@@ -13,19 +15,22 @@
 #include "system/evidence.h"
 
 struct movement {
-	struct srv_op        op;
-	struct srv_pools    *s;
-	struct srv_pool_opts o; /* its request is borrowed until the first wait */
-	struct uuid          pool;
-	ProtobufCMessage    *resp;
-	bool                 is_no_op;
+	struct srv_op            op;
+	struct srv_pools        *s;
+	struct srv_pool_opts     o;
+	ProtobufCMessage        *req, *resp;
+	struct srv_pool_request *prepared;
+	struct srv_pool_intent   intent;
+	struct srv_pool_name     name;
+	bool                     polls_hosts;
+	bool                     is_recorded; /* the recorder awaits the end */
+	bool                     may_have_effect;
 };
 
 void
-srv_pools_on_risk(struct srv_pools *s, srv_pool_risk_fn fn, void *arg)
+srv_pools_set_recorder(struct srv_pools *s, const struct srv_pool_recorder *recorder)
 {
-	s->on_risk     = fn;
-	s->on_risk_arg = arg;
+	s->recorder = *recorder;
 }
 
 void
@@ -41,72 +46,57 @@ srv_pools_poll_hosts(struct srv_pools *s, srv_writes_cb cb, void *arg)
 	return s->poll_writes(cb, arg, s->poll_writes_arg);
 }
 
+/* resp may be NULL. */
 static void
-warn(struct srv_pools *s, const struct uuid *pool, enum engine_fault fault,
-     const struct rank_set *ranks, ProtobufCMessage *resp)
+warn(const struct srv_pool_name *name, enum engine_fault fault, ProtobufCMessage *resp)
 {
 	Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
 	char                    text[512], *warning = text;
 
-	if (s->host->stopping || srv_db_get(s->database) == NULL)
-		return;
-	(void)marks_strip(
-	    marks_snprintf(text, sizeof(text),
-			   "pool %s may get %s; " CMD_NAME("dmg system health") " names the check",
-			   srv_pool_name(srv_db_get(s->database), pool).s,
-			   fault == ENGINE_FAULT_SKIPPED_OBJECTS
-			       ? "incomplete data: an uncorrected engine skips objects if it is "
-				 "reintegrated while it leads the pool"
-			       : "wrong blocks: uncorrected engines move erasure-coded data that "
-				 "clients overwrite"));
+	(void)marks_strip(marks_snprintf(
+	    text, sizeof(text),
+	    "pool %s may get %s; " CMD_NAME("dmg system health") " names the check", name->s,
+	    fault == ENGINE_FAULT_SKIPPED_OBJECTS
+		? "incomplete data: an uncorrected engine skips objects if it is "
+		  "reintegrated while it leads the pool"
+		: "wrong blocks: uncorrected engines move erasure-coded data that "
+		  "clients overwrite"));
 	log_notice("%s", text);
 	ext.warnings   = &warning;
 	ext.n_warnings = 1;
 	if (resp != NULL)
 		(void)pool_ext_add(resp, &ext); /* the answer matters more */
-	if (s->on_risk != NULL)
-		s->on_risk(pool, fault, ranks, s->on_risk_arg);
 }
 
-void
-srv_pool_warn_of_skips(struct srv_pools *s, const struct uuid *pool, uint32_t rank,
-		       ProtobufCMessage *resp)
+/* For what no request waits for. */
+static void
+record(struct srv_pools *s, struct srv_pool_intent intent)
 {
-	struct rank_range range = {rank, rank};
-
-	warn(s, pool, ENGINE_FAULT_SKIPPED_OBJECTS, &(struct rank_set){&range, 1, 1}, resp);
+	intent.time_ms = loop_wall_ms(s->loop);
+	(void)s->recorder.begin(&intent, NULL, NULL, s->recorder.arg); /* the store logs a failure */
+	s->recorder.end(&intent, true, s->recorder.arg);
 }
 
 void
 srv_pools_warn_of_wrong_blocks(struct srv_pools *s, const struct uuid *pool)
 {
-	warn(s, pool, ENGINE_FAULT_WRONG_BLOCKS, &(struct rank_set)RANK_SET_INIT, NULL);
+	struct srv_pool_name name;
+
+	if (srv_db_if_leading(s->database) == NULL)
+		return;
+	name = srv_pool_name(srv_db_get(s->database), pool);
+	warn(&name, ENGINE_FAULT_WRONG_BLOCKS, NULL);
+	record(s, (struct srv_pool_intent){
+		      .pool = *pool, .rank = DAOS_RANK_NIL, .faults = ENGINE_FAULT_WRONG_BLOCKS});
 }
 
-/* ---- a command that moves data ---- */
-
-static int
-movement_send(void *arg)
+void
+srv_pool_end_drain(struct srv_pools *s, const struct uuid *pool, uint32_t rank)
 {
-	struct movement     *m = arg;
-	struct srv_pool_opts o = m->o;
-
-	o.cb       = srv_pool_step_on_answer;
-	o.arg      = m;
-	o.is_no_op = &m->is_no_op;
-	return srv_op_wait(srv_pool_call(m->s, &o, &m->op.status));
+	record(s, (struct srv_pool_intent){.pool = *pool, .rank = rank});
 }
 
-static int
-movement_send_done(void *arg, const struct srv_outcome *outcome)
-{
-	struct movement *m = arg;
-
-	if (outcome->failed != NULL)
-		return srv_op_fail(&m->op, outcome->failed);
-	m->resp = rpc_message_copy(outcome->value);
-	return m->resp != NULL ? SRV_STEP_NEXT : -ENOMEM;
-}
+/* ---- a request that moves data ---- */
 
 /* One poll shows neither when the updates were made nor which ranks the pool has, so all count. */
 static void
@@ -129,37 +119,130 @@ movement_on_writes(const struct sys_host_view *hosts, size_t n, void *arg)
 	struct health_gate_input in = {.work = HEALTH_WORK_MOVE, .is_forced = true};
 
 	for (size_t i = 0; i < n; i++)
-		add_host(&in, &hosts[i], &m->pool);
+		add_host(&in, &hosts[i], &m->intent.pool);
 	if (health_gate_decide(in).verdict == HEALTH_GATE_WARN)
-		warn(m->s, &m->pool, ENGINE_FAULT_WRONG_BLOCKS, &(struct rank_set)RANK_SET_INIT,
-		     m->resp);
+		m->intent.faults |= ENGINE_FAULT_WRONG_BLOCKS;
 	srv_op_on_done(m);
 }
 
-/* The map has changed, so the command succeeds also without the poll. */
+static int
+movement_prepare(void *arg)
+{
+	struct movement     *m = arg;
+	struct srv_pool_opts o = m->o;
+	int                  r;
+
+	o.req = m->req;
+	o.cb  = srv_pool_step_on_answer;
+	o.arg = m;
+	r     = srv_pool_prepare(m->s, &o, &m->prepared, &m->op.status);
+	if (r < 0)
+		return r;
+	r = srv_pool_resolve(m->s, *ctl_message_pool_id(m->req), &m->intent.pool, &m->op.status);
+	if (r < 0)
+		return r;
+	m->name = srv_pool_name(m->op.db, &m->intent.pool);
+	return SRV_STEP_NEXT;
+}
+
+static bool
+polls_hosts(const void *arg)
+{
+	const struct movement *m = arg;
+
+	return m->polls_hosts;
+}
+
+/* A silent host delays its own exclusion only by the poll's short time limit. */
 static int
 movement_poll_hosts(void *arg)
 {
 	struct movement *m = arg;
 
-	if (m->is_no_op || m->s->host->stopping)
-		return SRV_STEP_NEXT;
 	if (srv_pools_poll_hosts(m->s, movement_on_writes, m) < 0)
 		return SRV_STEP_NEXT;
 	return SRV_STEP_WAIT;
 }
 
-/* The poll comes last, so that a silent host does not delay its own exclusion. */
+/* Only a risk is worth refusing the request for. A lost leadership ends it at the next step. */
+static int
+movement_record(void *arg)
+{
+	struct movement *m = arg;
+	int              r;
+
+	m->is_recorded    = true;
+	m->intent.time_ms = loop_wall_ms(m->s->loop);
+	r = m->s->recorder.begin(&m->intent, srv_op_on_commit, m, m->s->recorder.arg);
+	if (r == 0 || (r < 0 && m->intent.faults == 0))
+		return SRV_STEP_NEXT;
+	return srv_op_wait_for_commit(&m->op, r);
+}
+
+static int
+movement_record_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct movement *m = arg;
+
+	if (outcome->failed != NULL && m->intent.faults != 0)
+		return srv_op_fail(&m->op, outcome->failed);
+	return SRV_STEP_NEXT;
+}
+
+static int
+movement_send(void *arg)
+{
+	struct movement *m = arg;
+
+	return srv_op_wait(
+	    srv_pool_send_take(TAKE_PTR(m->prepared), srv_op_time_left_ms(&m->op), &m->op.status));
+}
+
+/* Whether the pool's service has answered with a refusal. Otherwise the request can still take effect. */
+static bool
+is_refusal(const struct rpc_status *failed)
+{
+	int32_t status = -failed->daos_status;
+
+	return failed->detail == RPC_DETAIL_DAOS_STATUS && status != DER_TIMEDOUT &&
+	       status != DER_UNREACH && status != DER_CANCELED && status != DER_OOG &&
+	       status != DER_HG;
+}
+
+static int
+movement_send_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct movement *m = arg;
+
+	m->may_have_effect = outcome->failed == NULL || !is_refusal(outcome->failed);
+	if (outcome->failed != NULL)
+		return srv_op_fail(&m->op, outcome->failed);
+	m->resp = rpc_message_copy(outcome->value);
+	return m->resp != NULL ? SRV_STEP_NEXT : -ENOMEM;
+}
+
+/* The pool is locked from the first step on, so two requests do not withdraw each other's record. */
 static const struct srv_step movement_steps[] = {
+    {"check the request", SRV_NEEDS_LEADER, .start = movement_prepare},
+    {"poll the hosts", SRV_NEEDS_LEADER, .start = movement_poll_hosts, .only_if = polls_hosts},
+    {"record the request", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = movement_record,
+     .done = movement_record_done},
     {"change the pool's map", SRV_NEEDS_LEADER, .start = movement_send, .done = movement_send_done},
-    {"poll the hosts", SRV_NEEDS_NOTHING, .start = movement_poll_hosts},
 };
 
 static void
 movement_finish(void *arg, struct rpc_status *failed)
 {
-	struct movement *m = arg;
+	struct movement *m      = arg;
+	uint32_t         faults = m->may_have_effect ? m->intent.faults : 0;
 
+	srv_pool_request_free(TAKE_PTR(m->prepared));
+	if (m->is_recorded)
+		m->s->recorder.end(&m->intent, m->may_have_effect, m->s->recorder.arg);
+	if ((faults & ENGINE_FAULT_SKIPPED_OBJECTS) != 0)
+		warn(&m->name, ENGINE_FAULT_SKIPPED_OBJECTS, m->resp);
+	if ((faults & ENGINE_FAULT_WRONG_BLOCKS) != 0)
+		warn(&m->name, ENGINE_FAULT_WRONG_BLOCKS, m->resp);
 	m->o.cb(failed, m->resp, m->o.arg);
 }
 
@@ -168,6 +251,7 @@ movement_fini(void *arg)
 {
 	struct movement *m = arg;
 
+	protobuf_c_message_free_unpacked(m->req, NULL);
 	protobuf_c_message_free_unpacked(m->resp, NULL);
 }
 
@@ -180,36 +264,40 @@ static const struct srv_op_type movement_type = {
     .fini    = movement_fini,
 };
 
-static bool
-moves_data(const struct srv_pools *s, const ProtobufCMessage *req)
+static uint32_t
+rank_of(const ProtobufCMessage *req)
 {
-	return (req->descriptor == &mgmt__pool_drain_req__descriptor ||
-		req->descriptor == &mgmt__pool_exclude_req__descriptor ||
-		req->descriptor == &mgmt__pool_extend_req__descriptor ||
-		req->descriptor == &mgmt__pool_reint_req__descriptor) &&
-	       srv_ready_engine(s) != NULL && !har_embedded_owns_storage(srv_ready_engine(s));
+	if (req->descriptor == &mgmt__pool_drain_req__descriptor)
+		return ((const Mgmt__PoolDrainReq *)req)->rank;
+	if (req->descriptor == &mgmt__pool_exclude_req__descriptor)
+		return ((const Mgmt__PoolExcludeReq *)req)->rank;
+	if (req->descriptor == &mgmt__pool_reint_req__descriptor)
+		return ((const Mgmt__PoolReintReq *)req)->rank;
+	return DAOS_RANK_NIL;
 }
 
 int
-srv_pool_command(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
+srv_pool_change_map(struct srv_pools *s, const struct srv_pool_opts *o,
+		    struct srv_map_change change)
 {
-	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
-	struct movement                             *m;
-	struct uuid                                  pool;
+	const struct har_instance *engine = srv_ready_engine(s);
+	struct movement           *m      = srv_op_new(s->runner, &movement_type, o->time_ms);
 
-	if (!moves_data(s, o->req) ||
-	    srv_pool_resolve(s, *ctl_message_pool_id((ProtobufCMessage *)(uintptr_t)o->req), &pool,
-			     &unknown) < 0)
-		return srv_pool_call(s, o, ret);
-	m = srv_op_new(s->runner, &movement_type, o->time_ms);
-	if (m == NULL) {
-		srv_error_status(-ENOMEM, &(struct fault)FAULT_INIT, ret);
+	if (m == NULL)
+		return -ENOMEM;
+	m->op.caller       = o->caller;
+	m->s               = s;
+	m->o               = *o;
+	m->req             = rpc_message_copy(o->req);
+	m->intent.rank     = rank_of(o->req);
+	m->intent.is_drain = o->req->descriptor == &mgmt__pool_drain_req__descriptor;
+	m->intent.faults   = change.skips_objects ? ENGINE_FAULT_SKIPPED_OBJECTS : 0;
+	/* For the leader's own requests, server/absence watches the writes. */
+	m->polls_hosts = o->caller != NULL && !change.moves_no_data && engine != NULL &&
+			 !har_embedded_owns_storage(engine);
+	if (m->req == NULL || srv_pool_name_by_uuid(s, m->req) < 0) {
+		srv_op_discard(&m->op);
 		return -ENOMEM;
 	}
-	m->op.caller = o->caller;
-	m->s         = s;
-	m->o         = *o;
-	m->pool      = pool;
-	srv_op_start(&m->op);
-	return 0;
+	return srv_op_post(&m->op);
 }

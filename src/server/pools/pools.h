@@ -50,14 +50,25 @@ struct srv_pools *srv_pools_free(struct srv_pools *s);
  */
 int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uuid,
 		     struct rpc_status *ret);
-/* fn runs when a pool has accepted the drain, exclusion or reintegration of a rank. One subscriber. */
-typedef void (*srv_pool_map_fn)(const struct uuid *pool, uint32_t rank, bool is_drain, void *arg);
-void srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg);
-/* fn runs when a command may have triggered a fault of the engine. One subscriber. */
-typedef void (*srv_pool_risk_fn)(const struct uuid *pool, enum engine_fault fault,
-				 const struct rank_set *ranks, void *arg);
-void srv_pools_on_risk(struct srv_pools *s, srv_pool_risk_fn fn, void *arg);
-/* Logs that risk, and tells the subscriber. */
+/* What a request is about to do to a pool, as far as the pool's history has to know it. */
+struct srv_pool_intent {
+	struct uuid pool;
+	uint32_t    rank;       /* DAOS_RANK_NIL unless it drains, excludes or reintegrates one */
+	bool        is_drain;   /* otherwise the rank is no longer drained on purpose */
+	uint32_t    faults;     /* enum engine_fault: those that it may trigger */
+	uint64_t    time_ms;    /* wall clock */
+	void       *undo_state; /* the recorder's, from begin() to end() */
+};
+struct srv_pool_recorder {
+	/* 0: nothing has to be stored; 1: cb, if any, runs after the commit; or a negative errno. */
+	int (*begin)(struct srv_pool_intent *intent, sys_done_cb cb, void *cb_arg, void *arg);
+	/* Follows every begin(). It withdraws a request that has certainly had no effect. */
+	void (*end)(struct srv_pool_intent *intent, bool may_have_effect, void *arg);
+	void *arg;
+};
+/* server/poolhistory does that. Call it before a request can arrive. */
+void srv_pools_set_recorder(struct srv_pools *s, const struct srv_pool_recorder *recorder);
+/* Logs and records that risk. A change of the pool's map that is requested later waits for the commit. */
 void srv_pools_warn_of_wrong_blocks(struct srv_pools *s, const struct uuid *pool);
 /* Asks all hosts for their recent writes. cb runs once, later; if this fails, never. */
 typedef void (*srv_writes_cb)(const struct sys_host_view *hosts, size_t n, void *arg);

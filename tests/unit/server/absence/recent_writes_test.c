@@ -27,6 +27,9 @@ struct fixture {
 	struct load              load;
 	unsigned                 now_s, n_at_risk;
 	bool                     moves;
+	bool                     starts_idle; /* data moves only once the leader has asked for it */
+	bool                     is_requested;
+	unsigned                 n_at_risk_before_request;
 	struct avail            *machine;
 	struct sys_member        members[RANKS];
 	const struct sys_member *list[RANKS];
@@ -62,7 +65,7 @@ answer_poll(struct fixture *f)
 static void
 answer_query(struct fixture *f, const struct uuid *pool)
 {
-	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD, .busy = f->moves};
+	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD, .busy = f->moves && (!f->starts_idle || f->is_requested)};
 	const char           *ranks = strcmp(pool->s, "shared") == 0 ? "0-1" : "2";
 
 	assert_int_equal(rank_set_parse(&map.used, ranks, NULL), 0);
@@ -91,6 +94,9 @@ step(struct fixture *f)
 		if (request->kind == AVAIL_POOL_QUERY) {
 			answer_query(f, &request->pool);
 		} else if (f->moves && request->kind > AVAIL_POOL_QUERY) {
+			if (request->kind == AVAIL_POOL_DRAIN && !f->is_requested)
+				f->n_at_risk_before_request = f->n_at_risk;
+			f->is_requested |= request->kind == AVAIL_POOL_DRAIN;
 			avail_pool_changed(f->machine, &request->pool, NULL, in.now_ms);
 		} else {
 			assert_true(f->moves || request->kind == AVAIL_POLL_WRITES);
@@ -317,6 +323,20 @@ test_force_begins_a_drain(void **state)
 }
 
 static void
+test_a_forced_drain_is_reported_before_it_is_requested(void **state)
+{
+	struct fixture *f =
+	    flush(state, (struct load){.shared_pool_s = FOR_EVER, .drain = true, .force = true});
+
+	f->moves = f->starts_idle = true;
+	for (unsigned i = 0; i < 30; i++)
+		step(f);
+	assert_true(f->is_requested);
+	assert_int_equal(f->n_at_risk_before_request, 1);
+	assert_int_equal(f->n_at_risk, 1);
+}
+
+static void
 test_updates_while_data_moves_are_reported_once(void **state)
 {
 	static const struct {
@@ -368,6 +388,8 @@ main(void)
 	    cmocka_unit_test(test_updates_while_data_moves_are_reported_once),
 	    cmocka_unit_test(test_each_wait_belongs_to_its_fault),
 	    cmocka_unit_test_teardown(test_force_begins_a_drain, teardown),
+	    cmocka_unit_test_teardown(test_a_forced_drain_is_reported_before_it_is_requested,
+				      teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -345,7 +345,7 @@ static struct scenario scenarios[] = {
     {CASE(create_left_over_pool), .effects = "Destroying destroy attrs unlist",
      .error = "DER_AGAIN"},
     {CASE(create_existing_pool_between_others), .effects = ""},
-    {CASE(reintegrate_rank), .effects = "reintegrate", .leader_error = "DER_AGAIN"},
+    {CASE(reintegrate_rank), .effects = "history reintegrate", .leader_error = "DER_AGAIN"},
     {CASE(set_pool_properties), .effects = "set-prop label set-prop"},
     {CASE(import_pool_under_an_outdated_label), .effects = "label Ready set-prop"},
     {CASE(relist_pool), .effects = "Ready"},

@@ -34,6 +34,7 @@ static struct cluster {
 	int32_t            engine_status; /* of each answer */
 	int                create_error;  /* instead of an answer */
 	unsigned           n_host_polls;
+	unsigned           n_intents; /* that have not ended */
 } cluster;
 
 /* ---- the database ---- */
@@ -264,6 +265,8 @@ execute(const ProtobufCMessage *req, uint8_t *body)
 	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
 
 	resp.status = cluster.engine_status;
+	if (IS_REQUEST(req, pool_query) && !cluster.has_storage)
+		resp.status = -DER_NOTREPLICA;
 	if (resp.status != 0)
 		return protobuf_c_message_pack(&resp.base, body);
 	if (IS_REQUEST(req, pool_query))
@@ -282,6 +285,7 @@ execute(const ProtobufCMessage *req, uint8_t *body)
 	} else if (IS_REQUEST(req, pool_evict)) {
 		note_step("evict");
 	} else if (IS_REQUEST(req, pool_reint)) {
+		check(strstr(mock.steps, "history") != NULL);
 		note_step("reintegrate");
 	} else if (IS_REQUEST(req, pool_set_prop)) {
 		note_step("set-prop");
@@ -500,6 +504,22 @@ poll_writes(srv_writes_cb cb, void *cb_arg, void *arg)
 }
 
 static int
+begin_intent(struct srv_pool_intent *intent, sys_done_cb cb, void *cb_arg, void *arg)
+{
+	cluster.n_intents++;
+	return submit_change(srv_db_get(NULL),
+			     (struct change){.effect = "history", .cb = cb, .arg = cb_arg})
+		   ?: 1;
+}
+
+static void
+end_intent(struct srv_pool_intent *intent, bool may_have_effect, void *arg)
+{
+	cluster.n_intents--;
+	check(may_have_effect || strstr(mock.steps, "reintegrate") == NULL);
+}
+
+static int
 admit_all(enum srv_pool_move move, struct rank_set *ranks, struct fault *f, void *arg)
 {
 	return 0;
@@ -526,6 +546,7 @@ cluster_begin(void)
 			       .runner      = &world.runner,
 			       .locate      = locate_pool,
 			       .poll_writes = poll_writes,
+			       .recorder    = {begin_intent, end_intent},
 			       .admit       = admit_all},
 	    .mgmt           = {.cfg            = &world.cfg,
 			       .host           = &world.host,
@@ -559,6 +580,7 @@ cluster_end(void)
 {
 	check(cluster.pools.locks.n == 0 && cluster.pools.watches == NULL);
 	check(cluster.pools.creates.entries.n == 0 && !cluster.pools.is_cleaning);
+	check(cluster.n_intents == 0);
 	srv_pools_detach(&cluster.pools);
 	cluster.domains = sys_domain_free(cluster.domains);
 }
