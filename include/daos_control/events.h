@@ -83,6 +83,21 @@ struct daosctl_event_author {
 struct daosctl_event_author daosctl_events_author(const struct daosctl_events *events,
 						  size_t                       index);
 
+/* Where the history begins. Before that it keeps only some events, such as changes of the system. */
+struct daosctl_events_extent {
+	/* The query has reached events that are no longer kept. They may have matched it. */
+	bool truncated;
+	/*
+	 * The oldest event from which on none is missing; seq is 1 if none was ever dropped. Zeros for an
+	 * empty history, and from servers of release 0.8.0 or earlier unless the query has got that far.
+	 */
+	uint64_t complete_seq;
+	uint64_t complete_time_ms;
+};
+
+/* Of a response of daosctl_system_events(). */
+struct daosctl_events_extent daosctl_events_get_extent(const struct daosctl_events *events);
+
 #ifdef __cplusplus
 }
 #endif

@@ -31,6 +31,12 @@ struct found {
 	struct daosctl_event_author author;
 };
 
+/* struct daosctl_events cannot grow, so this is what its `v` points into. The authors follow. */
+struct answer {
+	struct daosctl_events_extent extent;
+	struct daosctl_event         events[];
+};
+
 struct reader {
 	struct daosctl         *c;
 	struct ctl_event_filter filter;
@@ -40,6 +46,9 @@ struct reader {
 	struct daosctl_events result;
 	struct cursor         cursor;
 	uint64_t              replay_ms; /* after a reset, events up to this time are skipped */
+	uint64_t              oldest_ms; /* when reading backwards: of the event at req.seq */
+
+	struct daosctl_events_extent extent;
 
 	/* The page that is being read. */
 	Admin__EventsReadReq req;
@@ -106,6 +115,45 @@ add_event(struct reader *r, const Admin__Event *m)
 		r->error = -ENOMEM;
 }
 
+/* Events are missing between one at from_ms and the one with the seq `next`, at until_ms. */
+static void
+note_gap(struct reader *r, uint64_t from_ms, uint64_t next, uint64_t until_ms)
+{
+	const struct daosctl_events_req *req = r->filter.req;
+
+	if (until_ms >= MAX(req->since_ms, r->replay_ms) &&
+	    (req->until_ms == 0 || from_ms <= req->until_ms))
+		r->extent.truncated = true;
+	/* Older servers do not say where the history begins. */
+	if (next > r->extent.complete_seq) {
+		r->extent.complete_seq     = next;
+		r->extent.complete_time_ms = until_ms;
+	}
+}
+
+/* The numbers have no gaps unless events are missing. */
+static void
+check_for_gap(struct reader *r, const Admin__Event *e)
+{
+	if (r->req.forward && e->seq > r->cursor.seq + 1)
+		note_gap(r, r->cursor.time_ms, e->seq, e->time_ms);
+	else if (!r->req.forward && r->req.seq > e->seq + 1)
+		note_gap(r, e->time_ms, r->req.seq, r->oldest_ms);
+	r->oldest_ms = e->time_ms;
+}
+
+/* The query has gone back to the oldest event that is kept. */
+static void
+note_oldest(struct reader *r)
+{
+	if (r->req.seq > 1) {
+		note_gap(r, 0, r->req.seq, r->oldest_ms);
+	} else if (r->extent.complete_seq == 0) {
+		r->extent.complete_seq     = r->req.seq;
+		r->extent.complete_time_ms = r->oldest_ms;
+	}
+}
+
 /* Returns false if the page must be read again, from the start of a history that replaced ours. */
 static bool
 check_history(struct reader *r, const Admin__EventsReadResp *m)
@@ -135,6 +183,10 @@ take_page(struct reader *r, const Admin__EventsReadResp *m)
 		return;
 	r->cursor.system_id = m->lineage;
 	r->more             = m->more && m->n_events > 0;
+	if (m->complete_seq != 0) {
+		r->extent.complete_seq     = m->complete_seq;
+		r->extent.complete_time_ms = m->complete_time_ms;
+	}
 	for (size_t i = 0; i < m->n_events && !is_full(r); i++) {
 		const Admin__Event *e = m->events[i];
 
@@ -142,6 +194,7 @@ take_page(struct reader *r, const Admin__EventsReadResp *m)
 			r->error = -EPROTO;
 			return;
 		}
+		check_for_gap(r, e);
 		if (forward && !r->result.reset)
 			r->result.missed += e->seq - r->cursor.seq - 1;
 		if (forward || r->req.seq == 0)
@@ -150,6 +203,8 @@ take_page(struct reader *r, const Admin__EventsReadResp *m)
 		if (e->time_ms > r->replay_ms && ctl_event_filter_match(&r->filter, e))
 			add_event(r, e);
 	}
+	if (!forward && !r->more && !is_full(r))
+		note_oldest(r);
 }
 
 static void
@@ -259,15 +314,18 @@ read_pages(struct reader *r, struct daosctl_error *e)
 	}
 }
 
-/* struct daosctl_event cannot grow, so the authors follow the events in the same allocation. */
 static int
 finish(struct reader *r, struct daosctl_events *ret, struct daosctl_error *e)
 {
-	size_t                n = r->found.n;
-	struct daosctl_event *v = ctl_arena_alloc(r->arena, n, sizeof(struct found));
+	size_t         n = r->found.n;
+	struct answer *answer =
+	    ctl_arena_alloc(r->arena, 1, sizeof(*answer) + n * sizeof(struct found));
+	struct daosctl_event *v;
 
 	if (ctl_arena_error(r->arena) < 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
+	answer->extent = r->extent;
+	v              = answer->events;
 	for (size_t i = 0; i < n; i++) {
 		const struct found *found = &r->found.v[r->req.forward ? i : n - 1 - i];
 
@@ -322,6 +380,17 @@ daosctl_events_author(const struct daosctl_events *events, size_t index)
 	if (index >= events->n)
 		return (struct daosctl_event_author){"", ""};
 	return ((const struct daosctl_event_author *)(events->v + events->n))[index];
+}
+
+struct daosctl_events_extent
+daosctl_events_get_extent(const struct daosctl_events *events)
+{
+	struct daosctl_events_extent extent = {0};
+
+	if (events->memory != NULL)
+		memcpy(&extent, (const char *)events->v - offsetof(struct answer, events),
+		       sizeof(extent));
+	return extent;
 }
 
 void

@@ -31,6 +31,7 @@ await withBrowser(origin, async (context) => {
     await see(page, '.pools li:has(progress)', 'tank');
     await see(page, '#devices .summary', '3 on 3 hosts');
     await see(page, '.events li', /pool_create.*tank/);
+    await see(page, '.extent', /The history begins at/);
     await see(page, '#user', 'Signed in as admin');
     await see(page, '#overview .facts', /Namedaos_serverDAOS version2\.8\.\dControl plane\d+\.\d+\.\d/);
     await see(page, '.replicas li', 'Leader');

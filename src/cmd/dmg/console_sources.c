@@ -21,6 +21,7 @@
 #include "control/routine.h"
 #include "control/server_release.h"
 #include "event_text.h"
+#include "events.h"
 #include "health.h"
 #include "health_fixes.h"
 #include "members.h"
@@ -579,6 +580,7 @@ write_events(struct cli_json *j, const struct daosctl_events *events)
 	for (size_t i = 0; i < events->n; i++)
 		write_event(j, events, i);
 	cli_json_array_end(j);
+	dmg_json_events_extent(j, events);
 	cli_json_object_end(j);
 }
 

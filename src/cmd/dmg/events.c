@@ -20,6 +20,7 @@
 #define FOLLOW_COUNT   10
 #define FOLLOW_WAIT_MS 30000
 #define NS_PER_MS      1000000
+#define TIME_SIZE      40
 
 /* ---- options ---- */
 
@@ -114,6 +115,19 @@ write_event(struct cli_json *j, const struct daosctl_event *e, struct daosctl_ev
 	cli_json_object_end(j);
 }
 
+void
+dmg_json_events_extent(struct cli_json *j, const struct daosctl_events *events)
+{
+	struct daosctl_events_extent extent               = daosctl_events_get_extent(events);
+	char                         time[TIMESTAMP_SIZE] = "";
+
+	if (extent.complete_seq != 0)
+		timestamp_utc(extent.complete_time_ms * NS_PER_MS, time);
+	cli_json_set_bool(j, "truncated", extent.truncated);
+	cli_json_set_string(j, "complete_since", time);
+	cli_json_set_u64(j, "complete_seq", extent.complete_seq);
+}
+
 static void
 write_events(struct cli_json *j, const void *data)
 {
@@ -127,6 +141,7 @@ write_events(struct cli_json *j, const void *data)
 	cli_json_array_end(j);
 	cli_json_set_string(j, "cursor", events->cursor);
 	cli_json_set_u64(j, "missed", events->missed);
+	dmg_json_events_extent(j, events);
 	cli_json_set_bool(j, "reset", events->reset);
 	cli_json_set_bool(j, "stale", events->stale);
 	cli_json_set_bool(j, "stalled", events->stalled);
@@ -153,22 +168,31 @@ add_json_line(const struct daosctl_events *events, struct strbuf *out)
 
 /* ---- text ---- */
 
+static const char *
+local_time(uint64_t ms, char text[TIME_SIZE])
+{
+	time_t    seconds = (time_t)(ms / 1000);
+	struct tm tm;
+
+	if (localtime_r(&seconds, &tm) == NULL ||
+	    strftime(text, TIME_SIZE, "%Y-%m-%dT%H:%M:%S%z", &tm) == 0)
+		return "?";
+	return text;
+}
+
 /* `TIME warning admin  pool_destroy (pool tank) failed: MESSAGE [by alice (admin) from 10.0.0.9]` */
 static void
 add_event(const struct daosctl_events *events, size_t index, struct strbuf *out)
 {
 	_cleanup_(dmg_event_text_fini) struct dmg_event_text text = {0};
 	const struct daosctl_event                          *e    = &events->v[index];
-	const char *serial   = daosctl_events_author(events, index).serial;
-	time_t      seconds  = (time_t)(e->time_ms / 1000);
-	char        time[40] = "?";
-	struct tm   tm;
+	const char *serial = daosctl_events_author(events, index).serial;
+	char        time[TIME_SIZE];
 
 	if (dmg_describe_event(events, index, &text) != 0)
 		out->error = -ENOMEM;
-	if (localtime_r(&seconds, &tm) != NULL)
-		(void)strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S%z", &tm);
-	escape_addf(out, "%s %-7s %-6s %s", time, e->severity, e->kind, e->id);
+	escape_addf(out, "%s %-7s %-6s %s", local_time(e->time_ms, time), e->severity, e->kind,
+		    e->id);
 	if (text.subject.len > 0)
 		escape_addf(out, " (%s)", strbuf_str(&text.subject));
 	if (str_eq(e->result, "failed"))
@@ -194,7 +218,9 @@ add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
 static void
 print_notices(const struct daosctl_events *events, bool was_stale, bool was_stalled)
 {
-	_cleanup_(freep) char *replica = host_names_text(events->replica);
+	_cleanup_(freep) char       *replica = host_names_text(events->replica);
+	struct daosctl_events_extent extent  = daosctl_events_get_extent(events);
+	char                         time[TIME_SIZE];
 
 	if (events->stale && !was_stale)
 		cli_notice(
@@ -215,6 +241,11 @@ print_notices(const struct daosctl_events *events, bool was_stale, bool was_stal
 		cli_notice("%" PRIu64 " events are missing here: they left the history before they "
 			   "were read",
 			   events->missed);
+	if (extent.truncated)
+		cli_notice(
+		    "the query reaches beyond the retained events: the history is complete only "
+		    "since %s; the servers' logs may have older ones",
+		    local_time(extent.complete_time_ms, time));
 }
 
 static int
@@ -234,7 +265,9 @@ print_events(struct cli_call *call, const struct daosctl_events *events, bool fo
 		add_json_line(events, &out);
 	if (!follow) {
 		if (events->n == 0)
-			strbuf_add(&out, "No events match.\n");
+			strbuf_add(&out, daosctl_events_get_extent(events).truncated
+					     ? "No retained events match.\n"
+					     : "No events match.\n");
 		return dmg_print_text(call, &out, e);
 	}
 	if (strbuf_error(&out) != 0)

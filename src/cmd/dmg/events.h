@@ -14,3 +14,5 @@ struct dmg_events_args {
 extern const struct cli_option dmg_events_options[];
 
 int dmg_system_events(struct cli_call *call, void *args, struct cli_error *e);
+/* Adds the members that say where the history begins to an open object. */
+void dmg_json_events_extent(struct cli_json *j, const struct daosctl_events *events);

@@ -13,5 +13,6 @@ room_sources = files(
   'rank_watch.c',
   'reads.c',
   'record.c',
+  'retention.c',
   'store.c',
 )

@@ -234,7 +234,8 @@ export_batch(struct srv_store *st, struct srv_disk_op *op)
 
 	if (o->is_first && !srv_store_extends(st, &o->reported))
 		after = (struct srv_position){0};
-	return srv_store_export(st, after, op->batch);
+	return srv_store_export(st, after, op->batch)
+		   ?: (o->is_first ? srv_store_export_earlier(st, op->batch) : 0);
 }
 
 static void

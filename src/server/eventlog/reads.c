@@ -20,8 +20,9 @@ struct srv_read {
 	uint32_t            limit;
 	uint64_t            awaited; /* events of the outbox */
 	/* Results. */
-	uint64_t end;
-	bool     diverged;
+	uint64_t             end;
+	struct srv_beginning beginning;
+	bool                 diverged;
 };
 
 void
@@ -53,7 +54,8 @@ read_page(struct srv_store *st, struct srv_disk_op *op)
 	struct srv_store_state state = srv_store_state(st);
 	uint64_t               seq   = r->position.seq;
 
-	r->end = r->from_leader || r->forward ? state.commit : state.last.seq;
+	r->end       = r->from_leader || r->forward ? state.commit : state.last.seq;
+	r->beginning = srv_store_beginning(st, r->end);
 	if (!r->forward)
 		return srv_store_page(st, 1, seq != 0 ? MIN(seq - 1, r->end) : r->end, false,
 				      r->limit, op->batch);
@@ -106,6 +108,8 @@ page_read(struct srv_eventlog *s, struct srv_disk_op *op)
 	resp.data_version = r->from_leader ? UINT64_MAX : r->end;
 
 	resp.leader_cannot_store = r->from_leader && s->disk.cannot_store;
+	resp.complete_seq        = r->beginning.seq;
+	resp.complete_time_ms    = r->beginning.time_ms;
 	rpc_call_reply(r->call, &resp.base);
 }
 

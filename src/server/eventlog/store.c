@@ -15,8 +15,10 @@
 #include "common/crc.h"
 #include "common/message_marks.h"
 #include "common/reserve.h"
+#include "server/eventlog/retention.h"
 
-#define SLOTS      (1 + SRV_PROTECTED_SLOTS + SRV_OTHER_SLOTS)
+#define RINGS_END  (1 + SRV_PROTECTED_SLOTS + SRV_OTHER_SLOTS)
+#define SLOTS      (RINGS_END + SRV_PROTECTED_ARCHIVE_SLOTS + SRV_OTHER_ARCHIVE_SLOTS)
 #define NO_SLOT    0 /* it holds the header */
 #define LOAD_SLOTS 8
 #define FILE_MODE  0660
@@ -31,11 +33,17 @@ struct slot {
 };
 _Static_assert(sizeof(struct slot) == SRV_SLOT_BYTES, "the size of a slot is part of the format");
 
-/* Indexed by is_protected. */
-static const struct {
+struct area {
 	size_t first;
 	size_t n;
-} rings[] = {{1 + SRV_PROTECTED_SLOTS, SRV_OTHER_SLOTS}, {1, SRV_PROTECTED_SLOTS}};
+};
+
+/* Indexed by is_protected. */
+static const struct area rings[]    = {{1 + SRV_PROTECTED_SLOTS, SRV_OTHER_SLOTS},
+				       {1, SRV_PROTECTED_SLOTS}};
+static const struct area archives[] = {
+    {RINGS_END + SRV_PROTECTED_ARCHIVE_SLOTS, SRV_OTHER_ARCHIVE_SLOTS},
+    {RINGS_END, SRV_PROTECTED_ARCHIVE_SLOTS}};
 
 struct srv_store {
 	const char            *path;
@@ -74,6 +82,14 @@ slot_of(const Admin__Event *e)
 }
 
 static bool
+belongs_in(const Admin__Event *e, size_t i)
+{
+	const struct area *archive = &archives[e->is_protected != 0];
+
+	return i == slot_of(e) || (i >= archive->first && i < archive->first + archive->n);
+}
+
+static bool
 is_storable(const Admin__Event *e)
 {
 	return e->seq > 0 && e->seq < SEQ_MAX && e->ordinal < e->seq &&
@@ -89,7 +105,7 @@ decode(const struct srv_store *st, size_t i, const struct slot *slot)
 			      : NULL;
 
 	message_defuse(e);
-	return e != NULL && is_storable(e) && slot_of(e) == i ? e : srv_record_free(e);
+	return e != NULL && is_storable(e) && belongs_in(e, i) ? e : srv_record_free(e);
 }
 
 /* A slot that is no longer readable is dropped from the index. */
@@ -129,9 +145,8 @@ write_slot(struct srv_store *st, int fd, size_t i, const ProtobufCMessage *m)
 }
 
 static int
-write_event(struct srv_store *st, int fd, const Admin__Event *e)
+write_event_at(struct srv_store *st, int fd, size_t i, const Admin__Event *e)
 {
-	size_t         i = slot_of(e);
 	struct statvfs fs;
 	int            r;
 
@@ -142,6 +157,40 @@ write_event(struct srv_store *st, int fd, const Admin__Event *e)
 	if (r == 0)
 		st->index[i] = (struct srv_position){e->seq, e->uid};
 	return r;
+}
+
+/* A full archive drops its oldest event. A failure must not keep newer events out of the rings. */
+static void
+archive_event(struct srv_store *st, int fd, const Admin__Event *e)
+{
+	const struct area *archive = &archives[e->is_protected != 0];
+	size_t             slot    = archive->first;
+
+	for (size_t i = archive->first; i < archive->first + archive->n; i++) {
+		if (st->index[i].seq == e->seq) {
+			slot = i;
+			break;
+		}
+		if (st->index[i].seq < st->index[slot].seq)
+			slot = i;
+	}
+	if (st->index[slot].seq < e->seq ||
+	    (st->index[slot].seq == e->seq && st->index[slot].uid != e->uid))
+		(void)write_event_at(st, fd, slot, e);
+}
+
+/* After a crash between the two writes an event is stored twice. Searches find it once. */
+static int
+write_event(struct srv_store *st, int fd, const Admin__Event *e)
+{
+	size_t        i       = slot_of(e);
+	uint64_t      seq     = st->index[i].seq;
+	Admin__Event *evicted = seq != 0 && seq < e->seq ? read_event(st, fd, i) : NULL;
+
+	if (evicted != NULL && srv_retention_is_lasting(evicted))
+		archive_event(st, fd, evicted);
+	(void)srv_record_free(evicted);
+	return write_event_at(st, fd, i, e);
 }
 
 static int
@@ -157,14 +206,14 @@ write_header(struct srv_store *st, int fd)
 
 /* ---- index ---- */
 
-/* The slot of the lowest or the highest seq in [first, last]. */
+/* Of the slots before `end`, that of the lowest or the highest seq in [first, last]. */
 static size_t
-find_in(const struct srv_store *st, uint64_t first, uint64_t last, bool lowest)
+find_before(const struct srv_store *st, size_t end, uint64_t first, uint64_t last, bool lowest)
 {
 	size_t found = NO_SLOT;
 
 	first = MAX(first, 1);
-	for (size_t i = 1; i < SLOTS; i++) {
+	for (size_t i = 1; i < end; i++) {
 		uint64_t seq = st->index[i].seq;
 
 		if (seq < first || seq > last)
@@ -176,6 +225,12 @@ find_in(const struct srv_store *st, uint64_t first, uint64_t last, bool lowest)
 			first = seq + 1;
 	}
 	return found;
+}
+
+static size_t
+find_in(const struct srv_store *st, uint64_t first, uint64_t last, bool lowest)
+{
+	return find_before(st, SLOTS, first, last, lowest);
 }
 
 static bool
@@ -254,6 +309,10 @@ refresh(struct srv_store *st, int fd)
 	st->state.has_holes =
 	    has_holes || st->next_ordinal[0] + st->next_ordinal[1] != st->state.last.seq;
 	st->state.commit = MIN(st->state.commit, st->state.last.seq);
+	/* The rings were damaged, or cut by an older release. Their next events reuse these numbers. */
+	for (size_t i = RINGS_END; i < SLOTS; i++)
+		if (st->index[i].seq > st->state.last.seq)
+			(void)write_slot(st, fd, i, NULL); /* it leaves the index in any case */
 }
 
 /* ---- opening ---- */
@@ -463,14 +522,23 @@ find_in_batch(const Admin__EventBatch *b, uint64_t seq)
 	for (size_t i = 0; i < b->n_events; i++)
 		if (b->events[i]->seq == seq)
 			return b->events[i];
+	for (size_t i = 0; i < b->n_archived; i++)
+		if (b->archived[i]->seq == seq)
+			return b->archived[i];
 	return NULL;
+}
+
+static uint64_t
+last_seq_of(const Admin__EventBatch *b)
+{
+	return b->n_events > 0 ? b->events[b->n_events - 1]->seq : b->after;
 }
 
 /* The lowest seq that the sender's history does not share; UINT64_MAX if there is none. */
 static uint64_t
 find_conflict(const struct srv_store *st, const Admin__EventBatch *b, struct srv_epoch leader)
 {
-	uint64_t end      = b->n_events > 0 ? b->events[b->n_events - 1]->seq : b->after;
+	uint64_t end      = last_seq_of(b);
 	uint64_t conflict = UINT64_MAX;
 	/* Then all events came from this leader, and a late batch must not undo a newer one. */
 	bool follows = compare_epochs(st->state.epoch, leader) == 0;
@@ -485,10 +553,11 @@ find_conflict(const struct srv_store *st, const Admin__EventBatch *b, struct srv
 		if (own.seq > end) {
 			differs = b->complete && !follows;
 		} else {
-			/* The sender may have evicted or lost a committed event. */
+			/* The sender may have evicted or lost a committed or an archived event. */
 			theirs  = find_in_batch(b, own.seq);
-			differs = theirs != NULL ? theirs->uid != own.uid
-						 : !follows && own.seq > st->state.commit;
+			differs = theirs != NULL
+				      ? theirs->uid != own.uid
+				      : !follows && own.seq > st->state.commit && i < RINGS_END;
 		}
 		if (differs)
 			conflict = own.seq;
@@ -520,7 +589,10 @@ is_well_formed(const Admin__EventBatch *b)
 			return false;
 		previous = b->events[i]->seq;
 	}
-	return b->n_events <= SRV_BATCH_MAX;
+	for (size_t i = 0; i < b->n_archived; i++)
+		if (!is_storable(b->archived[i]) || b->archived[i]->seq > previous)
+			return false;
+	return b->n_events <= SRV_BATCH_MAX && b->n_archived <= SLOTS - RINGS_END;
 }
 
 int
@@ -545,22 +617,25 @@ srv_store_merge(struct srv_store *st, const Admin__EventBatch *batch, struct srv
 		if (st->index[slot_of(e)].seq != e->seq)
 			r = write_event(st, fd, e);
 	}
+	for (size_t i = 0; r == 0 && i < batch->n_archived; i++)
+		archive_event(st, fd, batch->archived[i]);
 	refresh(st, fd);
 	return r;
 }
 
 /* ---- reading ---- */
 
-int
-srv_store_page(struct srv_store *st, uint64_t first, uint64_t last, bool forward, size_t limit,
-	       Admin__EventBatch *batch)
+/* srv_store_page() on the slots before `end`. */
+static int
+read_page(struct srv_store *st, size_t end, uint64_t first, uint64_t last, bool forward,
+	  size_t limit, Admin__EventBatch *batch)
 {
 	_cleanup_(closep) int fd = open_file(st, false);
 	size_t                i;
 
 	if (fd < 0)
 		return fd;
-	while ((i = find_in(st, first, last, forward)) != NO_SLOT &&
+	while ((i = find_before(st, end, first, last, forward)) != NO_SLOT &&
 	       batch->n_events < MIN(limit, SRV_BATCH_MAX)) {
 		Admin__Event *e;
 
@@ -574,6 +649,38 @@ srv_store_page(struct srv_store *st, uint64_t first, uint64_t last, bool forward
 	}
 	batch->complete = i == NO_SLOT;
 	return 0;
+}
+
+int
+srv_store_page(struct srv_store *st, uint64_t first, uint64_t last, bool forward, size_t limit,
+	       Admin__EventBatch *batch)
+{
+	return read_page(st, SLOTS, first, last, forward, limit, batch);
+}
+
+struct srv_beginning
+srv_store_beginning(struct srv_store *st, uint64_t last)
+{
+	_cleanup_(closep) int fd                = open_file(st, false);
+	bool                  is_present[SLOTS] = {0}; /* by the distance from `last` */
+	struct srv_beginning  found             = {0};
+	size_t                n                 = 0;
+	Admin__Event         *e                 = NULL;
+
+	for (size_t i = 1; i < SLOTS; i++) {
+		uint64_t seq = st->index[i].seq;
+
+		if (seq != 0 && seq <= last && last - seq < SLOTS)
+			is_present[last - seq] = true;
+	}
+	while (n < SLOTS && is_present[n])
+		n++;
+	if (fd >= 0 && n > 0)
+		e = read_event(st, fd, find_in(st, last - n + 1, last, true));
+	if (e != NULL)
+		found = (struct srv_beginning){e->seq, e->time_ms};
+	(void)srv_record_free(e);
+	return found;
 }
 
 bool
@@ -592,6 +699,29 @@ srv_store_extends(struct srv_store *st, const struct srv_store_state *other)
 	return is_same;
 }
 
+/* Adds the archived events whose seq is in [first, last]. */
+static int
+export_archived(struct srv_store *st, uint64_t first, uint64_t last, Admin__EventBatch *batch)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+
+	for (size_t i = RINGS_END; fd >= 0 && i < SLOTS; i++) {
+		Admin__Event *e;
+
+		if (st->index[i].seq < first || st->index[i].seq > last)
+			continue;
+		if (batch->archived == NULL)
+			batch->archived =
+			    (Admin__Event **)calloc(SLOTS - RINGS_END, sizeof(*batch->archived));
+		if (batch->archived == NULL)
+			return -ENOMEM;
+		e = read_event(st, fd, i);
+		if (e != NULL)
+			batch->archived[batch->n_archived++] = e;
+	}
+	return MIN(fd, 0);
+}
+
 int
 srv_store_export(struct srv_store *st, struct srv_position after, Admin__EventBatch *batch)
 {
@@ -599,5 +729,12 @@ srv_store_export(struct srv_store *st, struct srv_position after, Admin__EventBa
 		after = (struct srv_position){0};
 	batch->after     = after.seq;
 	batch->after_uid = after.uid;
-	return srv_store_page(st, after.seq + 1, UINT64_MAX, true, SRV_BATCH_MAX, batch);
+	return read_page(st, RINGS_END, after.seq + 1, UINT64_MAX, true, SRV_BATCH_MAX, batch)
+		   ?: export_archived(st, after.seq + 1, last_seq_of(batch), batch);
+}
+
+int
+srv_store_export_earlier(struct srv_store *st, Admin__EventBatch *batch)
+{
+	return export_archived(st, 1, batch->after, batch);
 }

@@ -7,6 +7,9 @@
  * admin.EventFileHeader or admin.Event. The checksum of an event also covers the system identity. An event's
  * slot follows from its ordinal, so it is the same on all replicas. A damaged slot counts as empty.
  *
+ * An archive for each ring follows. It keeps the newest lasting events (retention.h) that the ring has
+ * evicted, in any order. Releases up to 0.8.0 ignore these slots, so the version is the same.
+ *
  * Errors are negative errnos. -ESTALE: the file was removed or replaced; open it again.
  */
 #pragma once
@@ -19,6 +22,9 @@
 #define SRV_SLOT_BYTES      1024
 #define SRV_PROTECTED_SLOTS 2048
 #define SRV_OTHER_SLOTS     4096
+/* One batch may carry both archives, so they bound its size: 3 MiB. */
+#define SRV_PROTECTED_ARCHIVE_SLOTS 2048
+#define SRV_OTHER_ARCHIVE_SLOTS     1024
 
 struct srv_store;
 
@@ -38,6 +44,11 @@ struct srv_store_state {
 	struct srv_epoch    epoch; /* of the last event */
 	uint64_t            commit;
 	bool                has_holes; /* events are missing that were not evicted */
+};
+
+struct srv_beginning {
+	uint64_t seq;
+	uint64_t time_ms;
 };
 
 /* What srv_store_open() found. */
@@ -73,6 +84,8 @@ int srv_store_refresh(struct srv_store *st);
 bool srv_store_extends(struct srv_store *st, const struct srv_store_state *other);
 /* Fills an empty batch for a replica that has `after`; from the start if this one lacks that. */
 int srv_store_export(struct srv_store *st, struct srv_position after, Admin__EventBatch *batch);
+/* Adds the archived events before that batch, which a replica may have lost or never kept. */
+int srv_store_export_earlier(struct srv_store *st, Admin__EventBatch *batch);
 /*
  * Makes this history follow another replica's: stores the batch and drops what contradicts it.
  * leader is the sender's epoch, or zero. -ESRCH: the event before the batch is not here.
@@ -85,5 +98,7 @@ int srv_store_merge(struct srv_store *st, const Admin__EventBatch *batch, struct
  */
 int srv_store_page(struct srv_store *st, uint64_t first, uint64_t last, bool forward, size_t limit,
 		   Admin__EventBatch *batch);
+/* The oldest event from which on none is missing up to the seq `last`. Zeros if there is none. */
+struct srv_beginning srv_store_beginning(struct srv_store *st, uint64_t last);
 /* Whether another event has that position's seq. */
 bool srv_store_contradicts(const struct srv_store *st, struct srv_position p);

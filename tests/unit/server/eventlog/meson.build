@@ -3,5 +3,6 @@ unit_tests = [
   'effect',
   'limiter',
   'record',
+  'retention',
   'store',
 ]

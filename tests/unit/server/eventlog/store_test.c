@@ -11,7 +11,8 @@
 
 #include "common/fs.h"
 
-#define SYSTEM_ID 7
+#define SYSTEM_ID   7
+#define RINGS_BYTES ((off_t)(1 + SRV_PROTECTED_SLOTS + SRV_OTHER_SLOTS) * SRV_SLOT_BYTES)
 
 static char                    dir[256];
 static char                    paths[2][300];
@@ -48,17 +49,37 @@ teardown(void **state)
 }
 
 static int
-try_append(size_t i, bool is_protected, uint64_t term)
+try_append_about(size_t i, const char *kind, const char *pool, bool is_protected, uint64_t term)
 {
 	Admin__Event      e     = ADMIN__EVENT__INIT;
 	Admin__Event     *list  = &e;
 	Admin__EventBatch batch = ADMIN__EVENT_BATCH__INIT;
 
 	e.uid          = next_uid++;
+	e.time_ms      = e.uid * 1000;
+	e.kind         = srv_record_text(kind);
+	e.pool_label   = srv_record_text(pool);
 	e.is_protected = is_protected;
 	batch.events   = &list;
 	batch.n_events = 1;
 	return srv_store_append(stores[i], &batch, (struct srv_epoch){.term = term});
+}
+
+/* Routine traffic, which no archive keeps. */
+static int
+try_append(size_t i, bool is_protected, uint64_t term)
+{
+	return try_append_about(i, is_protected ? SRV_KIND_ADMIN : SRV_KIND_RAS, "job",
+				is_protected, term);
+}
+
+static void
+append_lasting(size_t i, size_t n, bool is_protected)
+{
+	const char *kind = is_protected ? SRV_KIND_ADMIN : SRV_KIND_SYSTEM;
+
+	while (n-- > 0)
+		assert_int_equal(try_append_about(i, kind, "", is_protected, 1), 0);
 }
 
 static void
@@ -247,12 +268,135 @@ test_the_history_stays_when_its_system_gets_an_identity(void **state)
 	assert_int_equal(srv_store_state(stores[0]).last.seq, 2);
 }
 
+static void
+assert_beginning(size_t i, uint64_t seq)
+{
+	struct srv_beginning b =
+	    srv_store_beginning(stores[i], srv_store_state(stores[i]).last.seq);
+
+	assert_int_equal(b.seq, seq);
+	assert_int_equal(b.time_ms, seq * 1000);
+}
+
+static void
+test_changes_of_the_system_outlast_pool_traffic(void **state)
+{
+	const char *kept = "1-2,4-4,6-2053,2055-6150";
+
+	assert_beginning(0, 0);
+	append_lasting(0, 2, true);
+	append(0, 1, true, 1);
+	append_lasting(0, 1, false);
+	assert_beginning(0, 1);
+	replicate(1);
+	append(0, SRV_PROTECTED_SLOTS + 1, true, 1);
+	assert_beginning(0, 6);
+	append(0, SRV_OTHER_SLOTS + 1, false, 1);
+	reopen(0, SYSTEM_ID);
+	assert_int_equal(report.damaged, 0);
+	assert_false(srv_store_state(stores[0]).has_holes);
+	assert_uids(0, kept);
+	assert_beginning(0, 2055);
+
+	replicate(1); /* it evicts them itself */
+	assert_uids(1, kept);
+	assert_int_equal(unlink(paths[1]), 0);
+	reopen(1, SYSTEM_ID);
+	replicate(1); /* it never had them */
+	assert_false(srv_store_state(stores[1]).has_holes);
+	assert_uids(1, kept);
+}
+
+static void
+test_a_full_archive_drops_its_oldest_event(void **state)
+{
+	append_lasting(0, SRV_PROTECTED_SLOTS + SRV_PROTECTED_ARCHIVE_SLOTS + 3, true);
+	assert_uids(0, "4-4099");
+	replicate(1);
+	assert_uids(1, "4-4099");
+}
+
+/* A release without archives neither reads nor writes their slots and their field of a batch. */
+static void
+test_a_replica_gets_the_archive_after_its_upgrade(void **state)
+{
+	Admin__EventBatch *b = srv_batch_new();
+
+	append_lasting(0, 1, true);
+	append(0, SRV_PROTECTED_SLOTS, true, 1);
+	replicate(1);
+	assert_int_equal(truncate(paths[1], RINGS_BYTES), 0);
+	reopen(1, SYSTEM_ID);
+	assert_false(srv_store_state(stores[1]).has_holes);
+	assert_uids(1, "2-2049");
+
+	assert_int_equal(srv_store_export(stores[0], srv_store_state(stores[1]).last, b), 0);
+	assert_int_equal(srv_store_export_earlier(stores[0], b), 0);
+	assert_int_equal(b->n_events, 0);
+	assert_int_equal(srv_store_merge(stores[1], b, (struct srv_epoch){.term = 1}), 0);
+	assert_uids(1, "1-2049");
+	(void)srv_batch_free(b);
+}
+
+static void
+test_a_leader_without_an_archive_leaves_that_of_a_follower(void **state)
+{
+	append_lasting(0, 1, true);
+	append(0, SRV_PROTECTED_SLOTS, true, 1);
+	replicate(1);
+	assert_int_equal(truncate(paths[0], RINGS_BYTES), 0);
+	reopen(0, SYSTEM_ID);
+	append(0, 1, true, 2);
+	damage(1, 5); /* so it is compared from the start */
+	reopen(1, SYSTEM_ID);
+	assert_int_equal(srv_store_commit(stores[1], 2049), 0);
+	replicate(2);
+	assert_uids(1, "1-1,3-2050");
+}
+
+static void
+test_a_history_that_is_replaced_loses_its_archive(void **state)
+{
+	append_lasting(1, 2, true);
+	append(1, SRV_PROTECTED_SLOTS, true, 1);
+	append(0, 1, false, 2);
+	replicate(2);
+	assert_uids(1, "2051-2051");
+}
+
+/* The fixture has the slots that are in use: the header, and one of each ring and archive. */
+static void
+test_a_stored_archive_is_read(void **state)
+{
+	static const off_t     slots[] = {0, 1, 2049, 6145, 8193};
+	_cleanup_(freep) char *path = fs_join(getenv("TEST_DATA_DIR"), "../stored/event-archives");
+	_cleanup_(closep) int  from = open(path, O_RDONLY | O_CLOEXEC);
+	_cleanup_(closep) int  to   = open(paths[0], O_WRONLY | O_TRUNC | O_CLOEXEC);
+	uint8_t                slot[SRV_SLOT_BYTES];
+
+	for (size_t i = 0; i < ARRAY_SIZE(slots); i++) {
+		assert_int_equal(read(from, slot, sizeof(slot)), sizeof(slot));
+		assert_int_equal(pwrite(to, slot, sizeof(slot), slots[i] * SRV_SLOT_BYTES),
+				 sizeof(slot));
+	}
+	reopen(0, SYSTEM_ID);
+	assert_false(report.set_aside);
+	assert_int_equal(report.damaged, 0);
+	assert_uids(0, "1-2,2050-2050,6146-6146");
+}
+
 int
 main(void)
 {
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
 	const struct CMUnitTest tests[] = {
 	    TEST(test_other_events_never_evict_protected_ones),
+	    TEST(test_changes_of_the_system_outlast_pool_traffic),
+	    TEST(test_a_full_archive_drops_its_oldest_event),
+	    TEST(test_a_replica_gets_the_archive_after_its_upgrade),
+	    TEST(test_a_leader_without_an_archive_leaves_that_of_a_follower),
+	    TEST(test_a_history_that_is_replaced_loses_its_archive),
+	    TEST(test_a_stored_archive_is_read),
 	    TEST(test_a_repeated_event_is_stored_once),
 	    TEST(test_the_tail_of_a_deposed_leader_is_replaced),
 	    TEST(test_a_late_batch_undoes_nothing),
