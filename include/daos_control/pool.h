@@ -308,6 +308,64 @@ struct daosctl_system_drain_req {
 /* Drains ranks from all pools, or takes them back into all pools. */
 int daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
 			 struct daosctl_pool_results *ret, struct daosctl_error *e);
+
+struct daosctl_system_extend_req {
+	struct daosctl_rank_filter filter; /* one of the two is needed */
+	const char                *pools;  /* labels or UUIDs, comma separated; NULL: all */
+	bool                       dry_run;
+};
+
+enum daosctl_extend_status {
+	DAOSCTL_EXTEND_PLANNED,   /* it fits, but the run is dry or other pools do not fit */
+	DAOSCTL_EXTEND_NO_SPACE,  /* it does not fit beside the planned pools */
+	DAOSCTL_EXTEND_ACCEPTED,  /* it has got the ranks, and moves data to them */
+	DAOSCTL_EXTEND_UNCHANGED, /* it lacks no rank that an extension can add */
+	DAOSCTL_EXTEND_SKIPPED,   /* it is being created, or was destroyed meanwhile */
+	DAOSCTL_EXTEND_FAILED,
+};
+
+/* Texts are never NULL. Rank sets are written as `0-3,7`. */
+struct daosctl_pool_extension {
+	const char                *uuid;
+	const char                *label; /* may be empty */
+	enum daosctl_extend_status status;
+	/* The ranks of the request by what the pool had before; all empty if it was not asked. */
+	const char *new_ranks, *present_ranks;
+	const char *excluded_ranks; /* these need a reintegration, which counts as an error */
+	bool        errored;
+	const char *msg; /* the error, or a remark */
+};
+
+/* One tier of a rank that gets pools. */
+struct daosctl_extend_space {
+	uint32_t    rank;
+	const char *tier; /* `scm`, `nvme`, or with MD-on-SSD the roles of drives: `data,meta` */
+	uint64_t    needed_bytes; /* by all chosen pools together */
+	uint64_t    free_bytes;   /* pools use a tier's drives alike, so the fullest one decides */
+};
+
+struct daosctl_extension {
+	const char                          *ranks;
+	const struct daosctl_pool_extension *pools; /* by label */
+	size_t                               n_pools;
+	const struct daosctl_extend_space   *space; /* by rank */
+	size_t                               n_space;
+	bool                                 fits;          /* otherwise nothing was changed */
+	const char                          *fitting_ranks; /* those with space for all pools */
+	const char *const                   *warnings;      /* as daosctl_pool_on_warning() gets them */
+	size_t                               n_warnings;
+	void                                *memory;
+};
+void daosctl_extension_fini(struct daosctl_extension *x);
+/*
+ * Extends pools to joined ranks, one pool after the other, if all of them fit there. Each pool gets
+ * only the ranks that it lacks, so the call can be repeated. It does not wait for the rebuilds.
+ * A lack of space and the failure of a pool are in the response: check `fits` and each `errored`.
+ * With an error, nothing was changed, except with -ENOMEM. -EINVAL: unknown ranks, hosts or pools.
+ */
+int daosctl_system_extend(struct daosctl *c, const struct daosctl_system_extend_req *req,
+			  struct daosctl_extension *ret, struct daosctl_error *e);
+
 /* Starts or stops the rebuild of all pools. force is for a stop alone. */
 int daosctl_system_rebuild(struct daosctl *c, enum daosctl_rebuild_op op, bool force,
 			   struct daosctl_pool_results *ret, struct daosctl_error *e);

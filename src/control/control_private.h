@@ -178,6 +178,10 @@ int  ctl_take_rank_results(Shared__RankResult *const *results, size_t n, const c
 			   const char *absent_hosts, struct daosctl_rank_results *ret);
 
 /* ---- devices of answers, storage.c ---- */
+/* daosctl_storage_scan() of these hosts; none: those of the context. */
+int ctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *req,
+		     const char *const *hosts, size_t n_hosts, struct daosctl_storage_resp *ret,
+		     struct daosctl_error *e);
 void ctl_take_scm_module(struct ctl_arena *a, const Ctl__ScmModule *m,
 			 struct daosctl_scm_module *ret);
 void ctl_take_nvme_device(struct ctl_arena *a, const Ctl__NvmeController *m,

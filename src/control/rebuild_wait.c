@@ -33,6 +33,7 @@
 struct pool {
 	const char     *name; /* borrowed from the request or the list */
 	struct uuid     uuid; /* from the first answer, because a label can change */
+	void           *arg;  /* for on_failure */
 	struct rank_set ranks;
 	struct rank_set unreported; /* these count only if their data is found moving */
 	bool            has_ended, is_embedded, has_targets, knows_policy, is_delayed;
@@ -101,7 +102,7 @@ add_changed(struct wait *w)
 {
 	const struct daosctl_pool_results *changed = w->req->changed;
 
-	for (size_t i = 0; i < changed->n; i++) {
+	for (size_t i = 0; changed != NULL && i < changed->n; i++) {
 		struct pool *p;
 
 		if (changed->v[i].errored)
@@ -109,6 +110,24 @@ add_changed(struct wait *w)
 		p = find_or_add_pool(w, changed->v[i].pool, changed->v[i].pool);
 		if (p == NULL || rank_set_add(&p->ranks, changed->v[i].rank) < 0)
 			return -ENOMEM;
+	}
+	return 0;
+}
+
+static int
+add_awaited(struct wait *w)
+{
+	for (size_t i = 0; i < w->req->n_pools; i++) {
+		const struct ctl_awaited_pool *from = &w->req->pools[i];
+		struct pool                    p    = {.name = from->name,
+						       .arg  = from->arg,
+						       .progress.version_before = from->version_before};
+
+		(void)uuid_read(from->uuid, &p.uuid); /* else the name must do */
+		if (rank_set_parse(&p.ranks, from->ranks, NULL) < 0 || vec_push(&w->pools, p) < 0) {
+			rank_set_fini(&p.ranks);
+			return -ENOMEM;
+		}
 	}
 	return 0;
 }
@@ -330,6 +349,10 @@ static void
 fail(struct wait *w, struct pool *p, int err, const char *prefix)
 {
 	p->has_ended = true;
+	if (w->req->on_failure != NULL)
+		w->req->on_failure(
+		    &w->error, err == -EREMOTEIO && w->status.detail == RPC_DETAIL_POOL_NOT_FOUND,
+		    p->arg);
 	strbuf_addf(&w->failures, "%s%s%s", w->result != 0 ? ", " : "", prefix, w->error.text);
 	if (w->result != 0)
 		return;
@@ -516,7 +539,7 @@ ctl_rebuild_wait(struct daosctl *c, const struct ctl_rebuild_wait *req, struct d
 	(void)loop_run_once(c->loop, false); /* for the clock */
 	if (req->timeout_ms > 0)
 		w.end_ms = loop_now_ms(c->loop) + req->timeout_ms;
-	if (add_changed(&w) < 0)
+	if (add_changed(&w) < 0 || add_awaited(&w) < 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	r = req->unreported != NULL ? add_unreported(&w, e) : 0;
 	if (r != 0)

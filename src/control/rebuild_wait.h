@@ -3,9 +3,21 @@
 
 #include <daos_control/pool.h>
 
+/* A pool whose end is reported by itself. */
+struct ctl_awaited_pool {
+	const char *name, *uuid;
+	const char *ranks; /* `0-3,7` */
+	uint32_t    version_before;
+	void       *arg;
+};
+
 struct ctl_rebuild_wait {
-	/* The pools and ranks of the change. Those that have failed are left out. */
+	/* The pools and ranks of the change. Those that have failed are left out. May be NULL. */
 	const struct daosctl_pool_results *changed;
+	/* Instead of `changed`. on_failure gets the `arg` of each one whose rebuild was not seen to end. */
+	const struct ctl_awaited_pool *pools;
+	size_t                         n_pools;
+	void (*on_failure)(const struct daosctl_error *e, bool is_destroyed, void *arg);
 	/*
 	 * A request for all pools that was sent twice reports only what its last copy did. Then this is
 	 * its filter, and every pool is asked about those ranks. Otherwise NULL.

@@ -295,8 +295,8 @@ take_scan(const char *host, const struct rpc_status *status, const ProtobufCMess
 }
 
 int
-daosctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *req,
-		     struct daosctl_storage_resp *ret, struct daosctl_error *e)
+ctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *req,
+		 const char *const *hosts, size_t n_hosts, struct daosctl_storage_resp *ret, struct daosctl_error *e)
 {
 	Ctl__StorageScanReq m    = CTL__STORAGE_SCAN_REQ__INIT;
 	Ctl__ScanNvmeReq    nvme = CTL__SCAN_NVME_REQ__INIT;
@@ -315,7 +315,7 @@ daosctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *r
 	r              = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	r = ctl_hosts_sync(c, "StorageScan", &ctl__ctl_svc__descriptor, &m.base, NULL, 0, take_scan,
+	r = ctl_hosts_sync(c, "StorageScan", &ctl__ctl_svc__descriptor, &m.base, hosts, n_hosts, take_scan,
 			   fold, e);
 	if (r == 0) {
 		r = ctl_fold_finish(fold, ret);
@@ -324,6 +324,13 @@ daosctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *r
 	}
 	(void)ctl_fold_free(fold);
 	return r;
+}
+
+int
+daosctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *req,
+		     struct daosctl_storage_resp *ret, struct daosctl_error *e)
+{
+	return ctl_storage_scan(c, req, NULL, 0, ret, e);
 }
 
 void

@@ -21,6 +21,7 @@
 #include "console.h"
 #include "device_commands.h"
 #include "events.h"
+#include "extend.h"
 #include "show/program.h"
 #include "support.h"
 
@@ -490,6 +491,8 @@ const struct cli_command dmg_commands[] = {
 	    struct dmg_system_args, dmg_system_drain, NULL),
     COMMAND("system reintegrate", "reint", "Take ranks back into all pools", drain_options,
 	    struct dmg_system_args, dmg_system_reintegrate, NULL),
+    COMMAND("system extend", NULL, "Extend all or some pools to further ranks", dmg_extend_options,
+	    struct dmg_extend_args, dmg_system_extend, NULL),
     {.path = "system erase",
      .help = "Erase the whole system (destroys all data)",
      .run  = dmg_system_erase},

@@ -140,6 +140,16 @@ const struct cli_page dmg_system_help[] = {
 	 "`dmg system maintenance enter --drain` and `dmg system remove` also check the space "
 	 "and the redundancy first.",
      .examples = "dmg system drain --rank-hosts node4 --wait=2h"},
+    {.path = "system extend",
+     .description =
+	 "Give --ranks or --rank-hosts. Each pool takes as much space on a new rank as on its "
+	 "others, and moves data there in the background. If the pools do not fit together, "
+	 "nothing is changed, and the command says which would. A pool gets only the ranks that "
+	 "it lacks, so repeat the command after an interruption, or to wait again.\n"
+	 "A client such as dfuse can abort if it uses erasure-coded files just as its pool is "
+	 "extended, so prefer a time with few jobs.",
+     .examples = "dmg system extend --rank-hosts 'node[9-12]' --dry-run\n"
+		 "dmg system extend --ranks 8-11 --pools tank,scratch --wait=2h"},
     {.path = "system exclude",
      .description =
 	 "Give --ranks or --rank-hosts. The ranks become AdminExcluded, and cannot join until "
