@@ -128,7 +128,7 @@ mock_seeded_programs() {
 	seed=${BASH_REMATCH[1]}
 	[[ ${lines[-1]} == *' passed, 1 failed, 0 skipped' && ${lines[-2]} == "FAILED  build/tests/sim/db_sim seeds 10000 $seed:"* ]]
 	[[ $(ran) == build-sanitize:long*' build:twice vm--release' ]]
-	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated faults faults" ]
+	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated isolated faults faults" ]
 	grep "SEED=$seed" build/meson-logs/testlog-seeds.txt
 
 	run -0 scripts/campaign faults

@@ -86,6 +86,7 @@ class Host:
                 "targets": 1, "nr_xs_helpers": 0, "first_core": 0, "fabric_iface": self.cluster.network.interface,
                 "fabric_iface_port": PORT + self.number,
                 "log_file": str(self.dir / "engine.log"), "log_mask": "INFO",
+                "env_vars": self.cluster.engine_env,
                 "env_pass_through": ["ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"],
                 "storage": [{"class": "dir", "scm_mount": str(self.scm)}]}]}, indent=1))
 
@@ -183,6 +184,8 @@ class Host:
 class Cluster:
     def __init__(self, bin_dir, certs, directory, size, network):
         self.bin, self.certs, self.dir, self.network = bin_dir, certs, directory, network
+        self.engine_env = []
+        self.violations = []  # that other threads have found
         self.hosts = [Host(self, number) for number in range(1, size + 1)]
         self.configure_clients()
 
@@ -218,6 +221,8 @@ class Cluster:
         return self.run("daos_kv", "-o", self.dir / "agent.yml", *args, **options)
 
     def check_processes(self):
+        if self.violations:
+            raise self.violations[0]
         for host in self.hosts:
             if host.process and host.process.poll() is not None:
                 raise Violation(f"the server of {host} ended by itself with status {host.process.returncode}")

@@ -110,6 +110,9 @@ class Model:
         stored = self.stored_attributes()
         for key in {*stored, *self.attributes} - {"filler"}:
             self.attributes.check(key, stored.get(key))
+        self.check_pools()
+
+    def check_pools(self):
         pools = must(self.cluster.dmg("pool", "list", "-n"), "pool list").response["pools"] or []
         if [pool["uuid"] for pool in pools] != ([self.pool] if self.pool else []):
             raise Violation(f"the pool must be {self.pool}, but the system has {pools}")

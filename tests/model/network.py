@@ -68,11 +68,12 @@ class Routed:
             ip(command, prefix)
         return address, prefix
 
-    def cut(self, sender, receiver):
-        """Silently drops the packets of one direction."""
-        rule = f"pref 100 from {sender.ip} to {receiver.ip} blackhole"
-        ip(f"rule add {rule}")
-        self.cuts.append(rule)
+    def cut(self, sender, receiver, port=None):
+        """Silently drops the packets of one direction: all, or those from and to one TCP port."""
+        for match in [f"ipproto tcp {end} {port}" for end in ("sport", "dport")] if port else [""]:
+            rule = f"pref 100 from {sender.ip} to {receiver.ip} {match} blackhole"
+            ip(f"rule add {rule}")
+            self.cuts.append(rule)
 
     def heal(self):
         while self.cuts:
