@@ -170,6 +170,7 @@ new_mgmt(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .runner    = &m->runner,
 	    .group     = m->group,
 	    .pools     = m->pools,
+	    .records   = m->poolrecords,
 	    .discovery = m->discovery,
 	    .ctl       = m->ctl,
 	    .on_erased = o->on_erased,
@@ -225,6 +226,20 @@ new_poolquery(struct srv_modules *m, const struct srv_modules_opts *o)
 	};
 
 	return srv_poolquery_new(&deps, &m->poolquery);
+}
+
+static int
+new_poolrecords(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_poolrecords_deps deps = {
+	    .host      = o->host,
+	    .database  = m->database,
+	    .runner    = &m->runner,
+	    .pools     = m->pools,
+	    .poolquery = m->poolquery,
+	};
+
+	return srv_poolrecords_new(&deps, &m->poolrecords);
 }
 
 static int
@@ -307,6 +322,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_pools(m, o);
 	if (r == 0)
+		r = new_poolrecords(m, o);
+	if (r == 0)
 		r = new_ctl(m, o);
 	if (r == 0)
 		r = new_mgmt(m, o);
@@ -368,6 +385,7 @@ srv_modules_detach(struct srv_modules *m)
 	srv_export_detach(m->exporter);
 	srv_health_detach(m->health);
 	srv_poolhistory_detach(m->poolhistory);
+	srv_poolrecords_detach(m->poolrecords);
 	srv_backup_detach(m->backup);
 	srv_revocation_detach(m->revocation);
 	srv_availability_detach(m->availability);
@@ -391,6 +409,7 @@ srv_modules_fini(struct srv_modules *m)
 	m->exporter    = srv_export_free(m->exporter);
 	m->health      = srv_health_free(m->health);
 	m->poolhistory = srv_poolhistory_free(m->poolhistory);
+	m->poolrecords = srv_poolrecords_free(m->poolrecords);
 
 	m->backup     = srv_backup_free(m->backup);
 	m->checker    = srv_checker_free(m->checker);

@@ -20,6 +20,7 @@
 #include "server/operation/operation.h"
 #include "server/poolhistory/poolhistory.h"
 #include "server/poolquery/poolquery.h"
+#include "server/poolrecords/poolrecords.h"
 #include "server/pools/pools.h"
 #include "server/request/names.h"
 #include "server/revocation/revocation.h"
@@ -58,6 +59,7 @@ struct srv_modules {
 	struct srv_export     *exporter;
 
 	struct srv_poolquery    *poolquery;
+	struct srv_poolrecords  *poolrecords;
 	struct srv_poolhistory  *poolhistory;
 	struct srv_availability *availability;
 };

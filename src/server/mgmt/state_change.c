@@ -10,7 +10,7 @@
 #include "rpc/message.h"
 #include "server/discovery/discovery.h"
 #include "server/mgmt/mgmt_private.h"
-#include "server/pools/pools.h"
+#include "server/poolrecords/poolrecords.h"
 
 #define EVENT_PATH "/mgmt.MgmtSvc/ClusterEvent"
 
@@ -129,7 +129,7 @@ verdict_done(int err, const struct fault *f, enum sys_event_verdict verdict, voi
 		change_done(arg);
 }
 
-/* An engine does not repeat its report. One that no leader could store is only logged. */
+/* An engine does not repeat its report. If no leader could store it, a check repairs the record. */
 static void
 pool_report_done(int err, const struct fault *f, void *arg)
 {
@@ -149,7 +149,7 @@ pool_report_done(int err, const struct fault *f, void *arg)
 static void
 store_pool_report(struct srv_state_change *c, const struct srv_event *e)
 {
-	int r = srv_pool_reported(c->s->pools, e, pool_report_done, c);
+	int r = srv_pool_reported(c->s->records, e, pool_report_done, c);
 
 	if (r < 0)
 		pool_report_done(r, NULL, c);

@@ -89,8 +89,6 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 
 	r = srv_pools_init(s);
 	if (r == 0)
-		r = srv_pool_records_init(s);
-	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_pool_forget_extents, s);
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_LEADING, check_all, s);
@@ -139,7 +137,6 @@ srv_pools_detach(struct srv_pools *s)
 		return;
 	srv_upcall_props_fini(s);
 	srv_pools_fini(s);
-	srv_pool_records_fini(s);
 	srv_returns_fini(&s->returns);
 	srv_pool_forget_extents(s);
 }

@@ -47,9 +47,16 @@ srv_pool_unlock(struct srv_pools *s, const struct uuid *pool)
 
 	if (held == NULL)
 		return;
-	if (!str_empty(held->label))
-		srv_pool_note_label_change(s, pool, held->label);
+	if (!str_empty(held->label) && s->on_label_released != NULL)
+		s->on_label_released(pool, held->label, s->on_label_released_arg);
 	vec_remove(&s->locks, (size_t)(held - s->locks.v));
+}
+
+void
+srv_pools_on_label_released(struct srv_pools *s, srv_label_released_fn fn, void *arg)
+{
+	s->on_label_released     = fn;
+	s->on_label_released_arg = arg;
 }
 
 static int

@@ -45,15 +45,6 @@ struct srv_pool_watch {
 	struct srv_pool_watch *next;
 };
 
-/* See pool_records_private.h. */
-struct srv_pool_records {
-	VEC(struct srv_record_state) states; /* by UUID */
-	struct loop_timer *timer;
-	uint64_t           term_began_ms;
-	uint64_t           next_check_ms, next_doubtful_ms;
-	unsigned           n_checks, n_asking_reports;
-};
-
 struct srv_pools {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -89,7 +80,8 @@ struct srv_pools {
 	void               *locate_arg;
 	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents; /* by UUID */
-	struct srv_pool_records records;
+	srv_label_released_fn on_label_released;
+	void *on_label_released_arg;
 	struct srv_pool_recorder recorder;
 };
 
@@ -128,19 +120,9 @@ int srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret);
 /* Says that a held pool is kept, and which command deletes it. Returns -EEXIST. */
 int srv_pool_refuse_held(const struct sys_pool *p, struct fault *f);
 
-/* ---- pool_lock.c: one operation a pool at a time, on the leader, in memory ---- */
+/* ---- pool_lock.c; pools.h has the lock itself ---- */
 
-/* Fault 402 when it is taken. */
-int  srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f);
-void srv_pool_unlock(struct srv_pools *s, const struct uuid *pool);
-bool srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool);
-/*
- * Keeps the label from other pools until this one, which must be locked, is unlocked. Fault 609 if
- * another pool has reserved it. Call it before an engine or the database gets the label.
- */
-int srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
-			   struct fault *f);
-/* The same, but also fault 609 if another pool is listed with the label. */
+/* srv_pool_reserve_label(), but also fault 609 if another pool is listed with the label. */
 int srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
 				struct fault *f);
 /* For a read that may take long, and whose result needs the lock. w is in use until it is ended. */
@@ -199,9 +181,6 @@ void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 /* A srv_pool_cb that resumes the operation. */
 void srv_pool_step_on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg);
-/* Waits for srv_pool_call(). If that cannot start, op->status says why. */
-int srv_pool_step_call(struct srv_pools *s, struct srv_op *op, const char *method,
-		       const ProtobufCMessage *req, uint64_t time_ms);
 /* A `done` for srv_engine_call(): an answer with a status other than 0 fails too. */
 int srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome);
 /*
@@ -210,11 +189,15 @@ int srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome);
  */
 int srv_pool_step_fail_call(struct srv_pools *s, struct srv_op *op,
 			    const struct srv_outcome *outcome);
-/* Waits for a struct srv_pool_location. If the hosts cannot be asked, op->status says why. */
-int srv_pool_step_locate(struct srv_pools *s, struct srv_op *op, const struct uuid *pool);
 /* Waits for srv_pool_note_left(), if that writes anything. */
 int srv_pool_step_note_left(struct srv_pools *s, struct srv_op *op, const struct uuid *pool,
 			    const char *ranks);
+/*
+ * Resumes parent with a Health__PoolStatus, or with no value if the pool gave no answer. If this
+ * fails, parent is not resumed.
+ */
+int srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms,
+		      struct srv_op *parent);
 
 /* ---- pool_reintegrate.c ---- */
 
@@ -239,15 +222,6 @@ int srv_pool_change_map(struct srv_pools *s, const struct srv_pool_opts *o,
 			struct srv_map_change change);
 /* Records that the rank is no longer out of the pool on purpose. */
 void srv_pool_end_drain(struct srv_pools *s, const struct uuid *pool, uint32_t rank);
-
-/* ---- pool_map.c ---- */
-
-/*
- * Resumes parent with a Health__PoolStatus, or with no value if the pool gave no answer. If this
- * fails, parent is not resumed.
- */
-int srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms,
-		      struct srv_op *parent);
 
 /* ---- pool_destroy.c ---- */
 
@@ -292,37 +266,10 @@ bool srv_pool_is_left(const struct srv_pools *s, const struct uuid *pool);
 /* The leader tells those that are back; others do nothing. */
 void srv_pool_check_left(struct srv_pools *s);
 
-/* ---- pool_left_prune.c ---- */
-
 #define SRV_POOL_LEFT_MAX 4096 /* pools; beyond, an administrator has to look */
 
 /* Reports a full table. A leader also deletes the records whose ranks were all removed. */
 void srv_pool_prune_left(struct srv_pools *s);
-
-/* ---- pool_checks.c, pool_repair.c: the records follow the pools' services ---- */
-
-int  srv_pool_records_init(struct srv_pools *s);
-void srv_pool_records_fini(struct srv_pools *s);
-/* An operation that has reserved the label has ended, so earlier answers may be outdated. */
-void srv_pool_note_label_change(struct srv_pools *s, const struct uuid *pool, const char *label);
-
-/* ---- pool_identity.c: the label and the ranks that a pool's service gives as its own ---- */
-
-struct srv_identity_request {
-	Mgmt__PoolGetPropReq req;
-	Mgmt__PoolProperty   label, service, *list[2];
-};
-/* ret->req borrows the pool and the ranks. */
-void srv_identity_request_init(const struct srv_pools *s, const struct uuid *pool, uint32_t *ranks,
-			       size_t n, struct srv_identity_request *ret);
-
-struct srv_pool_identity {
-	char     label[SYS_POOL_LABEL_MAX + 1]; /* "": it has no valid one */
-	uint32_t replicas[SYS_POOL_REPLICAS_MAX];
-	size_t   n_replicas; /* 0: the answer does not name them */
-};
-/* Takes the answer to any PoolGetProp. A query would only repeat the ranks of its request. */
-struct srv_pool_identity srv_pool_identity_of(const Mgmt__PoolGetPropResp *resp);
 
 /* ---- pool_leader.c ---- */
 

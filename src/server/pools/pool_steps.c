@@ -1,5 +1,7 @@
 /* Parts of steps that several operations on pools share. */
 #include "server/db/pause.h"
+#include "common/der.h"
+#include "health/pool_probe.h"
 #include "server/pools/pool_private.h"
 
 void
@@ -76,4 +78,114 @@ srv_pool_step_note_left(struct srv_pools *s, struct srv_op *op, const struct uui
 	if (r == 0) /* there is nothing to write */
 		return SRV_STEP_NEXT;
 	return srv_op_wait_for_commit(op, r);
+}
+
+/* ---- a pool's map with the targets of its disabled ranks, through a probe of src/health ---- */
+
+#define TARGETS_MS 8000 /* a rank that is down lets the request for its targets wait */
+
+struct map_query {
+	struct srv_op             op;
+	struct srv_pools         *s;
+	struct health_pool_probe *probe;
+	uint64_t                  time_ms; /* of each request */
+	struct srv_op            *parent;
+};
+
+static bool
+rank_runs(uint32_t rank, const void *arg)
+{
+	const struct sys_db     *db = srv_db_get(((const struct srv_pools *)arg)->database);
+	const struct sys_member *m  = db != NULL ? sys_db_member(db, rank) : NULL;
+
+	return m != NULL && (m->state & SYS_MEMBERS_AVAILABLE) != 0;
+}
+
+static int
+map_ask(void *arg)
+{
+	struct map_query          *q = arg;
+	struct health_pool_request request;
+	uint64_t                   time_ms = q->time_ms;
+	int                        r;
+
+	if (!health_pool_probe_next(q->probe, &request))
+		return SRV_STEP_NEXT;
+	if (request.response != &mgmt__pool_query_resp__descriptor)
+		time_ms = MIN(time_ms, TARGETS_MS);
+	r = srv_pool_step_call(q->s, &q->op, request.method, request.message, time_ms);
+	if (r < 0) {
+		rpc_status_fini(&q->op.status);
+		health_pool_probe_fail(q->probe, "not asked");
+		return SRV_STEP_REPEAT;
+	}
+	return r;
+}
+
+static int
+map_ask_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct map_query *q = arg;
+
+	if (outcome->failed != NULL)
+		health_pool_probe_fail(q->probe, "no answer");
+	else
+		health_pool_probe_answer(q->probe, outcome->value);
+	return SRV_STEP_REPEAT;
+}
+
+static const struct srv_step map_steps[] = {
+    {"query the pool", SRV_NEEDS_SERVER | SRV_NEEDS_DATABASE, .start = map_ask,
+     .done = map_ask_done},
+};
+
+static void
+map_finish(void *arg, struct rpc_status *failed)
+{
+	struct map_query *q    = arg;
+	Health__Pool      pool = HEALTH__POOL__INIT;
+
+	if (failed == NULL)
+		health_pool_probe_result(q->probe, &pool);
+	srv_op_resume(q->parent, &(struct srv_outcome){.value = pool.status});
+}
+
+static void
+map_fini(void *arg)
+{
+	struct map_query *q = arg;
+
+	q->probe = health_pool_probe_free(q->probe);
+}
+
+static const struct srv_op_type map_type = {
+    .name    = "pool map query",
+    .size    = sizeof(struct map_query),
+    .steps   = map_steps,
+    .n_steps = ARRAY_SIZE(map_steps),
+    .finish  = map_finish,
+    .fini    = map_fini,
+};
+
+int
+srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms, struct srv_op *parent)
+{
+	struct map_query *q = srv_op_new(s->runner, &map_type, time_ms);
+	int               r;
+
+	if (q == NULL)
+		return -ENOMEM;
+	q->s       = s;
+	q->time_ms = time_ms;
+	q->parent  = parent;
+
+	r = health_pool_probe_new(s->cfg->name, pool, NULL, 0, &q->probe);
+	if (r < 0) {
+		srv_op_discard(&q->op);
+		return r;
+	}
+	health_pool_probe_want(q->probe, HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS |
+					     HEALTH_POOL_TARGET_INDEXES);
+	health_pool_probe_ranks_run(q->probe, rank_runs, s);
+	return srv_op_post(&q->op);
 }

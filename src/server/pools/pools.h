@@ -113,11 +113,6 @@ void srv_pools_set_locator(struct srv_pools *s, srv_pool_locate_fn fn, void *arg
 typedef void (*srv_import_cb)(const struct uuid *pool, const struct rpc_status *failed, void *arg);
 int srv_pool_relist(struct srv_pools *s, struct uuid pool, const struct srv_pool_location *found,
 		    srv_import_cb cb, void *arg);
-/*
- * Stores the ranks that a pool's service has reported, unless newer ones are known. If it returns 0,
- * cb runs once, possibly inside this call.
- */
-int srv_pool_reported(struct srv_pools *s, const struct srv_event *e, sys_done_cb cb, void *arg);
 /* The pool property that a system property sets for all pools, or NULL. */
 const struct pool_prop *srv_pool_prop_of(const char *sysprop);
 /* A property with a number, from the text of the system property. */
@@ -134,6 +129,49 @@ uint64_t srv_pool_record_age_ms(const struct srv_pools *s, const struct sys_pool
 bool srv_pool_is_in_progress(const struct srv_pools *s, const struct sys_pool *p);
 /* Whether the record is unfinished, and so young that another server may be working on it. */
 bool srv_pool_may_be_in_progress(const struct srv_pools *s, const struct sys_pool *p);
+
+/* ---- pool_lock.c: one operation a pool at a time, on the leader, in memory ---- */
+
+/* Fault 402 when it is taken. */
+int  srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f);
+void srv_pool_unlock(struct srv_pools *s, const struct uuid *pool);
+bool srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool);
+/*
+ * Keeps the label from other pools until this one, which must be locked, is unlocked. Fault 609 if
+ * another pool has reserved it. Call it before an engine or the database gets the label.
+ */
+int srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
+			   struct fault *f);
+/* fn runs when an operation that has reserved a label unlocks its pool. One subscriber. */
+typedef void (*srv_label_released_fn)(const struct uuid *pool, const char *label, void *arg);
+void srv_pools_on_label_released(struct srv_pools *s, srv_label_released_fn fn, void *arg);
+
+/* ---- pool_steps.c: an int is the result of an operation's step ---- */
+
+struct srv_op;
+/* Waits for srv_pool_call(). If that cannot start, op->status says why. */
+int srv_pool_step_call(struct srv_pools *s, struct srv_op *op, const char *method,
+		       const ProtobufCMessage *req, uint64_t time_ms);
+/* Waits for a struct srv_pool_location. If the hosts cannot be asked, op->status says why. */
+int srv_pool_step_locate(struct srv_pools *s, struct srv_op *op, const struct uuid *pool);
+
+/* ---- pool_prop.c: the label and the ranks that a pool's service gives as its own ---- */
+
+struct srv_identity_request {
+	Mgmt__PoolGetPropReq req;
+	Mgmt__PoolProperty   label, service, *list[2];
+};
+/* ret->req borrows the pool and the ranks. */
+void srv_identity_request_init(const struct srv_pools *s, const struct uuid *pool, uint32_t *ranks,
+			       size_t n, struct srv_identity_request *ret);
+
+struct srv_pool_identity {
+	char     label[SYS_POOL_LABEL_MAX + 1]; /* "": it has no valid one */
+	uint32_t replicas[SYS_POOL_REPLICAS_MAX];
+	size_t   n_replicas; /* 0: the answer does not name them */
+};
+/* Takes the answer to any PoolGetProp. A query would only repeat the ranks of its request. */
+struct srv_pool_identity srv_pool_identity_of(const Mgmt__PoolGetPropResp *resp);
 
 /* ---- pool_engine.c ---- */
 

@@ -6,14 +6,14 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "server/pools/pool_records_private.h"
+#include "server/poolrecords/poolrecords_private.h"
 
 #define ASK_MS     2000 /* clients find a service by its record, so a report does not wait long */
 #define ASKING_MAX 16   /* the pools of further reports are checked afterwards */
 
 struct report {
 	struct srv_op            op;
-	struct srv_pools        *s;
+	struct srv_poolrecords        *s;
 	struct uuid              pool;
 	struct srv_pool_identity service; /* only its ranks */
 	uint64_t                 term, number;
@@ -100,10 +100,10 @@ report_finish(void *arg, struct rpc_status *failed)
 	struct report           *x     = arg;
 	struct srv_record_state *state = srv_record_state_find(x->s, &x->pool);
 
-	x->s->records.n_asking_reports -= x->asks;
+	x->s->n_asking_reports -= x->asks;
 	if (state != NULL) {
 		state->n_writes--;
-		state->ranks_changed_ms = loop_now_ms(x->s->loop);
+		state->ranks_changed_ms = loop_now_ms(x->s->deps.host->loop);
 		if (x->is_unconfirmed || failed != NULL)
 			srv_record_check_soon(x->s, state);
 	}
@@ -120,10 +120,10 @@ static const struct srv_op_type report_type = {
 };
 
 static int
-start_report(struct srv_pools *s, const struct sys_pool *p, struct srv_record_state *state,
+start_report(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_record_state *state,
 	     const struct srv_event *e, sys_done_cb cb, void *arg)
 {
-	struct report *x = srv_op_new(s->runner, &report_type, SRV_POOL_TIME_MS);
+	struct report *x = srv_op_new(s->deps.runner, &report_type, SRV_RECORD_TIME_MS);
 
 	if (x == NULL)
 		return -ENOMEM;
@@ -138,10 +138,10 @@ start_report(struct srv_pools *s, const struct sys_pool *p, struct srv_record_st
 	/* A pending write may be about to replace the record's ranks. */
 	x->is_unconfirmed = p->state == SYS_POOL_READY &&
 			    (state->n_writes > 0 || !srv_record_has_ranks(p, e->svc_reps, e->n_svc_reps));
-	x->asks = x->is_unconfirmed && s->records.n_asking_reports < ASKING_MAX &&
-		  srv_db_if_leading(s->database) != NULL;
+	x->asks = x->is_unconfirmed && s->n_asking_reports < ASKING_MAX &&
+		  srv_db_if_leading(s->deps.database) != NULL;
 
-	s->records.n_asking_reports += x->asks;
+	s->n_asking_reports += x->asks;
 	state->service_term = x->term;
 	state->n_writes++;
 	srv_op_start(&x->op);
@@ -149,7 +149,7 @@ start_report(struct srv_pools *s, const struct sys_pool *p, struct srv_record_st
 }
 
 int
-srv_pool_reported(struct srv_pools *s, const struct srv_event *e, sys_done_cb cb, void *arg)
+srv_pool_reported(struct srv_poolrecords *s, const struct srv_event *e, sys_done_cb cb, void *arg)
 {
 	const struct sys_pool   *p;
 	struct srv_record_state *state;
@@ -162,7 +162,7 @@ srv_pool_reported(struct srv_pools *s, const struct srv_event *e, sys_done_cb cb
 	}
 	if (e->n_svc_reps > SYS_POOL_REPLICAS_MAX)
 		return -E2BIG;
-	p = sys_db_pool(srv_db_get(s->database), &pool);
+	p = sys_db_pool(srv_db_get(s->deps.database), &pool);
 	if (p == NULL)
 		return -ENOENT;
 	state = srv_record_state_get(s, &pool);

@@ -5,9 +5,8 @@
 #include <stdio.h>
 
 #include "common/log.h"
-#include "server/poolquery/poolquery.h"
+#include "server/poolrecords/poolrecords_private.h"
 #include "server/pools/pool_name.h"
-#include "server/pools/pool_records_private.h"
 #include "system/attr_message.h"
 
 #define RENAME_MS 10000 /* the pool is locked meanwhile */
@@ -26,7 +25,7 @@ on_answer(int err, const struct fault *f, const void *body, size_t len, void *ar
 
 /* It goes straight to poolquery, so that a failure does not transfer the leadership. */
 int
-srv_record_step_ask(struct srv_pools *s, struct srv_op *op, const struct uuid *pool,
+srv_record_step_ask(struct srv_poolrecords *s, struct srv_op *op, const struct uuid *pool,
 		    const struct rank_set *others, uint64_t time_ms)
 {
 	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
@@ -45,8 +44,8 @@ srv_record_step_ask(struct srv_pools *s, struct srv_op *op, const struct uuid *p
 		if (m != NULL && (m->state & SYS_MEMBERS_AVAILABLE) != 0)
 			ranks[n++] = m->rank;
 	}
-	srv_identity_request_init(s, pool, ranks, n, &q);
-	if (n == 0 || srv_pool_read_start(s->poolquery, &q.req.base, time_ms, on_answer, op, &read) < 0)
+	srv_identity_request_init(s->deps.pools, pool, ranks, n, &q);
+	if (n == 0 || srv_pool_read_start(s->deps.poolquery, &q.req.base, time_ms, on_answer, op, &read) < 0)
 		return SRV_STEP_NEXT;
 	return SRV_STEP_WAIT;
 }
@@ -61,7 +60,7 @@ enum remedy {
 
 struct repair {
 	struct srv_op            op;
-	struct srv_pools        *s;
+	struct srv_poolrecords        *s;
 	struct uuid              pool;
 	struct srv_pool_name     name; /* before the repair */
 	enum remedy              remedy;
@@ -101,12 +100,12 @@ static int
 repair_lock(void *arg)
 {
 	struct repair *x = arg;
-	int            r = srv_pool_lock(x->s, &x->pool, &x->op.fault);
+	int            r = srv_pool_lock(x->s->deps.pools, &x->pool, &x->op.fault);
 
 	if (r < 0)
 		return r;
 	x->has_lock = true;
-	return srv_pool_reserve_label(x->s, &x->pool,
+	return srv_pool_reserve_label(x->s->deps.pools, &x->pool,
 				      renames_pool(x) ? recorded_label(x) : x->own.label,
 				      &x->op.fault);
 }
@@ -121,11 +120,11 @@ repair_rename(void *arg)
 	label.number     = pool_prop_find(POOL_PROP_LABEL)->number;
 	label.value_case = MGMT__POOL_PROPERTY__VALUE_STRVAL;
 	label.strval     = recorded_label(x);
-	req.sys          = x->s->cfg->name;
+	req.sys          = x->s->deps.host->cfg->name;
 	req.id           = x->pool.s;
 	req.properties   = &list;
 	req.n_properties = 1;
-	return srv_pool_step_call(x->s, &x->op, "PoolSetProp", &req.base, RENAME_MS);
+	return srv_pool_step_call(x->s->deps.pools, &x->op, "PoolSetProp", &req.base, RENAME_MS);
 }
 
 static int
@@ -178,10 +177,10 @@ repair_finish(void *arg, struct rpc_status *failed)
 
 	if (state != NULL && x->remedy == STORE_RANKS) {
 		state->n_writes--;
-		state->ranks_changed_ms = loop_now_ms(x->s->loop);
+		state->ranks_changed_ms = loop_now_ms(x->s->deps.host->loop);
 	}
 	if (x->has_lock)
-		srv_pool_unlock(x->s, &x->pool);
+		srv_pool_unlock(x->s->deps.pools, &x->pool);
 	if (failed == NULL)
 		log_repair(x);
 	else
@@ -198,10 +197,10 @@ static const struct srv_op_type repair_type = {
 };
 
 static void
-start_repair(struct srv_pools *s, const struct sys_pool *p, struct srv_record_state *state,
+start_repair(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_record_state *state,
 	     enum remedy remedy, const struct srv_pool_identity *own)
 {
-	struct repair *x = srv_op_new(s->runner, &repair_type, SRV_POOL_TIME_MS);
+	struct repair *x = srv_op_new(s->deps.runner, &repair_type, SRV_RECORD_TIME_MS);
 
 	if (x == NULL)
 		return;
@@ -227,7 +226,7 @@ srv_record_has_ranks(const struct sys_pool *p, const uint32_t *ranks, size_t n)
 
 /* Returns whether the answer was current. */
 static bool
-compare_ranks(struct srv_pools *s, const struct sys_pool *p, struct srv_record_state *state,
+compare_ranks(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_record_state *state,
 	      const struct srv_pool_identity *own, uint64_t asked_ms)
 {
 	if (own->n_replicas == 0 || state->n_writes > 0 || asked_ms <= state->ranks_changed_ms)
@@ -259,10 +258,10 @@ is_restored(const struct sys_db *db, const struct uuid *pool)
  * That rename is completed, or undone if another pool has got the label since.
  */
 static void
-repair_label(struct srv_pools *s, const struct sys_pool *p, struct srv_record_state *state,
+repair_label(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_record_state *state,
 	     const struct srv_pool_identity *own)
 {
-	const struct sys_db           *db     = srv_db_get(s->database);
+	const struct sys_db           *db     = srv_db_get(s->deps.database);
 	const struct sys_pool         *holder = sys_db_pool_by_label(db, own->label);
 	const struct srv_record_state *other =
 	    holder != NULL ? srv_record_state_find(s, &holder->uuid) : NULL;
@@ -277,10 +276,10 @@ repair_label(struct srv_pools *s, const struct sys_pool *p, struct srv_record_st
 
 /* Returns whether the answer was current. */
 static bool
-compare_label(struct srv_pools *s, const struct sys_pool *p, struct srv_record_state *state,
+compare_label(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_record_state *state,
 	      const struct srv_pool_identity *own, uint64_t asked_ms)
 {
-	if (srv_pool_is_locked(s, &p->uuid) || asked_ms <= state->label_changed_ms)
+	if (srv_pool_is_locked(s->deps.pools, &p->uuid) || asked_ms <= state->label_changed_ms)
 		return false;
 	if (str_empty(own->label))
 		return true;
@@ -294,15 +293,15 @@ void
 srv_record_compare(const struct uuid *pool, const Mgmt__PoolGetPropResp *resp, uint64_t asked_ms,
 		   void *arg)
 {
-	struct srv_pools        *s  = arg;
-	const struct sys_db     *db = srv_db_if_leading(s->database);
+	struct srv_poolrecords        *s  = arg;
+	const struct sys_db     *db = srv_db_if_leading(s->deps.database);
 	const struct sys_pool   *p  = db != NULL ? sys_db_pool(db, pool) : NULL;
 	struct srv_record_state *state;
 	struct srv_pool_identity own;
 	bool                     has_ranks, has_label;
 
 	/* The checker asks the administrator about such differences. */
-	if (p == NULL || p->state != SYS_POOL_READY || srv_checker_is_enabled(s->database))
+	if (p == NULL || p->state != SYS_POOL_READY || srv_checker_is_enabled(s->deps.database))
 		return;
 	state = srv_record_state_get(s, pool);
 	if (state == NULL)

@@ -1,13 +1,12 @@
 /*
  * The leader asks each pool for its label and service ranks, unless another answer has named them
- * recently. The rate is bounded, and the pool that has waited longest goes first. pool_repair.c gets
+ * recently. The rate is bounded, and the pool that has waited longest goes first. repair.c gets
  * the answers like all others.
  */
 #include <string.h>
 
 #include "common/der.h"
-#include "server/poolquery/poolquery.h"
-#include "server/pools/pool_records_private.h"
+#include "server/poolrecords/poolrecords_private.h"
 
 #define INTERVAL_MS   20000ULL /* doubles with each check that gets no answer */
 #define DOUBLINGS_MAX 4U
@@ -20,41 +19,41 @@
 #define RETRY_GRACE_MS      5000
 
 static uint64_t
-now_ms(const struct srv_pools *s)
+now_ms(const struct srv_poolrecords *s)
 {
-	return loop_now_ms(s->loop);
+	return loop_now_ms(s->deps.host->loop);
 }
 
 /* NULL unless this server checks the records. */
 static struct sys_db *
-checked_db(const struct srv_pools *s)
+checked_db(const struct srv_poolrecords *s)
 {
-	struct sys_db *db = s->records.timer != NULL ? srv_db_if_leading(s->database) : NULL;
+	struct sys_db *db = s->timer != NULL ? srv_db_if_leading(s->deps.database) : NULL;
 
-	return db != NULL && !srv_checker_is_enabled(s->database) ? db : NULL;
+	return db != NULL && !srv_checker_is_enabled(s->deps.database) ? db : NULL;
 }
 
 static void
-wake(struct srv_pools *s)
+wake(struct srv_poolrecords *s)
 {
-	uint64_t next_ms = s->records.next_check_ms;
+	uint64_t next_ms = s->next_check_ms;
 
 	if (checked_db(s) != NULL)
-		loop_timer_start(s->records.timer, next_ms - MIN(next_ms, now_ms(s)), 0);
+		loop_timer_start(s->timer, next_ms - MIN(next_ms, now_ms(s)), 0);
 }
 
 /* ---- the table ---- */
 
 /* The index of the first state whose UUID is not below. */
 static size_t
-slot(const struct srv_pools *s, const struct uuid *pool)
+slot(const struct srv_poolrecords *s, const struct uuid *pool)
 {
-	size_t lo = 0, hi = s->records.states.n;
+	size_t lo = 0, hi = s->states.n;
 
 	while (lo < hi) {
 		size_t mid = lo + (hi - lo) / 2;
 
-		if (strcmp(s->records.states.v[mid].pool.s, pool->s) < 0)
+		if (strcmp(s->states.v[mid].pool.s, pool->s) < 0)
 			lo = mid + 1;
 		else
 			hi = mid;
@@ -63,21 +62,21 @@ slot(const struct srv_pools *s, const struct uuid *pool)
 }
 
 struct srv_record_state *
-srv_record_state_find(const struct srv_pools *s, const struct uuid *pool)
+srv_record_state_find(const struct srv_poolrecords *s, const struct uuid *pool)
 {
 	size_t i = slot(s, pool);
 
-	if (i == s->records.states.n || !str_eq(s->records.states.v[i].pool.s, pool->s))
+	if (i == s->states.n || !str_eq(s->states.v[i].pool.s, pool->s))
 		return NULL;
-	return &s->records.states.v[i];
+	return &s->states.v[i];
 }
 
 /* Another leader may have changed the record, and its reports and renames may be lost. */
 static void
-begin_term(const struct srv_pools *s, struct srv_record_state *state)
+begin_term(const struct srv_poolrecords *s, struct srv_record_state *state)
 {
-	state->ranks_changed_ms   = s->records.term_began_ms;
-	state->label_changed_ms   = s->records.term_began_ms + RETRY_GRACE_MS;
+	state->ranks_changed_ms   = s->term_began_ms;
+	state->label_changed_ms   = s->term_began_ms + RETRY_GRACE_MS;
 	state->due_ms             = state->label_changed_ms + SOON_MS;
 	state->service_term       = 0;
 	state->is_label_confirmed = false;
@@ -85,50 +84,52 @@ begin_term(const struct srv_pools *s, struct srv_record_state *state)
 }
 
 struct srv_record_state *
-srv_record_state_get(struct srv_pools *s, const struct uuid *pool)
+srv_record_state_get(struct srv_poolrecords *s, const struct uuid *pool)
 {
 	struct srv_record_state *state = srv_record_state_find(s, pool);
 	size_t                   i     = slot(s, pool);
 
-	if (state != NULL || vec_reserve(&s->records.states, s->records.states.n + 1) < 0)
+	if (state != NULL || vec_reserve(&s->states, s->states.n + 1) < 0)
 		return state;
-	state = &s->records.states.v[i];
-	memmove(state + 1, state, (s->records.states.n++ - i) * sizeof(*state));
+	state = &s->states.v[i];
+	memmove(state + 1, state, (s->states.n++ - i) * sizeof(*state));
 	*state = (struct srv_record_state){.pool = *pool};
 	begin_term(s, state);
 	return state;
 }
 
 static void
-forget_destroyed_pools(struct srv_pools *s, const struct sys_db *db)
+forget_destroyed_pools(struct srv_poolrecords *s, const struct sys_db *db)
 {
 	size_t kept = 0;
 
-	vec_foreach (&s->records.states, state)
+	vec_foreach (&s->states, state)
 		if (state->n_writes > 0 || state->is_being_checked ||
 		    sys_db_pool(db, &state->pool) != NULL)
-			s->records.states.v[kept++] = *state;
-	s->records.states.n = kept;
+			s->states.v[kept++] = *state;
+	s->states.n = kept;
 }
 
 void
-srv_record_postpone_check(struct srv_pools *s, struct srv_record_state *state)
+srv_record_postpone_check(struct srv_poolrecords *s, struct srv_record_state *state)
 {
 	state->due_ms       = now_ms(s) + INTERVAL_MS;
 	state->n_unanswered = 0;
 }
 
 void
-srv_record_check_soon(struct srv_pools *s, struct srv_record_state *state)
+srv_record_check_soon(struct srv_poolrecords *s, struct srv_record_state *state)
 {
 	state->due_ms = MIN(state->due_ms, now_ms(s) + SOON_MS);
 	wake(s);
 }
 
-void
-srv_pool_note_label_change(struct srv_pools *s, const struct uuid *pool, const char *label)
+/* The operation may have changed the label, so earlier answers are outdated. */
+static void
+on_label_released(const struct uuid *pool, const char *label, void *arg)
 {
-	const struct sys_db     *db     = srv_db_if_leading(s->database);
+	struct srv_poolrecords  *s = arg;
+	const struct sys_db     *db     = srv_db_if_leading(s->deps.database);
 	const struct sys_pool   *p      = db != NULL ? sys_db_pool(db, pool) : NULL;
 	bool                     is_new = srv_record_state_find(s, pool) == NULL;
 	struct srv_record_state *state  = p != NULL ? srv_record_state_get(s, pool) : NULL;
@@ -147,7 +148,7 @@ srv_pool_note_label_change(struct srv_pools *s, const struct uuid *pool, const c
 
 struct check {
 	struct srv_op     op;
-	struct srv_pools *s;
+	struct srv_poolrecords *s;
 	struct uuid       pool;
 	struct rank_set   located;
 	bool              is_doubtful, has_answer;
@@ -190,7 +191,7 @@ check_locate(void *arg)
 
 	if (p == NULL || p->state != SYS_POOL_READY)
 		return SRV_STEP_FINISH;
-	return srv_pool_step_locate(x->s, &x->op, &x->pool);
+	return srv_pool_step_locate(x->s->deps.pools, &x->op, &x->pool);
 }
 
 static int
@@ -218,9 +219,9 @@ check_finish(void *arg, struct rpc_status *failed)
 	struct check            *x     = arg;
 	struct srv_record_state *state = srv_record_state_find(x->s, &x->pool);
 
-	x->s->records.n_checks--;
+	x->s->n_checks--;
 	if (x->is_doubtful && x->has_answer) /* it has left nothing behind in the engine */
-		x->s->records.next_doubtful_ms = 0;
+		x->s->next_doubtful_ms = 0;
 	if (state == NULL)
 		return;
 	state->is_being_checked = false;
@@ -246,9 +247,9 @@ static const struct srv_op_type check_type = {
 };
 
 static void
-start_check(struct srv_pools *s, struct srv_record_state *state, bool is_doubtful)
+start_check(struct srv_poolrecords *s, struct srv_record_state *state, bool is_doubtful)
 {
-	struct check *x = srv_op_new(s->runner, &check_type, SRV_POOL_TIME_MS);
+	struct check *x = srv_op_new(s->deps.runner, &check_type, SRV_RECORD_TIME_MS);
 
 	if (x == NULL)
 		return;
@@ -257,7 +258,7 @@ start_check(struct srv_pools *s, struct srv_record_state *state, bool is_doubtfu
 	x->is_doubtful          = is_doubtful;
 	state->due_ms           = now_ms(s) + (INTERVAL_MS << state->n_unanswered);
 	state->is_being_checked = true;
-	s->records.n_checks++;
+	s->n_checks++;
 	srv_op_start(&x->op);
 }
 
@@ -284,7 +285,7 @@ struct turn {
 
 /* A service that has no quorum by its record is asked too, because the record may be wrong. */
 static struct turn
-next_turn(struct srv_pools *s, const struct sys_db *db)
+next_turn(struct srv_poolrecords *s, const struct sys_db *db)
 {
 	struct sys_pools pools = sys_db_pools(db);
 	struct turn      first = {.due_ms = UINT64_MAX};
@@ -300,8 +301,8 @@ next_turn(struct srv_pools *s, const struct sys_db *db)
 			continue;
 		turn = (struct turn){p, state->due_ms,
 				     running <= p->n_replicas / 2 || state->n_unanswered > 0};
-		if (turn.is_doubtful && s->records.next_doubtful_ms > now_ms(s))
-			turn.due_ms = MAX(turn.due_ms, s->records.next_doubtful_ms);
+		if (turn.is_doubtful && s->next_doubtful_ms > now_ms(s))
+			turn.due_ms = MAX(turn.due_ms, s->next_doubtful_ms);
 		if (turn.due_ms < first.due_ms)
 			first = turn;
 	}
@@ -311,24 +312,24 @@ next_turn(struct srv_pools *s, const struct sys_db *db)
 static void
 on_timer(struct loop_timer *timer, void *arg)
 {
-	struct srv_pools    *s   = arg;
+	struct srv_poolrecords    *s   = arg;
 	const struct sys_db *db  = checked_db(s);
 	uint64_t             now = now_ms(s);
 	struct turn          turn;
 
-	if (db == NULL || s->records.n_checks >= CHECKS_MAX)
+	if (db == NULL || s->n_checks >= CHECKS_MAX)
 		return;
-	s->records.next_check_ms = now + SPACING_MS;
+	s->next_check_ms = now + SPACING_MS;
 	forget_destroyed_pools(s, db);
 	turn = next_turn(s, db);
 	if (turn.pool == NULL)
 		return; /* until the database changes */
-	if (turn.due_ms > now || srv_ready_engine(s) == NULL) {
+	if (turn.due_ms > now || !srv_pools_can_be_asked(s->deps.pools)) {
 		loop_timer_start(timer, turn.due_ms > now ? turn.due_ms - now : SOON_MS, 0);
 		return;
 	}
 	if (turn.is_doubtful)
-		s->records.next_doubtful_ms = now + DOUBTFUL_SPACING_MS;
+		s->next_doubtful_ms = now + DOUBTFUL_SPACING_MS;
 	start_check(s, srv_record_state_find(s, &turn.pool->uuid), turn.is_doubtful);
 	wake(s);
 }
@@ -342,32 +343,32 @@ on_changed(void *arg)
 static void
 on_stepped_up(void *arg)
 {
-	struct srv_pools *s = arg;
+	struct srv_poolrecords *s = arg;
 
-	s->records.term_began_ms = now_ms(s);
-	vec_foreach (&s->records.states, state)
+	s->term_began_ms = now_ms(s);
+	vec_foreach (&s->states, state)
 		begin_term(s, state);
 }
 
 int
-srv_pool_records_init(struct srv_pools *s)
+srv_checks_init(struct srv_poolrecords *s)
 {
-	int r = loop_timer_new(s->loop, on_timer, s, &s->records.timer);
+	int r = loop_timer_new(s->deps.host->loop, on_timer, s, &s->timer);
 
 	if (r == 0)
-		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, on_stepped_up, s);
+		r = srv_db_subscribe(s->deps.database, SRV_DB_STEPPED_UP, on_stepped_up, s);
 	if (r == 0)
-		r = srv_db_subscribe(s->database, SRV_DB_LEADING, on_changed, s);
+		r = srv_db_subscribe(s->deps.database, SRV_DB_LEADING, on_changed, s);
 	if (r == 0)
-		r = srv_db_subscribe(s->database, SRV_DB_CHANGED, on_changed, s);
+		r = srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
-		srv_poolquery_on_properties(s->poolquery, srv_record_compare, s);
+		srv_poolquery_on_properties(s->deps.poolquery, srv_record_compare, s);
+	srv_pools_on_label_released(s->deps.pools, on_label_released, s);
 	return r;
 }
 
 void
-srv_pool_records_fini(struct srv_pools *s)
+srv_checks_fini(struct srv_poolrecords *s)
 {
-	s->records.timer = loop_timer_free(s->records.timer);
-	vec_fini(&s->records.states);
+	s->timer = loop_timer_free(s->timer);
 }

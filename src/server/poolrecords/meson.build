@@ -1,0 +1,6 @@
+room_sources = files(
+  'checks.c',
+  'module.c',
+  'repair.c',
+  'reports.c',
+)
