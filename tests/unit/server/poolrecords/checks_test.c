@@ -133,8 +133,9 @@ setup(void **state)
 
 	mock_reset();
 	memset(&f, 0, sizeof(f));
-	f.host.cfg = f.pools.cfg = &f.cfg;
-	f.runner.host            = &f.host;
+	f.host.cfg    = &f.cfg;
+	f.pools.cfg   = &f.cfg;
+	f.runner.host = &f.host;
 	for (size_t i = 0; i < POOLS; i++) {
 		f.table[i] = (struct sys_pool){.label      = TEXT("tank"),
 					       .state      = SYS_POOL_READY,
