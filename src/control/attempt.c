@@ -25,7 +25,8 @@
 #define STRAGGLER_MS  150 /* how much slower than the best answer a better one may be */
 #define REPEAT_MIN_MS 250
 #define REPEAT_MAX_MS 2000
-#define SEARCH_MS     500 /* of silence, before the whole host list is searched */
+#define ENGINE_MS     2000 /* for a host that is up to get an answer from the engines */
+#define SEARCH_MS     500  /* of silence, before the whole host list is searched */
 
 enum target_state {
 	TARGET_SPARE,
@@ -55,6 +56,7 @@ struct ctl_attempt {
 	struct ctl_client       *client;
 	struct ctl_attempt_opts  opts;
 	enum rpc_retry           retry;
+	bool                     calls_ranks;
 	struct target           *targets[TARGETS_MAX];
 	size_t                   n_targets;
 	struct loop_timer       *timer;
@@ -560,6 +562,22 @@ expire_pending(struct ctl_attempt *a)
 	}
 }
 
+/* Every host would pass a read of a pool on to the same engines, so one that is up gets longer. */
+static uint64_t
+hedge_time_ms(const struct ctl_attempt *a)
+{
+	uint64_t ms = a->hedge_ms;
+
+	for (size_t i = 0; a->calls_ranks && !is_change(a) && i < a->n_targets; i++) {
+		const struct target *t = a->targets[i];
+
+		if (is_pending(t) && t->answered_ms == 0 && t->started_ms < a->hedge_ms &&
+		    (t->alive || (i == 0 && a->opts.first != NULL)))
+			ms = MAX(ms, t->started_ms + ENGINE_MS);
+	}
+	return ms;
+}
+
 /* Starts whatever is due, and returns the next time at which something will be. */
 static uint64_t
 start_due(struct ctl_attempt *a, uint64_t now)
@@ -576,8 +594,8 @@ start_due(struct ctl_attempt *a, uint64_t now)
 		start_all(a, TARGET_NEW);
 	if (end_of_waiting(a) == 0)
 		return UINT64_MAX;
-	if (now < a->hedge_ms)
-		return a->hedge_ms;
+	if (now < hedge_time_ms(a))
+		return hedge_time_ms(a);
 	start_all(a, TARGET_NEW);
 	start_all(a, TARGET_SPARE);
 	if (a->opts.impatient || (best != NULL && ctl_status_weight(best) == CTL_WEIGHT_REFUSED))
@@ -690,10 +708,11 @@ ctl_attempt_start(struct ctl_client *c, const struct ctl_attempt_opts *opts,
 	a = malloc(sizeof(*a));
 	if (a == NULL)
 		return -ENOMEM;
-	*a           = (struct ctl_attempt){.client = c, .opts = *opts, .retry = policy->retry};
-	a->begin_ms  = now_ms(a);
-	a->hedge_ms  = a->begin_ms + CTL_HEDGE_MS;
-	a->repeat_ms = a->hedge_ms + REPEAT_MIN_MS;
+	*a             = (struct ctl_attempt){.client = c, .opts = *opts, .retry = policy->retry};
+	a->calls_ranks = rpc_policy_has(policy, RPC_POLICY_CALLS_RANKS);
+	a->begin_ms    = now_ms(a);
+	a->hedge_ms    = a->begin_ms + CTL_HEDGE_MS;
+	a->repeat_ms   = a->hedge_ms + REPEAT_MIN_MS;
 	if (opts->first != NULL)
 		(void)add_target(a, opts->first, TARGET_NEW); /* one of them is enough */
 	for (size_t i = 0; i < opts->n_hosts; i++)
