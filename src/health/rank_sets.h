@@ -6,6 +6,8 @@
 /* The fault domain of a rank. NULL: it is no member, and counts as a domain of its own. */
 typedef const char *(*health_domain_fn)(uint32_t rank, const void *arg);
 
+bool health_ranks_meet(const struct rank_set *set, const struct rank_set *other);
+
 /* Both return 0 or -ENOMEM. */
 int health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
 			 size_t *ret);

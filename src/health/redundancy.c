@@ -370,3 +370,15 @@ health_pool_loss_fini(struct health_pool_loss *loss)
 	rank_set_fini(&loss->disabled);
 	rank_set_fini(&loss->unrebuilt);
 }
+
+bool
+health_ranks_meet(const struct rank_set *set, const struct rank_set *other)
+{
+	vec_foreach (set, range) {
+		uint64_t rank = range->lo;
+
+		if (rank_set_next(other, &rank) && rank <= range->hi)
+			return true;
+	}
+	return false;
+}

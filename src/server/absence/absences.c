@@ -18,7 +18,14 @@ bool
 avail_answer_pool(struct avail *a)
 {
 	a->has_refused |= !a->pools_may_exclude;
+	a->owes_resume |= !a->pools_may_exclude;
 	return a->pools_may_exclude;
+}
+
+void
+avail_pool_refused(struct avail *a)
+{
+	a->owes_resume = true;
 }
 
 /* While its policy is saved, an administrator cannot give it `exclude` either. */
@@ -41,6 +48,9 @@ avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p)
 
 	if (p->needed_epoch == 0 || is_known_to_wait(p))
 		return false;
+	/* A pool that has not had its turn is not locked. */
+	if (!p->tolerated && p->query_failures == 0)
+		return s->in->now_ms - MAX(p->needed_ms, s->a->advanced_ms) < limit_ms;
 	return s->in->now_ms - p->needed_ms < limit_ms;
 }
 
@@ -82,7 +92,8 @@ note_departures(struct avail_step *s, const struct rank_set *ranks)
 			continue;
 		if (p->needed_epoch == 0 || p->tolerated)
 			p->needed_ms = s->in->now_ms;
-		p->needed_epoch = epoch;
+		p->needed_epoch   = epoch;
+		s->a->owes_resume = true;
 	}
 	vec_foreach (&s->a->pools, p)
 		s->a->epoch = MAX(s->a->epoch, p->needed_epoch);

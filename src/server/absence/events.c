@@ -15,20 +15,6 @@ avail_pool_map_fini(struct avail_pool_map *map)
 	rank_set_fini(&map->rebuilt_ranks);
 }
 
-static int
-compare_pool(const void *uuid, const void *element)
-{
-	return strcmp(((const struct uuid *)uuid)->s, ((const struct avail_pool *)element)->uuid.s);
-}
-
-struct avail_pool *
-avail_find_pool(const struct avail *a, const struct uuid *uuid)
-{
-	if (a->pools.n == 0)
-		return NULL;
-	return bsearch(uuid, a->pools.v, a->pools.n, sizeof(*a->pools.v), compare_pool);
-}
-
 /* ---- hosts ---- */
 
 struct view {
@@ -182,6 +168,13 @@ end_request(struct avail *a, const struct uuid *uuid, uint64_t now_ms)
 		return NULL;
 	p->in_flight = false;
 	p->ended_ms  = now_ms;
+	if (p->served_epoch != p->request_epoch)
+		p->served = 0;
+	if ((p->served & 1U << p->request) == 0 && p->query_failures == 0 &&
+	    p->request != AVAIL_POOL_RESUME)
+		a->advanced_ms = now_ms;
+	p->served_epoch = p->request_epoch;
+	p->served |= 1U << p->request;
 	return p;
 }
 
@@ -218,6 +211,12 @@ avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, 
 
 	if (p == NULL)
 		return;
+	/* No map changes with `exclude` alone. After a failure, an earlier request may yet arrive. */
+	if (error == NULL && p->request == AVAIL_POOL_SET_POLICY && p->change_failures == 0 &&
+	    (p->map.self_heal ^ p->sent_self_heal) == AVAIL_HEAL_EXCLUDE) {
+		p->map.self_heal = p->sent_self_heal;
+		p->stale         = false;
+	}
 	free(p->error);
 	p->error           = error != NULL ? strdup(error) : NULL;
 	p->changed_ms      = now_ms;

@@ -164,7 +164,8 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 		avail_append(s, x, &x->msg->error, "the drain has failed: pool %s refuses it: %s",
 			     pending->stored->name, pending->error ?: "no reason is known");
 		avail_move(x, AVAIL_STATE(RESERVED));
-	} else if (s->in->now_ms - progress->moved_ms >= s->in->times.change_ms) {
+	} else if (MIN(s->in->now_ms - progress->moved_ms, avail_stalled_ms(s, x)) >=
+		   s->in->times.change_ms) {
 		avail_append(s, x, &x->msg->error,
 			     "the drain has not finished: pool %s %s; " MARK_FIX
 			     "see " CMD_NAME("dmg system health"),
@@ -223,7 +224,7 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 	vec_foreach (&s->a->pools, p)
 		if (!x->msg->degrade && !avail_pool_is_secured(s, p))
 			silent = p;
-	if (silent != NULL && avail_elapsed_ms(s, x) < SECURE_MS &&
+	if (silent != NULL && avail_stalled_ms(s, x) < SECURE_MS &&
 	    avail_overlap(&x->ranks, &s->joined) && avail_overlap(&x->ranks, &s->a->hosts.running))
 		return;
 	writes = avail_judge_writes(s, x, &why);
@@ -237,7 +238,7 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 		avail_append(s, x, &x->msg->note, "%s%s",
 			     writes == AVAIL_WRITES_FORCED ? "overridden by --force: " : "",
 			     strbuf_str(&why));
-	if (silent != NULL && avail_elapsed_ms(s, x) >= SECURE_MS)
+	if (silent != NULL && avail_stalled_ms(s, x) >= SECURE_MS)
 		avail_append(s, x, &x->msg->note,
 			     "no pool excludes a failed rank for now: pool %s has not confirmed "
 			     "that it waits for the ranks",
@@ -301,7 +302,7 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 	}
 	if (pending == NULL) {
 		stop_when_spread(s, x);
-	} else if (avail_elapsed_ms(s, x) >= s->in->times.change_ms) {
+	} else if (avail_stalled_ms(s, x) >= s->in->times.change_ms) {
 		avail_append(s, x, &x->msg->error,
 			     "nothing was stopped: pool %s has not excluded the ranks: %s",
 			     pending->stored->name, pending->error ?: "it does not answer");
@@ -448,7 +449,7 @@ avail_in_evicting(struct avail_step *s, struct avail_item *x)
 		if (keeps_ranks(s, x, p))
 			pending = p;
 	if ((pending != NULL || (!drained && !x->progress->answered)) &&
-	    avail_elapsed_ms(s, x) < (drained ? s->in->times.change_ms : s->in->times.evict_ms))
+	    avail_stalled_ms(s, x) < (drained ? s->in->times.change_ms : s->in->times.evict_ms))
 		return;
 	if (pending != NULL)
 		avail_append(s, x, &x->msg->note,

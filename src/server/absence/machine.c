@@ -39,13 +39,7 @@ avail_subtract(struct avail_step *s, struct rank_set *set, const struct rank_set
 bool
 avail_overlap(const struct rank_set *set, const struct rank_set *other)
 {
-	vec_foreach (set, range) {
-		uint64_t rank = range->lo;
-
-		if (rank_set_next(other, &rank) && rank <= range->hi)
-			return true;
-	}
-	return false;
+	return health_ranks_meet(set, other);
 }
 
 bool
@@ -85,6 +79,21 @@ avail_pool_is_current(const struct avail *a, const struct avail_pool *p)
 	return p->known && !p->stale && p->epoch == a->epoch;
 }
 
+uint64_t
+avail_epoch_ms(const struct avail_step *s)
+{
+	if (s->a->timed_epoch != s->a->epoch || s->a->epoch_ms == 0)
+		s->a->epoch_ms = s->in->now_ms;
+	s->a->timed_epoch = s->a->epoch;
+	return s->a->epoch_ms;
+}
+
+uint64_t
+avail_stalled_ms(const struct avail_step *s, const struct avail_item *x)
+{
+	return s->in->now_ms - MAX(x->progress->since_ms, s->a->advanced_ms);
+}
+
 /* ---- memory ---- */
 
 static void
@@ -93,17 +102,6 @@ progress_fini(struct avail_progress *p)
 	free(p->name);
 	free(p->error);
 	rank_set_fini(&p->silent);
-}
-
-static void
-pool_fini(struct avail_pool *p)
-{
-	avail_pool_map_fini(&p->map);
-	rank_set_fini(&p->accepted);
-	rank_set_fini(&p->declined);
-	rank_set_fini(&p->withheld);
-	vec_fini(&p->updates);
-	free(p->error);
 }
 
 static void
@@ -161,34 +159,6 @@ match_reservations(struct avail_step *s)
 	free(a->progress.v);
 	a->progress = next;
 	return r;
-}
-
-static int
-match_pools(struct avail_step *s)
-{
-	struct avail        *a    = s->a;
-	__typeof__(a->pools) next = {0};
-	size_t               k    = 0;
-	int                  r    = vec_reserve(&next, s->in->n_pools);
-
-	if (r < 0)
-		return r;
-	for (size_t i = 0; i < s->in->n_pools; i++) {
-		const struct avail_stored_pool *stored = &s->in->pools[i];
-		struct avail_pool               p      = {.uuid = stored->uuid};
-
-		for (; k < a->pools.n && strcmp(a->pools.v[k].uuid.s, p.uuid.s) < 0; k++)
-			pool_fini(&a->pools.v[k]);
-		if (k < a->pools.n && str_eq(a->pools.v[k].uuid.s, p.uuid.s))
-			p = a->pools.v[k++];
-		p.stored         = stored;
-		next.v[next.n++] = p;
-	}
-	for (; k < a->pools.n; k++)
-		pool_fini(&a->pools.v[k]);
-	free(a->pools.v);
-	a->pools = next;
-	return 0;
 }
 
 static void
@@ -297,6 +267,8 @@ decide(struct avail_step *s, bool polls)
 
 	vec_foreach (&s->a->pools, p)
 		p->has_quorum = has_quorum(s, p->stored);
+	vec_foreach (&s->a->bystanders, p)
+		p->has_quorum = has_quorum(s, p->stored);
 	if (polls)
 		avail_follow_absences(s);
 	avail_watch_pools(s);
@@ -327,18 +299,6 @@ decide(struct avail_step *s, bool polls)
 				       out->exclusion != s->in->exclusion);
 }
 
-/* Nobody watches the pools now, so their answers would be outdated when they are next needed. */
-static void
-forget_pools(struct avail *a)
-{
-	vec_foreach (&a->pools, p) {
-		if (p->in_flight)
-			continue;
-		pool_fini(p);
-		*p = (struct avail_pool){.uuid = p->uuid, .stored = p->stored};
-	}
-}
-
 static void
 run(struct avail_step *s)
 {
@@ -350,7 +310,7 @@ run(struct avail_step *s)
 	if (!polls)
 		rank_set_fini(&s->a->absences.silent);
 	if (!polls && !pools && s->items.n == 0)
-		forget_pools(s->a);
+		avail_forget_pools(s->a);
 	if (!polls || s->a->hosts.known)
 		decide(s, polls);
 	if (s->out->store) {
@@ -379,11 +339,14 @@ avail_step(struct avail *a, const struct avail_input *in, struct avail_actions *
 	struct avail_step s = {.a = a, .in = in, .out = ret};
 
 	*ret    = (struct avail_actions){.exclusion = in->exclusion};
-	s.error = match_reservations(&s) ?: match_pools(&s);
+	s.error = match_reservations(&s);
 	if (s.error == 0)
 		list_items(&s);
 	if (s.error == 0)
+		avail_match_pools(&s);
+	if (s.error == 0)
 		run(&s);
+	(void)avail_epoch_ms(&s);
 	if (s.error != 0)
 		ret->again_ms = STEADY_MS;
 	vec_foreach (&s.items, x)
@@ -435,8 +398,7 @@ avail_free(struct avail *a)
 		return NULL;
 	vec_foreach (&a->progress, p)
 		progress_fini(p);
-	vec_foreach (&a->pools, p)
-		pool_fini(p);
+	avail_free_pools(a);
 	forget_hosts(a, false);
 	rank_set_fini(&a->hosts.measured);
 	rank_set_fini(&a->hosts.uncommitted);
@@ -445,7 +407,6 @@ avail_free(struct avail *a)
 	rank_set_fini(&a->absences.back);
 	rank_set_fini(&a->absences.silent);
 	vec_fini(&a->progress);
-	vec_fini(&a->pools);
 	vec_fini(&a->before_outage);
 	free(a);
 	return NULL;

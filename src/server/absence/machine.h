@@ -114,7 +114,8 @@ struct avail_request {
 	uint32_t                self_heal;
 	const char             *reason; /* for self_heal, for the log; static */
 	struct rank_set         ranks;
-	bool lists_targets; /* a query also asks which targets are in use; see `partial` */
+	uint64_t since_ms;      /* any answer that was requested after this time serves a query */
+	bool     lists_targets; /* a query also asks which targets are in use; see `partial` */
 	/* A reintegration has one rank, and takes only these targets. Empty: all. In the input's table. */
 	const char *targets;
 };
@@ -168,6 +169,8 @@ void avail_rank_reported(struct avail *a, uint32_t rank);
  * until this leader knows which ranks are absent. After a no, run a step: it resumes the pools later.
  */
 bool avail_answer_pool(struct avail *a);
+/* A pool service was told no, because the database suspends its exclusions. */
+void avail_pool_refused(struct avail *a);
 /* Also call it, without hosts, for a poll that could not be started. */
 void avail_hosts_polled(struct avail *a, const struct sys_members *ms,
 			const struct sys_host_view *hosts, size_t n, uint64_t now_ms);

@@ -65,6 +65,12 @@ struct avail_pool {
 	uint64_t                changed_ms; /* when the latest change ended */
 	unsigned                query_failures, change_failures;
 	char                   *error;
+	uint32_t                sent_self_heal;
+	uint64_t                served_epoch;
+	unsigned                served; /* a bit for each kind of request that has ended in it */
+
+	struct rank_set
+	    unused; /* absent ranks that it was seen not to use; it cannot get them back */
 
 	bool     lacked_quorum; /* at some step since the leader began to watch it */
 	bool     resumed;       /* it has accepted AVAIL_POOL_RESUME */
@@ -150,8 +156,14 @@ struct avail_absences {
 struct avail {
 	uint64_t epoch;    /* rises when earlier observations no longer suffice for a decision */
 	uint64_t requests; /* the id of the latest request for a reservation */
-	VEC(struct avail_progress) progress; /* by name */
-	VEC(struct avail_pool) pools;        /* by UUID */
+	VEC(struct avail_progress) progress;         /* by name */
+	VEC(struct avail_pool) pools;                /* by UUID; see watched_pools.c */
+	VEC(struct avail_pool) bystanders;           /* the others, likewise */
+	uint64_t              timed_epoch, epoch_ms; /* that epoch had begun by this time */
+	uint64_t              advanced_ms;           /* see avail_stalled_ms() */
+	uint64_t              paused_ms;             /* the latest step of a pause */
+	bool                  has_stepped;
+	bool                  owes_resume; /* a pool may have been told that it must not exclude */
 	struct avail_hosts    hosts;
 	struct avail_absences absences;
 	bool                  pools_may_exclude, has_refused; /* see avail_answer_pool() */
@@ -213,9 +225,25 @@ void avail_add_reservation(struct avail_step *s, const Admin__Reservation *msg);
 bool avail_hosts_are_current(const struct avail *a);
 bool avail_pool_is_current(const struct avail *a, const struct avail_pool *p);
 
+/* A time at which the present epoch had begun. */
+uint64_t avail_epoch_ms(const struct avail_step *s);
+/*
+ * For the time limits of a state that waits for pools: the time in that state since a pool last had
+ * its turn. Requests that are repeated do not count.
+ */
+uint64_t avail_stalled_ms(const struct avail_step *s, const struct avail_item *x);
+
+/* ---- watched_pools.c ---- */
+
+/* Brings both lists of pools in line with the input. Call it after the reservations were listed. */
+void avail_match_pools(struct avail_step *s);
+/* Nobody watches the pools now, so their answers would be outdated when they are next needed. */
+void               avail_forget_pools(struct avail *a);
+void               avail_free_pools(struct avail *a);
+struct avail_pool *avail_find_pool(const struct avail *a, const struct uuid *uuid);
+
 /* ---- events.c ---- */
 
-struct avail_pool *avail_find_pool(const struct avail *a, const struct uuid *uuid);
 /* The faults that any of the ranks has, by the latest poll. A rank that it missed has all. */
 uint32_t avail_faults_of(const struct avail_step *s, const struct rank_set *ranks);
 void     avail_forget_faults(struct avail_hosts *h);
@@ -350,6 +378,19 @@ void avail_store_policy(struct avail_step *s, struct avail_pool *p);
 /* Sets s->out->exclusion. */
 void avail_decide_pause(struct avail_step *s);
 void avail_request_pools(struct avail_step *s);
+
+/* ---- pool_queries.c ---- */
+
+/* The time after which a pool with a current answer is asked again. */
+struct avail_query_intervals {
+	uint64_t changing_ms, resting_ms;
+};
+
+struct avail_query_intervals avail_query_intervals(const struct avail_step *s);
+bool avail_needs_query(const struct avail_step *s, const struct avail_pool *p,
+		       const struct avail_query_intervals *intervals);
+/* Whether a request that has failed so often, last at since_ms, may be repeated now. */
+bool avail_may_retry(const struct avail_step *s, uint64_t since_ms, unsigned failures);
 
 /* ---- recent_writes.c ---- */
 

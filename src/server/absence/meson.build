@@ -9,6 +9,7 @@ room_sources = files(
   'leaving.c',
   'machine.c',
   'pool_leaders.c',
+  'pool_queries.c',
   'pool_steps.c',
   'recent_writes.c',
   'reservations.c',
@@ -17,4 +18,5 @@ room_sources = files(
   'states.c',
   'times.c',
   'treatment.c',
+  'watched_pools.c',
 )

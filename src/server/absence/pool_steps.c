@@ -6,11 +6,7 @@
 
 #include "server/absence/machine_private.h"
 
-#define REQUESTS_MAX    32 /* at once */
-#define QUERY_MOVING_MS 500
-#define QUERY_STEADY_MS 5000
-#define RETRY_MS        500 /* doubles with each failure */
-#define RETRY_DOUBLINGS 5
+#define CHANGES_AT_ONCE 32 /* poolquery limits the queries */
 
 /* Whether the leader has delayed a rebuild that is due now. The engine does not start it by itself. */
 static bool
@@ -162,23 +158,48 @@ find_pause_reason(const struct avail_step *s)
 	return NULL;
 }
 
-/* After a pause each pool must be resumed, also by a later leader. */
+/* After a pause that may have stopped a pool, each must be resumed, also by a later leader. */
 static bool
 is_resuming(const struct avail_step *s)
 {
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED)
-		return s->in->n_pools > 0;
+		return s->in->n_pools > 0 && s->a->owes_resume;
 	if (s->in->exclusion != SYS_POOL_EXCLUSION_RESUMING)
 		return false;
 	vec_foreach (&s->a->pools, p)
 		if (needs_resume(s, p))
 			return true;
+	vec_foreach (&s->a->bystanders, p)
+		if (needs_resume(s, p))
+			return true;
 	return false;
+}
+
+/*
+ * A pause in which no pool has asked has stopped none. That is known only to the leader that began it,
+ * and not after an outage, when other servers have answered for it.
+ */
+static void
+follow_pause(struct avail_step *s)
+{
+	struct avail *a = s->a;
+
+	if (!a->has_stepped && s->in->exclusion != SYS_POOL_EXCLUSION_OPEN)
+		a->owes_resume = true;
+	a->has_stepped = true;
+	vec_foreach (&s->items, x)
+		a->owes_resume |= x->msg->kind == AVAIL_KIND(POWER_ON);
+	if (s->in->exclusion != SYS_POOL_EXCLUSION_PAUSED && !s->pausing)
+		return;
+	a->paused_ms = s->in->now_ms;
+	vec_foreach (&a->bystanders, p)
+		p->resumed = false;
 }
 
 void
 avail_decide_pause(struct avail_step *s)
 {
+	follow_pause(s);
 	s->out->pause_reason = find_pause_reason(s);
 	if (s->out->pause_reason != NULL)
 		s->out->exclusion = SYS_POOL_EXCLUSION_PAUSED;
@@ -186,17 +207,11 @@ avail_decide_pause(struct avail_step *s)
 		s->out->exclusion = SYS_POOL_EXCLUSION_RESUMING;
 	else
 		s->out->exclusion = SYS_POOL_EXCLUSION_OPEN;
+	if (s->in->exclusion == SYS_POOL_EXCLUSION_RESUMING)
+		s->a->owes_resume = s->out->exclusion != SYS_POOL_EXCLUSION_OPEN;
 }
 
 /* ---- requests ---- */
-
-static bool
-may_retry(const struct avail_step *s, uint64_t since_ms, unsigned failures)
-{
-	return failures == 0 ||
-	       s->in->now_ms - since_ms >= (uint64_t)RETRY_MS
-					       << MIN(failures - 1, (unsigned)RETRY_DOUBLINGS);
-}
 
 static const char *
 targets_to_return(const struct avail_step *s, const struct avail_pool *p, uint32_t rank)
@@ -215,6 +230,7 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 					.pool          = p->uuid,
 					.self_heal     = p->wanted,
 					.reason        = p->reason,
+					.since_ms      = MAX(avail_epoch_ms(s), p->ended_ms),
 					.lists_targets = s->lists_targets};
 
 	assert(!p->in_flight);
@@ -227,9 +243,10 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 	}
 	if (!avail_request(s, request, ranks))
 		return;
-	p->in_flight     = true;
-	p->request       = kind;
-	p->request_epoch = s->a->epoch;
+	p->in_flight      = true;
+	p->request        = kind;
+	p->request_epoch  = s->a->epoch;
+	p->sent_self_heal = p->wanted;
 	p->stale |= kind != AVAIL_POOL_QUERY && kind != AVAIL_POOL_RESUME;
 	p->resumed &= kind != AVAIL_POOL_SET_POLICY;
 }
@@ -293,42 +310,67 @@ is_recorded(const struct avail_pool *p, enum avail_request_kind kind)
 	return !p->delayed || p->stored->saved->delayed;
 }
 
-/* Returns whether the pool needs a change. */
+/* That is safe whatever the map is by now. The pool's own value was saved from a current answer. */
 static bool
-request_change(struct avail_step *s, struct avail_pool *p, bool may_exclude)
+must_only_begin_to_wait(const struct avail_pool *p)
 {
-	AVAIL_RANKS(ranks);
-	enum avail_request_kind kind = choose_change(s, p, may_exclude, &ranks);
+	return p->known && !p->stale && p->stored->saved != NULL && !p->delayed &&
+	       p->stored->saved->self_heal == p->own &&
+	       (p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0 &&
+	       p->wanted == (p->map.self_heal & ~AVAIL_HEAL_EXCLUDE);
+}
 
-	assert(avail_pool_is_current(s->a, p));
+/* A change of the policy comes first, since it needs a resume of its own. */
+static bool
+is_resume_due(const struct avail_step *s, const struct avail_pool *p)
+{
+	return needs_resume(s, p) && !p->stale && (!p->known || p->map.self_heal == p->wanted) &&
+	       avail_may_retry(s, p->changed_ms, p->change_failures);
+}
+
+/* What the requests of one step share. */
+struct round {
+	struct avail_query_intervals intervals;
+	bool                         may_exclude;
+	size_t                       changes; /* on their way */
+};
+
+static bool
+is_changed_now(const struct avail_pool *p)
+{
+	return p->in_flight && p->request != AVAIL_POOL_QUERY;
+}
+
+/* Returns whether the pool needs a change. One that has to wait for its turn gets no query either. */
+static bool
+request_change(struct avail_step *s, struct avail_pool *p, const struct round *round)
+{
+	enum avail_request_kind kind = AVAIL_POOL_QUERY;
+	AVAIL_RANKS(ranks);
+
+	if (avail_pool_is_current(s->a, p))
+		kind = choose_change(s, p, round->may_exclude, &ranks);
+	else if (must_only_begin_to_wait(p))
+		kind = AVAIL_POOL_SET_POLICY;
 	if (kind == AVAIL_POOL_QUERY || !is_recorded(p, kind))
 		return false;
-	if (may_retry(s, p->changed_ms, p->change_failures))
+	if (round->changes < CHANGES_AT_ONCE &&
+	    avail_may_retry(s, p->changed_ms, p->change_failures))
 		send(s, p, kind, &ranks);
 	return true;
 }
 
-static bool
-needs_query(const struct avail_step *s, const struct avail_pool *p)
-{
-	if ((!s->watching && p->stored->saved == NULL) ||
-	    !may_retry(s, p->ended_ms, p->query_failures))
-		return false;
-	if (!avail_pool_is_current(s->a, p))
-		return true;
-	return (p->involved || p->endangered || p->stored->saved != NULL) &&
-	       s->in->now_ms - p->ended_ms >= (s->moving ? QUERY_MOVING_MS : QUERY_STEADY_MS);
-}
-
 static void
-request_pool(struct avail_step *s, struct avail_pool *p, bool may_exclude)
+request_pool(struct avail_step *s, struct avail_pool *p, const struct round *round)
 {
-	if (avail_pool_is_current(s->a, p) && request_change(s, p, may_exclude))
+	bool needs_query = avail_needs_query(s, p, &round->intervals);
+
+	if (request_change(s, p, round))
 		return;
-	if (needs_resume(s, p) && !p->stale && may_retry(s, p->changed_ms, p->change_failures) &&
-	    (p->request != AVAIL_POOL_RESUME || !needs_query(s, p)))
+	if (round->changes < CHANGES_AT_ONCE && is_resume_due(s, p) &&
+	    (p->request != AVAIL_POOL_RESUME || !needs_query))
 		send(s, p, AVAIL_POOL_RESUME, NULL);
-	else if (needs_query(s, p))
+	else if (needs_query)
 		send(s, p, AVAIL_POOL_QUERY, &s->returning);
 }
 
@@ -347,19 +389,35 @@ all_can_spare(struct avail_step *s)
 	return true;
 }
 
+static void
+request_pools(struct avail_step *s, struct round *round, bool have_failed)
+{
+	vec_foreach (&s->a->pools, p) {
+		if (p->in_flight || !p->has_quorum || (p->change_failures > 0) != have_failed)
+			continue;
+		request_pool(s, p, round);
+		round->changes += is_changed_now(p);
+	}
+	vec_foreach (&s->a->bystanders, p) {
+		if (p->in_flight || round->changes >= CHANGES_AT_ONCE ||
+		    (p->change_failures > 0) != have_failed || !is_resume_due(s, p))
+			continue;
+		send(s, p, AVAIL_POOL_RESUME, NULL);
+		round->changes += is_changed_now(p);
+	}
+}
+
+/* A change that has failed is repeated only when no other waits for its first turn. */
 void
 avail_request_pools(struct avail_step *s)
 {
-	size_t in_flight   = 0;
-	bool   may_exclude = all_can_spare(s);
+	struct round round = {avail_query_intervals(s), all_can_spare(s)};
 
 	assert(!s->out->store);
 	vec_foreach (&s->a->pools, p)
-		in_flight += p->in_flight;
-	vec_foreach (&s->a->pools, p) {
-		if (p->in_flight || !p->has_quorum || in_flight >= REQUESTS_MAX)
-			continue;
-		request_pool(s, p, may_exclude);
-		in_flight += p->in_flight;
-	}
+		round.changes += is_changed_now(p);
+	vec_foreach (&s->a->bystanders, p)
+		round.changes += is_changed_now(p);
+	request_pools(s, &round, false);
+	request_pools(s, &round, true);
 }

@@ -140,7 +140,7 @@ is_being_restored(const struct avail_step *s, const struct avail_pool *p)
 void
 avail_in_restoring(struct avail_step *s, struct avail_item *x)
 {
-	bool has_time = avail_elapsed_ms(s, x) < s->in->times.restore_ms;
+	bool has_time = avail_stalled_ms(s, x) < s->in->times.restore_ms;
 
 	avail_examine_dead(s, x);
 	vec_foreach (&s->a->pools, p)

@@ -8,6 +8,7 @@
 #include "config/defaults.h"
 #include "health/planned.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/engine_times.h"
 #include "server/eventlog/eventlog.h"
 #include "server/poolquery/poolquery.h"
 #include "system/attr_message.h"
@@ -307,7 +308,7 @@ run_step(struct srv_availability *s, struct snapshot *x)
 		.exclusion  = sys_db_pool_exclusion(x->db),
 		.pools_may_exclude =
                 sysprop_policy_has(srv_self_heal_policy(s->deps.database), "pool_exclude"),
-		.times            = avail_times_of(s->deps.host->cfg),
+		.times            = srv_engine_times(&s->deps),
 		.checker_enabled  = srv_checker_is_enabled(s->deps.database),
 		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : CFG_POWER_ON_WAIT_S) * 1000};
 	int r;
@@ -362,11 +363,16 @@ srv_availability_step(struct loop_timer *t, void *arg)
 bool
 srv_pools_may_exclude(void *arg)
 {
-	struct srv_availability *s = arg;
+	struct srv_availability *s  = arg;
+	const struct sys_db     *db = srv_db_get(s->deps.database);
 	bool                     may_exclude;
 
 	if (srv_availability_db(s) == NULL || s->machine == NULL)
-		return sys_db_pools(srv_db_get(s->deps.database)).n == 0;
+		return sys_db_pools(db).n == 0 && !sys_db_healing_is_suspended(db);
+	if (sys_db_healing_is_suspended(db)) {
+		avail_pool_refused(s->machine);
+		return false;
+	}
 	may_exclude = avail_answer_pool(s->machine);
 	if (!may_exclude)
 		(void)srv_availability_wake(s, s->term);

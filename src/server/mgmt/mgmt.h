@@ -70,7 +70,7 @@ struct srv_rank_policy {
 	int (*reported_dead)(const struct srv_event *e, const char *legacy_ip, void *arg);
 	/* Excludes those of the ranks whose death the hosts confirm. cb runs later, unless this fails. */
 	int (*examine)(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg, void *arg);
-	/* A pool service asks, and no pause is stored. After a no, the pools are resumed later. */
+	/* A pool service asks. After a no, the pools are resumed later. */
 	bool (*pools_may_exclude)(void *arg);
 	void *arg;
 };

@@ -297,8 +297,7 @@ srv_self_heal_for_pools(const struct srv_mgmt *s)
 {
 	const char *value = srv_self_heal_policy(s->database);
 
-	if (!sys_db_healing_is_suspended(srv_db_get(s->database)) &&
-	    s->policy.pools_may_exclude(s->policy.arg))
+	if (s->policy.pools_may_exclude(s->policy.arg))
 		return value;
 	return sysprop_policy_has(value, "pool_rebuild") ? "pool_rebuild" : "none";
 }

@@ -40,6 +40,7 @@ step_up(struct world *w)
 	l->ranks_ran  = sys_members_any_available(&ms);
 	l->inheriting = true;
 	l->reports    = 0;
+	l->examined   = 0;
 	note(w, "the leader is %#x", l->host);
 	must(avail_new(&l->machine) == 0);
 	leader_wake(w);
@@ -104,8 +105,10 @@ leader_polled(struct world *w, const struct request *r)
 bool
 leader_allows_exclusion(struct world *w)
 {
-	if (w->db.exclusion == SYS_POOL_EXCLUSION_PAUSED || db_has_new_reservation(w))
+	if (w->db.exclusion == SYS_POOL_EXCLUSION_PAUSED || db_has_new_reservation(w)) {
+		avail_pool_refused(w->leader.machine);
 		return false;
+	}
 	leader_wake(w);
 	return avail_answer_pool(w->leader.machine);
 }
@@ -171,6 +174,7 @@ step(struct world *w)
 	struct leader           *l = &w->leader;
 	struct avail_stored_pool pools[POOLS];
 	uint32_t                 service[POOLS][HOSTS];
+	struct rank_set          extents[POOLS];
 	const struct avail_input in = {.now_ms            = w->now_ms,
 				       .wall_ms           = host_wall_ms(w, next_rank(l->host, 0)),
 				       .members           = db_members(w),
@@ -184,8 +188,11 @@ step(struct world *w)
 
 	l->step_ms = NEVER;
 	for (unsigned i = 0; i < POOLS; i++) {
-		pools[i] = (struct avail_stored_pool){w->pools[i].uuid, w->pools[i].uuid.s,
-						      service[i], 0, w->db.saved[i]};
+		pools[i]   = (struct avail_stored_pool){w->pools[i].uuid, w->pools[i].uuid.s,
+							service[i], 0, w->db.saved[i]};
+		extents[i] = set_of(w->pools[i].ranks);
+		if ((l->examined & BIT(i)) != 0)
+			pools[i].extent = &extents[i];
 		if (!rank_set_empty(&w->pools[i].whole_map) &&
 		    w->old_rule != OLD_EVERY_POOL_MUST_ANSWER)
 			pools[i].whole.used = &w->pools[i].whole_map;
@@ -197,6 +204,8 @@ step(struct world *w)
 	leader_read_table(w, &l->table);
 	l->seen = w->db.version;
 	must(avail_step(l->machine, &in, &l->actions) == 0);
+	for (unsigned i = 0; i < POOLS; i++)
+		rank_set_fini(&extents[i]);
 	vec_foreach (&l->actions.requests, request)
 		request_send(w, request, true);
 	if (l->actions.again_ms != 0)

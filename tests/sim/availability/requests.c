@@ -176,6 +176,8 @@ answer(struct world *w, struct request *r)
 		leader_polled(w, r);
 	if (!r->for_machine)
 		return;
+	if (r->kind == AVAIL_POOL_QUERY && r->error == NULL)
+		w->leader.examined |= BIT(r->pool);
 	if (is_poll(r))
 		avail_hosts_polled(a, &ms, r->hosts, HOSTS, w->now_ms);
 	else if (r->kind == AVAIL_POOL_QUERY)

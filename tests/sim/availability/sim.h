@@ -187,7 +187,8 @@ struct request {
 };
 
 struct leader {
-	unsigned      host; /* a mask; 0: there is none */
+	unsigned      examined; /* a mask of the pools whose ranks it knows */
+	unsigned      host;     /* a mask; 0: there is none */
 	uint64_t      term, election_ms, step_ms;
 	struct avail *machine;
 	bool          ranks_ran, inheriting;
