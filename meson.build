@@ -100,7 +100,7 @@ rooms = [
   ['server/admission', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'replica', 'system',
     'server/host', 'server/request', 'server/db', 'server/discovery', 'server/revocation'], []],
   ['server/poolquery', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'harness',
-    'health', 'control', 'server/host', 'server/request', 'server/db'], []],
+    'health', 'control', 'server/host', 'server/request', 'server/events', 'server/db'], []],
   ['server/pools', ['proto', 'common', 'health', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system',
     'harness', 'control', 'server/host', 'server/request', 'server/events', 'server/engines', 'server/db',
     'server/group', 'server/poolquery', 'server/operation'], []],

@@ -6,6 +6,7 @@
 #include "control/health_collect.h"
 
 #include "common/host_names.h"
+#include "common/ranks.h"
 #include "control/call.h"
 #include "control/message.h"
 #include "control/survey.h"
@@ -17,6 +18,7 @@
 #define LISTED_HOSTS_MAX 32
 #define LEADER_WAIT_MS   600 /* then any replica will do */
 #define TICK_MS          50
+#define CONTINUE_MS      1000 /* less time is not worth another request */
 
 /* The request for the system's facts to a host of the survey. */
 struct request {
@@ -36,6 +38,7 @@ struct search {
 	bool                         has_searched;
 	Health__SystemFactsReq       req;
 	Health__SystemFacts         *facts;
+	struct ctl_host_state       *source; /* of the facts */
 	bool                         from_leader;
 	const struct ctl_host_state *unsupported; /* it has no FactsSvc */
 	bool                         changed;
@@ -166,6 +169,7 @@ on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	s->changed = true;
 	if (resp != NULL && !s->from_leader) {
 		s->facts       = ctl_collection_copy(s->x, resp);
+		s->source      = r->host;
 		s->from_leader = r->host->is_leader;
 		if (s->from_leader)
 			ctl_client_answered(s->x->context->client, r->host->host, true);
@@ -289,7 +293,33 @@ search_facts(struct search *s)
 		s->facts = describe_silence(s);
 	ctl_survey_free(s->host_search);
 	for (size_t i = 0; i < s->survey->hosts.n; i++)
-		ctl_call_cancel(s->requests[i].call);
+		ctl_call_cancel(TAKE_PTR(s->requests[i].call));
+}
+
+/* The server has answered at the deadline, and goes on asking the pools. */
+static void
+continue_facts(struct search *s, uint64_t limit_ms)
+{
+	struct ctl_collection *x          = s->x;
+	uint64_t               timeout_ms = x->context->timeout_ms;
+	uint64_t               last_ms    = timeout_ms != 0 ? s->start_ms + timeout_ms : UINT64_MAX;
+	size_t                 i          = 0;
+
+	while (s->facts != NULL && s->facts->continuation != 0 &&
+	       now_ms(x) + CONTINUE_MS < last_ms) {
+		while (s->survey->hosts.v[i] != s->source)
+			i++;
+		s->req.continuation    = s->facts->continuation;
+		s->facts->continuation = 0;
+		s->from_leader         = false;
+		x->end_ms              = MIN(now_ms(x) + limit_ms, last_ms);
+		ask(s, i);
+		while (s->requests[i].call != NULL && now_ms(x) < x->end_ms) {
+			s->changed = false;
+			(void)ctl_run_for(x->context, ctl_collection_left_ms(x), &s->changed);
+		}
+		ctl_call_cancel(TAKE_PTR(s->requests[i].call));
+	}
 }
 
 int
@@ -303,15 +333,18 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 					   .keep_ms  = ctl_client_keep_ms(c->client),
 					   .on_host  = on_host,
 					   .arg      = &s};
+	_cleanup_(freep) char *ranks    = x->ranks != NULL ? rank_set_wire_text(x->ranks) : NULL;
 
 	(void)loop_run_once(c->loop, false); /* updates the loop's clock */
 	s.start_ms = s.widened_ms = now_ms(x);
 	s.req.refresh_all         = x->refresh;
 	s.req.hosts_only          = x->hosts_only;
+	s.req.ranks               = ranks ?: s.req.ranks; /* without memory, all pools are asked */
 	x->end_ms = s.start_ms + (c->timeout_ms != 0 ? MIN(c->timeout_ms, limit_ms) : limit_ms);
 	if (ctl_survey_new(c->client, &opts, &s.survey) < 0)
 		return -ENOMEM;
 	search_facts(&s);
+	continue_facts(&s, limit_ms);
 	if (s.facts == NULL && s.unsupported != NULL && x->brief) {
 		ctl_survey_free(s.survey);
 		return -ENOTSUP;

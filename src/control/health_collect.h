@@ -10,13 +10,14 @@ struct ctl_collection {
 	bool              refresh; /* see SystemFactsReq */
 	bool              patient; /* a slow server gets as much time as for a refresh */
 	bool              brief;   /* only what one server sends; -ENOTSUP if it has no FactsSvc */
-	bool              hosts_only; /* see SystemFactsReq */
-	uint64_t          end_ms;     /* on the loop's clock */
+	bool              hosts_only;  /* see SystemFactsReq */
+	const struct rank_set *ranks;  /* likewise; may be NULL */
+	uint64_t               end_ms; /* on the loop's clock */
 };
 
 /*
  * Runs the loop until it has facts or the time is up; then the facts say no_answer. Fails only for
- * lack of memory. Sets x->end_ms.
+ * lack of memory. Sets x->end_ms. The time is extended while pools keep answering.
  */
 int ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret);
 /* At least 1. */

@@ -441,17 +441,41 @@ ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
 	return r;
 }
 
+/* Adds the ranks of the selected hosts. After any failure there are none, so all pools are asked. */
+static void
+find_selected_ranks(struct daosctl *c, const struct selection *s, struct rank_set *out)
+{
+	struct ctl_collection x = {
+	    .context = c, .memory = s->memory, .brief = true, .hosts_only = true};
+	Health__SystemFacts *facts;
+	struct daosctl_error ignored;
+	bool                *stop;
+
+	if (ctl_collect_facts(&x, &facts) != 0)
+		return;
+	stop = ctl_arena_alloc(s->memory, facts->n_hosts + 1, sizeof(*stop));
+	if (stop == NULL || select_hosts(s, facts, stop, &ignored) != 0)
+		return;
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (facts->ranks[i]->host < facts->n_hosts && stop[facts->ranks[i]->host] &&
+		    rank_set_add(out, facts->ranks[i]->rank) < 0) {
+			rank_set_fini(out);
+			return;
+		}
+}
+
 int
 daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_health_report *ret,
 			  struct daosctl_error *e)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory = NULL;
 	_cleanup_(health_report_fini) struct health_report report = {0};
-	struct ctl_collection                              x      = {.context = c, .refresh = true};
-	struct selection                                   selection = {0};
-	Health__SystemFacts                               *facts     = NULL;
-	bool                                              *stop;
-	int                                                r;
+	_cleanup_(rank_set_fini) struct rank_set           ranks  = RANK_SET_INIT;
+	struct ctl_collection x         = {.context = c, .refresh = true, .ranks = &ranks};
+	struct selection      selection = {0};
+	Health__SystemFacts  *facts     = NULL;
+	bool                 *stop;
+	int                   r;
 
 	if (ctl_arena_new(&memory) < 0)
 		return evaluation_error(e, -ENOMEM);
@@ -462,8 +486,10 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 	if (r < 0)
 		return r;
 	r = resolve_selection(c, &selection);
-	if (r == 0)
+	if (r == 0) {
+		find_selected_ranks(c, &selection, &ranks);
 		r = ctl_collect_facts(&x, &facts);
+	}
 	if (r != 0)
 		return evaluation_error(e, r);
 	stop = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*stop));

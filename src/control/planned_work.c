@@ -59,12 +59,13 @@ pause_for(struct ctl_work *w, uint64_t ms)
 
 /* ---- views ---- */
 
-int
-ctl_work_poll(struct ctl_work *w, bool refresh)
+static int
+poll_facts(struct ctl_work *w, struct ctl_collection x)
 {
-	struct ctl_collection x = {.context = w->c, .refresh = refresh, .patient = true};
-	int                   r;
+	int r;
 
+	x.context       = w->c;
+	x.patient       = true;
 	w->facts_memory = ctl_arena_free(w->facts_memory);
 	r               = ctl_arena_new(&w->facts_memory);
 	x.memory        = w->facts_memory;
@@ -82,6 +83,12 @@ ctl_work_poll(struct ctl_work *w, bool refresh)
 		if (w->facts->ranks[i]->host >= w->facts->n_hosts)
 			return ctl_work_errno(w, -EBADMSG);
 	return 0;
+}
+
+int
+ctl_work_poll(struct ctl_work *w, bool refresh)
+{
+	return poll_facts(w, (struct ctl_collection){.refresh = refresh, .ranks = &w->ranks});
 }
 
 /* A replica that does not know reservations would let the pools exclude ranks. */
@@ -149,7 +156,8 @@ ctl_work_begin(struct ctl_work *w, const char *hosts, bool refresh)
 	if (r == 0)
 		r = daosctl_load_hosts(w->c, w->e);
 	if (r == 0)
-		r = ctl_work_poll(w, refresh);
+		r = poll_facts(w,
+			       (struct ctl_collection){.refresh = refresh, .hosts_only = !refresh});
 	if (r == 0)
 		r = check_service(w);
 	w->hosts = hosts;
@@ -369,18 +377,21 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 		return 0;
 	ctl_progress_set(w->c, ctl_reservation_activity(ending));
 	if (reservation_is_reintegrating(ending) && now - x->looked_ms >= POLL_MAX_MS) {
-		int progress;
+		_cleanup_(freep) char *before = strbuf_take(&x->why);
+		int                    progress;
 
-		strbuf_reset(&x->why);
 		progress     = ctl_work_poll(w, false)
 				   ?: health_progress(w->facts, &w->ranks, HEALTH_GOAL_WHOLE, &x->why);
 		x->looked_ms = loop_now_ms(w->c->loop);
-		if (progress == HEALTH_IN_PROGRESS)
+		/* The text names the first pool that is not whole yet. */
+		if (progress == HEALTH_IN_PROGRESS ||
+		    (progress == HEALTH_STALLED && !str_eq(before ?: "", strbuf_str(&x->why))))
 			x->moved_ms = now;
 		else if (progress == HEALTH_BLOCKED)
 			x->moved_ms = now - RELEASE_MS;
 	}
-	if (now - x->moved_ms < RELEASE_MS)
+	/* The leader ends this state itself, unless the pools keep getting their self_heal back. */
+	if (ending->state == ADMIN__RESERVATION__STATE__RESTORING || now - x->moved_ms < RELEASE_MS)
 		return 1;
 	return ctl_error_set(w->e, -ETIMEDOUT,
 			     "the reservation has not ended yet: %s; " MARK_FIX
@@ -413,7 +424,7 @@ ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goa
 	ctl_progress_begin(w->c);
 	for (uint64_t pause_ms = POLL_MIN_MS;; pause_ms = pause_for(w, pause_ms)) {
 		strbuf_reset(&why);
-		r = ctl_work_poll(w, true);
+		r = poll_facts(w, (struct ctl_collection){.refresh = true, .ranks = ranks});
 		if (r == 0)
 			r = ctl_work_errno(w, health_progress(w->facts, ranks, goal, &why));
 		if (r <= HEALTH_REACHED)

@@ -169,10 +169,12 @@ needs_eviction(struct health_run *run, const Health__Pool *pool, const struct ra
 static void
 refuse_unanswered(struct health_run *run, const Health__Pool *pool)
 {
+	const char *summary =
+	    pool->not_asked ? "the pool has not been asked yet" : "the pool does not answer";
+
 	health_add_reason(run, "STOP_UNKNOWN",
-			  (struct health_finding){.summary = "the pool does not answer",
-						  .fix     = FIX(INSPECT, RUN_HEALTH),
-						  .pool    = pool});
+			  (struct health_finding){
+			      .summary = summary, .fix = FIX(INSPECT, RUN_HEALTH), .pool = pool});
 }
 
 static void
@@ -367,7 +369,10 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 	if (status == NULL && goal == HEALTH_GOAL_RELEASED && !serves_pool(pool, ranks))
 		return none;
 	if (status == NULL)
-		return health_pool_avoids(run, pool, ranks) ? none : stalled("does not answer");
+		return health_pool_avoids(run, pool, ranks)
+			   ? none
+			   : stalled(pool->not_asked ? "has not been asked yet"
+						     : "does not answer");
 	uses = health_pool_uses(run, status, ranks);
 	if (!uses && !health_ranks_overlap(run, status->disabled_ranks, ranks))
 		return none;

@@ -88,7 +88,8 @@ report_unanswered(const struct answer_check *c)
 {
 	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT, held = RANK_SET_INIT;
 
-	health_find_needed_ranks(c->run, c->pool, &needed);
+	if (!c->pool->not_asked)
+		health_find_needed_ranks(c->run, c->pool, &needed);
 	find_held_ranks(c, &held);
 	if (rank_set_empty(&needed) && is_silent_while_ranks_run(c))
 		report_silent(c);

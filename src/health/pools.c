@@ -661,7 +661,7 @@ check_leader(const struct pool_check *c)
 		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
 
 		if (rank != NULL && str_eq(rank->state, "joined") &&
-		    (status == NULL || status->leader == rank->rank) &&
+		    (status != NULL ? status->leader == rank->rank : !c->pool->not_asked) &&
 		    !rank_set_has(&c->run->maintained_ranks, rank->rank) &&
 		    is_timed_out(health_rank_host(c->run, rank)))
 			health_note_error(c->run, rank_set_add(&hung, rank->rank));

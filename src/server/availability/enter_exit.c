@@ -127,6 +127,27 @@ on_facts(const Health__SystemFacts *facts, void *arg)
 		on_reserved(0, NULL, op);
 }
 
+/* Before any other stop the leader judges the pools again. A drain begins on this verdict alone. */
+static int
+collect_facts(struct op *op)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	const Admin__ReserveReq                 *req   = (const Admin__ReserveReq *)op->req;
+	const struct sys_db                     *db    = srv_availability_db(op->s);
+	struct sys_members      ms    = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	struct srv_health_scope scope = {
+	    .ranks          = &ranks,
+	    .is_preliminary = req->kind == ADMIN__RESERVATION__KIND__MAINTENANCE && !req->force &&
+			      req->phase == ADMIN__RESERVATION__PHASE__DOWN};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ms.n; i++)
+		for (size_t k = 0; r == 0 && k < req->n_addresses; k++)
+			if (str_eq(ms.v[i]->addr, req->addresses[k]))
+				r = rank_set_add(&ranks, ms.v[i]->rank);
+	return r ?: srv_health_collect(op->s->deps.health, scope, on_facts, op);
+}
+
 void
 srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
@@ -136,8 +157,7 @@ srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 	if (op == NULL)
 		return;
-	r = avail_check_reserve((const Admin__ReserveReq *)req, &f)
-		?: srv_health_collect(op->s->deps.health, on_facts, op);
+	r = avail_check_reserve((const Admin__ReserveReq *)req, &f) ?: collect_facts(op);
 	if (r < 0)
 		op_finish(r, &f, op);
 }

@@ -118,6 +118,28 @@ is_replica(const struct srv_availability *s, const char *address)
 	return srv_is_voter(&group, address);
 }
 
+/*
+ * The verdict also covers the other hosts of the command. The plan of a rolling restart depends on the
+ * pools of its next step; after the last, on none but those that the step has changed.
+ */
+static int
+start_verdict(struct job *j, const struct rank_set *ranks)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	_cleanup_(rank_set_fini) struct rank_set                 scope = RANK_SET_INIT;
+	int r = rank_set_copy(&j->ranks, ranks)
+		    ?: rank_set_copy(&scope, ranks)
+		    ?: sys_reservations_read(srv_availability_db(j->s), &table);
+
+	vec_foreach (&table.list, reserved)
+		if (r == 0 && reservation_is_for_host(reserved->msg) &&
+		    reservation_is_requested(reserved->msg))
+			r = rank_set_merge(&scope, &reserved->ranks);
+	return r
+		   ?: srv_health_collect(j->s->deps.health, (struct srv_health_scope){&scope},
+					 on_facts, j);
+}
+
 static int
 start(struct srv_availability *s, const struct avail_request *request)
 {
@@ -130,8 +152,7 @@ start(struct srv_availability *s, const struct avail_request *request)
 	*j = (struct job){.s = s, .term = s->term, .id = request->id, .kind = request->kind};
 	memcpy(j->name, request->name, size);
 	if (request->kind == AVAIL_JUDGE)
-		r = rank_set_copy(&j->ranks, &request->ranks)
-			?: srv_health_collect(s->deps.health, on_facts, j);
+		r = start_verdict(j, &request->ranks);
 	else
 		r = start_removal(j);
 	if (r < 0)

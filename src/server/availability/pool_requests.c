@@ -5,6 +5,7 @@
 #include "config/config.h"
 #include "health/pool_usage.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/engine_times.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pools.h"
 
@@ -67,6 +68,8 @@ on_queried(void *arg)
 	struct srv_availability                             *s   = q->s;
 	struct avail                                        *a = srv_availability_wake(s, s->term);
 
+	if (q->query.probe != NULL)
+		srv_pools_note_probe(s->deps.pools, &q->query.pool, q->query.probe);
 	if (a != NULL)
 		avail_pool_queried(a, &q->query.pool,
 				   take_map(&map, q->query.probe) == 0 ? &map : NULL,
@@ -90,9 +93,15 @@ query_pool(struct srv_availability *s, const struct avail_request *request)
 	}
 	q->s = s;
 	srv_pool_query_start(&q->query, s->deps.poolquery, &request->pool,
-			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS |
-				 (request->lists_targets ? HEALTH_POOL_TARGET_INDEXES : 0),
-			     &request->ranks, on_queried, q);
+			     &(struct srv_pool_query_opts){
+				 .facts = HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS |
+					  (request->lists_targets ? HEALTH_POOL_TARGET_INDEXES : 0),
+				 .returning     = &request->ranks,
+				 .asker         = SRV_ASKER_MAINTENANCE,
+				 .map_since_ms  = request->since_ms,
+				 .rest_since_ms = request->since_ms,
+				 .done          = on_queried,
+				 .arg           = q});
 }
 
 void
@@ -245,7 +254,7 @@ add_steps(struct srv_walk *w, char *sys, char *id, const struct avail_request *r
 static int
 change_pool(struct srv_availability *s, const struct avail_request *request)
 {
-	struct avail_times   times = avail_times_of(s->deps.host->cfg);
+	struct avail_times   times = srv_engine_times(&s->deps);
 	struct job          *j     = malloc(sizeof(*j));
 	struct srv_walk_opts opts  = {
 	     .time_ms = request->kind == AVAIL_POOL_RESUME ? times.resume_ms : times.change_ms,

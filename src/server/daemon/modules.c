@@ -222,6 +222,7 @@ new_poolquery(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .host     = o->host,
 	    .client   = o->client,
 	    .harness  = srv_engines_harness(m->engines),
+	    .events   = m->events,
 	    .database = m->database,
 	};
 

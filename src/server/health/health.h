@@ -5,6 +5,7 @@
 
 struct ctl_client;
 struct har_harness;
+struct rank_set;
 struct rpc_server;
 struct sec_tls;
 struct srv_backup;
@@ -60,12 +61,20 @@ typedef void (*srv_health_fn)(const Health__SystemFacts *facts, const struct hea
 			      void *arg);
 int srv_health_read(struct srv_health *s, srv_health_fn fn, void *arg);
 
+/* The pools that a decision about some ranks depends on. Recent answers serve for the others. */
+struct srv_health_scope {
+	const struct rank_set *ranks; /* NULL: all pools */
+	/* The decision is checked again before it takes effect, so only the maps must be new. */
+	bool is_preliminary;
+};
+
 /*
- * Examines every host and pool, and calls fn once, later and within half a minute. Without facts
- * it gets NULL. -EBUSY: too many requests wait.
+ * Examines every host and those pools, and calls fn once, later: when all have answered, or none has
+ * for half a minute. Without facts it gets NULL. -EBUSY: too many requests wait.
  */
 typedef void (*srv_health_facts_fn)(const Health__SystemFacts *facts, void *arg);
-int srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg);
+int srv_health_collect(struct srv_health *s, struct srv_health_scope scope, srv_health_facts_fn fn,
+		       void *arg);
 
 /* A path whose file system has kept a thread waiting for a second or more, or NULL. */
 const char *srv_health_slow_path(const struct srv_health *s);

@@ -21,14 +21,24 @@
 
 #define SRV_HEALTH_CERT_KINDS 3
 
-/* The probes of the hosts, or of the pools. A probe that ends must not cost a pass over the table. */
+/* A request examines a system up to this size completely. */
+#define SRV_SMALL_HOSTS 32
+#define SRV_SMALL_POOLS 16
+#define SRV_RETRY_MS    2000 /* a request to a larger one repeats older failures */
+
+#define SRV_HOSTS_PER_TICK  10 /* in the background */
+#define SRV_POOLS_PER_TICK  4
+#define SRV_STALE_INTERVALS 3
+#define SRV_REQUESTS_MAX    64 /* the bits of a mask */
+
+/* The probes of the hosts. A probe that ends must not cost a pass over the table. */
 struct srv_refresh_queue {
 	TAILQ_HEAD(, srv_refresh_state) waiting; /* awaited, and not running */
 	TAILQ_HEAD(, srv_refresh_state) running;
 	size_t n_running;
 };
 
-/* When a host or a pool was examined. Times are the loop's. */
+/* When a host was examined. Times are the loop's. */
 struct srv_refresh_state {
 	struct srv_refresh_queue *queue;
 	TAILQ_ENTRY(srv_refresh_state) link;
@@ -84,10 +94,42 @@ struct srv_health_pool {
 	bool               has_answered; /* so it exists, whatever the directories show */
 	uint64_t           since_epoch;  /* pools_epoch since which it is ready, or is not */
 	uint64_t record_ns, changed_ms;  /* the record's last update, and when that was noticed */
-	struct srv_refresh_state  check;
-	struct srv_pool_query     query;
-	struct health_pool_probe *result;
-	bool                      counts_containers; /* the next probe */
+	uint64_t ready_ms;               /* when it was first seen ready */
+	uint64_t version; /* rises when its record, or the member of one of its ranks, changes */
+
+	struct srv_pool_query query;
+	struct srv_pool_answer {
+		uint64_t version, asked_ms; /* no request of the probe is older */
+		bool     overridden;        /* self_heal was not the pool's own then */
+	} running, latest;
+	struct health_pool_probe *result; /* of the latest probe */
+	uint64_t                  finished_ms;
+
+	/* Masks of requests: those that wait for the pool, and those that the running probe serves. */
+	uint64_t awaited, served;
+};
+
+/* The members as the pools were last compared with them. */
+struct srv_member_mark {
+	uint32_t rank, state;
+	uint64_t incarnation;
+};
+
+/* What a request needs from the pools. */
+struct srv_pool_wait {
+	bool in_use;
+	enum srv_pool_need {
+		SRV_NEED_NOTHING,
+		SRV_NEED_RECENT,  /* answers that are neither old nor outdated */
+		SRV_NEED_NEW_MAP, /* also a new map from the pools that may use `ranks` */
+		SRV_NEED_NEW,     /* only new answers from those pools */
+	} need;
+	bool            is_for_ranks; /* else all pools count as those */
+	struct rank_set ranks;
+	bool            counts_containers;
+	uint64_t        question_ms; /* answers are new if they were requested after it */
+	size_t          n_pools;     /* that it still waits for */
+	uint64_t        progress_ms; /* when the last of them answered */
 };
 
 /* The earliest expiry in client_cert_dir, and the agents there. */
@@ -115,7 +157,11 @@ struct srv_failed_pools {
 
 struct srv_facts_request {
 	struct rpc_call *call;
-	uint64_t         start_ms, end_ms;
+	uint64_t         start_ms;
+	uint64_t         wait_ms;  /* from the start, or from the latest progress of its pools */
+	uint64_t         limit_ms; /* the caller's deadline, or UINT64_MAX */
+	unsigned         slot;     /* in pool_waits */
+	bool             is_cut_short; /* by that deadline, while its pools kept answering */
 	/* Without a call. */
 	srv_health_facts_fn fn;
 	void               *arg;
@@ -156,6 +202,12 @@ struct srv_health {
 	uint64_t listed_version; /* of the database that the hosts are from; 0: none */
 	uint32_t listed_replicas;
 	VEC(struct srv_health_pool *) pools; /* by UUID, like the database's */
+	VEC(struct srv_member_mark) member_marks;
+	uint32_t marked_version; /* of the group map */
+
+	/* pool_waits.c */
+	struct srv_pool_wait pool_waits[SRV_REQUESTS_MAX];
+	size_t               next_retry; /* in the table of pools */
 
 	/* pool_dirs.c, pool_inventory.c */
 	struct srv_pool_dirs *pool_dirs;   /* the listing that a worker is making, or NULL */
@@ -176,10 +228,10 @@ struct srv_health {
 
 	/* schedule.c */
 	VEC(struct srv_facts_request) requests;
-	struct srv_refresh_queue host_queue, pool_queue;
+	struct srv_refresh_queue host_queue;
 	struct loop_timer       *tick, *dispatch;
 	uint64_t                 recheck_ms;
-	bool                     keep_current;
+	bool                     keep_current, is_replying;
 };
 
 /* NULL unless the database runs and has been received. */
@@ -211,18 +263,37 @@ void srv_local_take_pool_dirs(struct srv_health *s, struct srv_pool_dirs *dirs);
 /* Answers those who wait with what is known. */
 void srv_local_finish(struct srv_health *s);
 
-/* ---- hosts.c and pools.c; a probe that ends calls srv_schedule_soon() ---- */
+/* ---- hosts.c and pools.c; a host's probe that ends calls srv_schedule_soon() ---- */
 
 /* Brings the table in line with the database and the replica list. */
 int  srv_hosts_update(struct srv_health *s);
 void srv_host_probe(struct srv_health_host *host);
 void srv_hosts_clear(struct srv_health *s);
 
-int  srv_health_pools_update(struct srv_health *s);
-void srv_pool_probe(struct srv_health_pool *pool);
-/* The running probe, or else the next one, also counts the pool's containers. */
-void srv_pool_count_containers(struct srv_health_pool *pool);
+int srv_health_pools_update(struct srv_health *s);
+/* Starts a probe with these options, which lack only the callback. */
+void srv_pool_probe(struct srv_health_pool *pool, struct srv_pool_query_opts opts);
+/* True also if its ranks are not known. */
+bool srv_pool_may_use(const struct srv_health_pool *pool, const struct rank_set *ranks);
+/* Whether the latest result may be reported. */
+bool srv_pool_is_current(const struct srv_health_pool *pool);
+/* One tick of the background refresh. */
+void srv_pools_refresh(struct srv_health *s);
 void srv_health_pools_clear(struct srv_health *s);
+
+/* ---- pool_waits.c ---- */
+
+/* Takes wait->ranks, starts the probes, and returns the slot. There must be a free one. */
+unsigned srv_pool_wait_begin_take(struct srv_health *s, struct srv_pool_wait *wait);
+void     srv_pool_wait_end(struct srv_health *s, unsigned slot);
+/* Also waits for the pools whose results were outdated meanwhile. */
+void srv_pool_wait_recheck(struct srv_health *s, unsigned slot);
+/* Brings progress_ms up to date, which costs a pass over the table. */
+void srv_pool_wait_update_progress(struct srv_health *s, unsigned slot);
+/* Whether the request needs a new answer from the pool, rather than a recent one. */
+bool srv_pool_wait_needs_new(const struct srv_pool_wait *wait, const struct srv_health_pool *pool);
+/* The pool's probe has ended, or the pool is gone. */
+void srv_pool_waits_serve(struct srv_health_pool *pool, uint64_t mask);
 
 /* ---- mutes.c ---- */
 
@@ -337,6 +408,8 @@ void srv_refresh_begin(struct srv_health *s, struct srv_refresh_state *check);
 void srv_refresh_end(struct srv_health *s, struct srv_refresh_state *check);
 /* Takes it out of its queue, before it is freed. */
 void srv_refresh_dequeue(struct srv_refresh_state *check);
+/* The time in which the background refresh visits everything. */
+uint64_t srv_refresh_interval_ms(const struct srv_health *s);
 /* Whether a result may be reported. */
 bool srv_refresh_is_current(const struct srv_health *s, const struct srv_refresh_state *check);
 void srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
@@ -346,6 +419,7 @@ void srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, vo
 typedef int (*srv_facts_fn)(const Health__SystemFacts *facts, void *arg);
 /*
  * Calls fn with the tables as one message and returns its result. The tables must be up to date.
- * Results from before since_ms are left out where a request has asked for newer ones.
+ * Results are left out where the request, which may be NULL, has asked for newer ones.
  */
-int srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, void *arg);
+int srv_with_system_facts(struct srv_health *s, const struct srv_facts_request *request,
+			  srv_facts_fn fn, void *arg);

@@ -8,6 +8,7 @@ room_sources = files(
   'local.c',
   'module.c',
   'mutes.c',
+  'pool_waits.c',
   'pools.c',
   'pool_defects.c',
   'pool_dirs.c',

@@ -174,5 +174,5 @@ srv_health_read(struct srv_health *s, srv_health_fn fn, void *arg)
 		r = srv_health_pools_update(s);
 	if (r < 0)
 		return r;
-	return srv_with_system_facts(s, 0, evaluate_for_reader, &(struct reader){fn, arg});
+	return srv_with_system_facts(s, NULL, evaluate_for_reader, &(struct reader){fn, arg});
 }

@@ -1,33 +1,24 @@
 /*
- * Decides when hosts and pools are examined. A request examines a small system completely. In a large
- * one the leader works through them in the background, and a request repeats only the replicas and
- * what is missing, outdated or failing.
+ * Decides when hosts are examined, and when a request is answered. A request examines a small system
+ * completely. In a large one the leader works through it in the background, and a request repeats only
+ * the replicas and what is missing, outdated or failing. pool_waits.c does the same for the pools.
  */
 #include "common/str.h"
 #include "server/health/health_private.h"
 #include "server/request/call.h"
 
-#define SMALL_HOSTS     32
-#define SMALL_POOLS     16
 #define HOSTS_AT_ONCE   32
-#define POOLS_AT_ONCE   16
 #define TICK_MS         1000
-#define HOSTS_PER_TICK  10
-#define POOLS_PER_TICK  4
 #define INTERVAL_MS     10000
-#define STALE_INTERVALS 3
-#define RETRY_MS        2000 /* a request to a large system repeats older failures */
 #define WAIT_MS         1800
 #define REFRESH_WAIT_MS 25000
 #define REPLY_MS        300 /* of the caller's time, kept for the reply */
 #define RECHECK_MS      250 /* while a request waits, outdated results are repeated so often */
-#define REQUESTS_MAX    64
 
-/* The time in which the background refresh visits everything. */
-static uint64_t
-interval_ms(const struct srv_health *s)
+uint64_t
+srv_refresh_interval_ms(const struct srv_health *s)
 {
-	uint64_t ticks = MAX(s->hosts.n / HOSTS_PER_TICK, s->pools.n / POOLS_PER_TICK);
+	uint64_t ticks = MAX(s->hosts.n / SRV_HOSTS_PER_TICK, s->pools.n / SRV_POOLS_PER_TICK);
 
 	return MAX(ticks * TICK_MS, (uint64_t)INTERVAL_MS);
 }
@@ -43,7 +34,7 @@ age_ms(const struct srv_health *s, const struct srv_refresh_state *check)
 bool
 srv_refresh_is_current(const struct srv_health *s, const struct srv_refresh_state *check)
 {
-	return age_ms(s, check) < STALE_INTERVALS * interval_ms(s);
+	return age_ms(s, check) < SRV_STALE_INTERVALS * srv_refresh_interval_ms(s);
 }
 
 void
@@ -123,20 +114,8 @@ host_has_problem(const struct srv_health_host *host)
 	return facts->n_engine_errors > 0 || facts->n_faulty_devices > 0;
 }
 
-static bool
-pool_has_problem(const struct srv_health_pool *pool)
-{
-	Health__Pool facts = HEALTH__POOL__INIT;
-
-	if (pool->result != NULL)
-		health_pool_probe_result(pool->result, &facts);
-	return facts.status == NULL || facts.status->n_tiers == 0 ||
-	       facts.status->disabled_targets > 0 ||
-	       facts.status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
-}
-
 static void
-queue_for_request(struct srv_health *s, bool all, bool hosts_only)
+queue_hosts(struct srv_health *s, bool all, bool hosts_only)
 {
 	size_t retries = 0;
 
@@ -145,26 +124,12 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 
 		host->wants_drives |= all && !hosts_only;
 		if (host->in_use &&
-		    (all || s->hosts.n <= SMALL_HOSTS || host->role != HEALTH__HOST__ROLE__MEMBER ||
+		    (all || s->hosts.n <= SRV_SMALL_HOSTS ||
+		     host->role != HEALTH__HOST__ROLE__MEMBER ||
 		     !srv_refresh_is_current(s, &host->check) ||
-		     (host_has_problem(host) && age_ms(s, &host->check) > RETRY_MS &&
-		      retries++ < SMALL_HOSTS)))
+		     (host_has_problem(host) && age_ms(s, &host->check) > SRV_RETRY_MS &&
+		      retries++ < SRV_SMALL_HOSTS)))
 			await_host(host);
-	}
-	if (hosts_only)
-		return;
-	retries = 0;
-	vec_foreach (&s->pools, entry) {
-		struct srv_health_pool *pool = *entry;
-
-		if (all)
-			srv_pool_count_containers(pool);
-		if (pool->ready &&
-		    (all || (s->pools.n <= SMALL_POOLS && s->hosts.n <= SMALL_HOSTS) ||
-		     !srv_refresh_is_current(s, &pool->check) ||
-		     (pool_has_problem(pool) && age_ms(s, &pool->check) > RETRY_MS &&
-		      retries++ < SMALL_POOLS)))
-			await_check(&pool->check, false);
 	}
 }
 
@@ -204,9 +169,8 @@ queue_outdated(struct srv_health *s, bool is_waiting)
 				      host->result != NULL && host->result->facts != NULL)))
 			await_host(host);
 	}
-	vec_foreach (&s->pools, pool)
-		if ((*pool)->ready && is_outdated(&(*pool)->check))
-			await_check(&(*pool)->check, false);
+	vec_foreach (&s->requests, request)
+		srv_pool_wait_recheck(s, request->slot);
 }
 
 /* The time of the oldest result that is awaited, or of any that is older than all requests. */
@@ -226,11 +190,11 @@ oldest_awaited_ms(const struct srv_health *s, const struct srv_refresh_queue *qu
 	return oldest_ms;
 }
 
-/* Starts awaited probes within the limits. Returns the earlier oldest_awaited_ms() of the queues. */
+/* Starts the awaited probes of hosts within the limit. Returns oldest_awaited_ms(). */
 static uint64_t
 run_queue(struct srv_health *s)
 {
-	size_t hosts = s->host_queue.n_running, pools = s->pool_queue.n_running;
+	size_t hosts = s->host_queue.n_running;
 
 	while (!TAILQ_EMPTY(&s->host_queue.waiting)) {
 		struct srv_health_host *host = container_of(TAILQ_FIRST(&s->host_queue.waiting),
@@ -241,10 +205,7 @@ run_queue(struct srv_health *s)
 			break;
 		srv_host_probe(host);
 	}
-	while (!TAILQ_EMPTY(&s->pool_queue.waiting) && pools++ < POOLS_AT_ONCE)
-		srv_pool_probe(container_of(TAILQ_FIRST(&s->pool_queue.waiting),
-					    struct srv_health_pool, check));
-	return MIN(oldest_awaited_ms(s, &s->host_queue), oldest_awaited_ms(s, &s->pool_queue));
+	return oldest_awaited_ms(s, &s->host_queue);
 }
 
 static int
@@ -265,12 +226,43 @@ finish_request(struct srv_health *s, struct srv_facts_request request)
 	struct fault f = FAULT_INIT;
 	int          r = s->detached ? -ESHUTDOWN : update_tables(s);
 
+	s->is_replying = true;
 	if (r == 0)
-		r = srv_with_system_facts(s, request.start_ms, reply, &request);
+		r = srv_with_system_facts(s, &request, reply, &request);
+	s->is_replying = false;
+	srv_pool_wait_end(s, request.slot);
 	if (r < 0 && request.call != NULL)
 		srv_call_fail(request.call, r, &f);
 	else if (r < 0)
 		request.fn(NULL, request.arg);
+}
+
+/* A request waits for as long as its pools keep answering. */
+static uint64_t
+end_of(struct srv_health *s, const struct srv_facts_request *request)
+{
+	const struct srv_pool_wait *wait = &s->pool_waits[request->slot];
+
+	if (wait->n_pools > 0 &&
+	    loop_now_ms(s->loop) >= MAX(request->start_ms, wait->progress_ms) + request->wait_ms)
+		srv_pool_wait_update_progress(s, request->slot);
+	return MAX(request->start_ms, wait->progress_ms) + request->wait_ms;
+}
+
+static bool
+is_complete(const struct srv_health *s, const struct srv_facts_request *request, uint64_t oldest_ms)
+{
+	return oldest_ms >= request->start_ms && s->pool_waits[request->slot].n_pools == 0;
+}
+
+static bool
+needs_recheck(const struct srv_health *s, uint64_t oldest_ms)
+{
+	vec_foreach (&s->requests, request)
+		if (loop_now_ms(s->loop) >= s->recheck_ms ||
+		    (oldest_ms == UINT64_MAX && is_complete(s, request, oldest_ms)))
+			return true;
+	return false;
 }
 
 static void
@@ -281,7 +273,7 @@ on_dispatch(struct loop_timer *timer, void *arg)
 	uint64_t           next      = UINT64_MAX;
 	uint64_t           oldest_ms = run_queue(s);
 
-	if (s->requests.n > 0 && (oldest_ms == UINT64_MAX || now >= s->recheck_ms)) {
+	if (needs_recheck(s, oldest_ms)) {
 		s->recheck_ms = now + RECHECK_MS;
 		/* A failure is reported when the request ends. */
 		if (update_tables(s) == 0)
@@ -290,11 +282,14 @@ on_dispatch(struct loop_timer *timer, void *arg)
 	}
 	for (size_t i = 0; i < s->requests.n; i++) {
 		struct srv_facts_request request = s->requests.v[i];
+		uint64_t                 end_ms  = end_of(s, &request);
 
-		if (oldest_ms < request.start_ms && request.end_ms > now) {
-			next = MIN(next, request.end_ms);
+		if (!is_complete(s, &request, oldest_ms) && MIN(end_ms, request.limit_ms) > now) {
+			next = MIN(next, MIN(end_ms, request.limit_ms));
 			continue;
 		}
+		request.is_cut_short = end_ms > now && s->pool_waits[request.slot].n_pools > 0 &&
+				       s->pool_waits[request.slot].progress_ms > request.start_ms;
 		vec_remove(&s->requests, i);
 		finish_request(s, request);
 		if (i < s->requests.n) { /* each report can take long */
@@ -313,61 +308,84 @@ srv_schedule_soon(struct srv_health *s)
 		loop_timer_start(s->dispatch, 0, 0);
 }
 
-static int
-add_request(struct srv_health *s, struct srv_facts_request request, bool all, bool hosts_only)
+static void
+pool_wait_fini(struct srv_pool_wait *wait)
 {
-	int r = s->requests.n == REQUESTS_MAX ? -EBUSY : update_tables(s);
+	rank_set_fini(&wait->ranks);
+}
 
+/* `all` says that every host is asked. */
+static int
+add_request(struct srv_health *s, struct srv_facts_request request, struct srv_pool_wait *wait,
+	    bool all)
+{
+	int r = s->detached ? -ESHUTDOWN : update_tables(s);
+
+	request.start_ms = loop_now_ms(s->loop);
+	request.wait_ms  = all ? REFRESH_WAIT_MS : WAIT_MS;
+	if (wait->question_ms == 0 || wait->question_ms > request.start_ms)
+		wait->question_ms = request.start_ms;
+	/* A request that is being answered has left the list, but may still have its slot. */
+	if (r == 0 && s->requests.n + s->is_replying >= SRV_REQUESTS_MAX)
+		r = -EBUSY;
 	if (r == 0)
-		r = vec_push(&s->requests, request);
+		r = vec_reserve(&s->requests, s->requests.n + 1);
 	if (r < 0)
 		return r;
-	if (s->requests.n == 1)
+	if (s->requests.n == 0)
 		s->recheck_ms = request.start_ms + RECHECK_MS;
-	queue_for_request(s, all, hosts_only);
+	queue_hosts(s, all, wait->need == SRV_NEED_NOTHING);
+	request.slot                   = srv_pool_wait_begin_take(s, wait);
+	s->requests.v[s->requests.n++] = request;
 	srv_schedule_soon(s);
 	return 0;
 }
 
 void
-srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_health *s       = arg;
-	bool               all     = ((const Health__SystemFactsReq *)req)->refresh_all;
-	uint64_t           now_ms  = loop_now_ms(s->loop);
-	uint64_t           left_ms = rpc_call_time_left_ms(call);
-	uint64_t           wait_ms = MIN(left_ms - MIN(left_ms, (uint64_t)REPLY_MS),
-					 (uint64_t)(all ? REFRESH_WAIT_MS : WAIT_MS));
-	struct fault       f       = FAULT_INIT;
-	int r = add_request(s, (struct srv_facts_request){call, now_ms, now_ms + wait_ms}, all,
-			    ((const Health__SystemFactsReq *)req)->hosts_only);
+	const Health__SystemFactsReq                  *req    = (const Health__SystemFactsReq *)msg;
+	struct srv_health                             *s      = arg;
+	uint64_t                                       now_ms = loop_now_ms(s->loop);
+	uint64_t                                       left_ms = rpc_call_time_left_ms(call);
+	struct fault                                   f       = FAULT_INIT;
+	_cleanup_(pool_wait_fini) struct srv_pool_wait wait    = {
+	       .need              = req->hosts_only    ? SRV_NEED_NOTHING
+				    : req->refresh_all ? SRV_NEED_NEW
+						       : SRV_NEED_RECENT,
+	       .is_for_ranks      = !str_empty(req->ranks),
+	       .counts_containers = req->refresh_all,
+	       .question_ms       = req->continuation};
+	struct srv_facts_request request = {.call = call};
+	int                      r       = rank_set_parse(&wait.ranks, req->ranks, &f);
 
+	left_ms -= MIN(left_ms, (uint64_t)REPLY_MS);
+	request.limit_ms = now_ms + MIN(left_ms, UINT64_MAX - now_ms);
+	if (r == 0)
+		r = add_request(s, request, &wait, req->refresh_all);
 	if (r < 0)
 		srv_call_fail(call, r, &f);
 }
 
 int
-srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg)
+srv_health_collect(struct srv_health *s, struct srv_health_scope scope, srv_health_facts_fn fn,
+		   void *arg)
 {
-	uint64_t now_ms = loop_now_ms(s->loop);
+	_cleanup_(pool_wait_fini) struct srv_pool_wait wait = {
+	    .need         = scope.is_preliminary ? SRV_NEED_NEW_MAP : SRV_NEED_NEW,
+	    .is_for_ranks = scope.ranks != NULL};
+	struct srv_facts_request request = {.limit_ms = UINT64_MAX, .fn = fn, .arg = arg};
+	int r = scope.ranks != NULL ? rank_set_copy(&wait.ranks, scope.ranks) : 0;
 
-	if (s->detached)
-		return -ESHUTDOWN;
-	return add_request(
-	    s, (struct srv_facts_request){NULL, now_ms, now_ms + REFRESH_WAIT_MS, fn, arg}, true,
-	    false);
+	return r ?: add_request(s, request, &wait, true);
 }
 
 int
 srv_schedule_all_hosts(struct srv_health *s, srv_health_facts_fn fn, void *arg)
 {
-	uint64_t now_ms = loop_now_ms(s->loop);
-
-	if (s->detached)
-		return -ESHUTDOWN;
-	return add_request(
-	    s, (struct srv_facts_request){NULL, now_ms, now_ms + REFRESH_WAIT_MS, fn, arg}, true,
-	    true);
+	return add_request(s,
+			   (struct srv_facts_request){.limit_ms = UINT64_MAX, .fn = fn, .arg = arg},
+			   &(struct srv_pool_wait){.need = SRV_NEED_NOTHING}, true);
 }
 
 void
@@ -403,7 +421,7 @@ static void
 refresh_oldest_host(struct srv_health *s)
 {
 	struct srv_health_host *oldest   = NULL;
-	uint64_t                interval = interval_ms(s);
+	uint64_t                interval = srv_refresh_interval_ms(s);
 
 	vec_foreach (&s->hosts, host)
 		if ((*host)->in_use && (*host)->role == HEALTH__HOST__ROLE__MEMBER &&
@@ -414,23 +432,6 @@ refresh_oldest_host(struct srv_health *s)
 		srv_host_probe(oldest);
 }
 
-static void
-refresh_oldest_pool(struct srv_health *s)
-{
-	struct srv_health_pool *oldest   = NULL;
-	uint64_t                interval = interval_ms(s);
-	size_t                  running  = 0;
-
-	vec_foreach (&s->pools, pool) {
-		running += (*pool)->check.running;
-		if ((*pool)->ready && is_due(s, &(*pool)->check, interval) &&
-		    (oldest == NULL || age_ms(s, &(*pool)->check) > age_ms(s, &oldest->check)))
-			oldest = *pool;
-	}
-	if (oldest != NULL && running < POOLS_PER_TICK)
-		srv_pool_probe(oldest);
-}
-
 /* Counting ranks is a cheap upper bound of the hosts. */
 static bool
 may_need_background(const struct srv_health *s)
@@ -438,8 +439,8 @@ may_need_background(const struct srv_health *s)
 	struct sys_db *db = srv_db_if_leading(s->deps.database);
 
 	return db != NULL && !s->deps.host->stopping &&
-	       (s->keep_current || sys_db_members(db).n > SMALL_HOSTS ||
-		sys_db_pools(db).n > SMALL_POOLS);
+	       (s->keep_current || sys_db_members(db).n > SRV_SMALL_HOSTS ||
+		sys_db_pools(db).n > SRV_SMALL_POOLS);
 }
 
 static void
@@ -450,15 +451,14 @@ on_tick(struct loop_timer *timer, void *arg)
 	if (may_need_background(s) && update_tables(s) < 0)
 		return;
 	if (!may_need_background(s) ||
-	    (!s->keep_current && s->hosts.n <= SMALL_HOSTS && s->pools.n <= SMALL_POOLS)) {
+	    (!s->keep_current && s->hosts.n <= SRV_SMALL_HOSTS && s->pools.n <= SRV_SMALL_POOLS)) {
 		loop_timer_stop(timer); /* until the next change or election */
 		return;
 	}
 	refresh_replicas(s);
-	for (unsigned i = 0; i < HOSTS_PER_TICK; i++)
+	for (unsigned i = 0; i < SRV_HOSTS_PER_TICK; i++)
 		refresh_oldest_host(s);
-	for (unsigned i = 0; i < POOLS_PER_TICK; i++)
-		refresh_oldest_pool(s);
+	srv_pools_refresh(s);
 }
 
 void
@@ -475,8 +475,6 @@ srv_schedule_init(struct srv_health *s)
 
 	TAILQ_INIT(&s->host_queue.waiting);
 	TAILQ_INIT(&s->host_queue.running);
-	TAILQ_INIT(&s->pool_queue.waiting);
-	TAILQ_INIT(&s->pool_queue.running);
 	return r < 0 ? r : loop_background_timer_new(s->loop, on_dispatch, s, &s->dispatch);
 }
 

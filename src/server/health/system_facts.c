@@ -58,10 +58,15 @@ describe_rank(const struct srv_health_host *host, const struct sys_member *membe
 
 static bool
 is_in_progress(const struct srv_health *s, const struct sys_pool *record,
-	       const struct srv_health_pool *pool)
+	       const struct srv_health_pool *pool, const struct srv_facts_request *request)
 {
 	if (record->state != SYS_POOL_READY)
 		return srv_pool_is_in_progress(s->deps.pools, record);
+	/* The request does not wait for a pool that has become ready after it. */
+	if (pool->result == NULL && request != NULL &&
+	    pool->ready_ms > s->pool_waits[request->slot].question_ms &&
+	    srv_pool_created_ms(s->deps.pools, &record->uuid) != 0)
+		return true;
 	if (pool->result != NULL ||
 	    srv_pool_record_age_ms(s->deps.pools, record) >= HEALTH_NEW_POOL_MS)
 		return false;
@@ -85,9 +90,34 @@ add_possible_ranks(const struct srv_health *s, const struct sys_pool *record,
 	return extent != NULL ? srv_defects_keep_ranks(texts, extent, &ret->possible_ranks) : 0;
 }
 
+/* A pool that has not had its turn keeps a recent result, unless the request needs a new one. */
+static void
+describe_answer(const struct srv_health_pool *pool, const struct srv_facts_request *request,
+		Health__Pool *ret)
+{
+	bool is_awaited = request != NULL && (pool->awaited >> request->slot & 1) != 0;
+	bool is_queued  = srv_pool_query_is_queued(&pool->query);
+
+	if (is_awaited && !is_queued) {
+		ret->error = TEXT("no answer in time");
+		if (pool->query.probe != NULL && (pool->served >> request->slot & 1) != 0)
+			health_pool_probe_result(pool->query.probe, ret);
+		ret->policy_overridden = pool->running.overridden;
+	} else if (srv_pool_is_current(pool) &&
+		   !(is_awaited &&
+		     srv_pool_wait_needs_new(&pool->owner->pool_waits[request->slot], pool))) {
+		health_pool_probe_result(pool->result, ret);
+		ret->policy_overridden = pool->latest.overridden;
+	} else if (pool->ready) {
+		ret->error     = TEXT("it has not been asked yet");
+		ret->not_asked = true;
+	}
+}
+
 static void
 describe_pool(const struct srv_health *s, const struct sys_db *db, const struct sys_pool *record,
-	      const struct srv_health_pool *pool, uint64_t since_ms, Health__Pool *ret)
+	      const struct srv_health_pool *pool, const struct srv_facts_request *request,
+	      Health__Pool *ret)
 {
 	health__pool__init(ret);
 	ret->uuid            = TEXT(record->uuid.s);
@@ -95,17 +125,15 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 	ret->state           = TEXT(sys_pool_state_name(record->state));
 	ret->service_ranks   = record->replicas;
 	ret->n_service_ranks = record->n_replicas;
-	if (pool->check.awaited && pool->check.finished_ms < since_ms) {
-		ret->error = TEXT("no answer in time");
-		if (pool->query.probe != NULL)
-			health_pool_probe_result(pool->query.probe, ret);
-	} else if (pool->result != NULL && srv_refresh_is_current(s, &pool->check)) {
-		health_pool_probe_result(pool->result, ret);
-	}
-	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
-	ret->held              = sys_pool_is_held(record);
-	ret->in_progress       = is_in_progress(s, record, pool);
-	ret->policy_overridden = sys_db_policy_is_overridden(db, &record->uuid);
+	describe_answer(pool, request, ret);
+	ret->history     = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
+	ret->held        = sys_pool_is_held(record);
+	ret->in_progress = is_in_progress(s, record, pool, request);
+	/* An answer from that time may lack what the pool has got back since. */
+	ret->policy_overridden =
+	    sys_db_policy_is_overridden(db, &record->uuid) ||
+	    (ret->policy_overridden && ret->status != NULL && ret->status->self_heal_off &&
+	     srv_poolquery_changed_ms(s->deps.poolquery, &pool->uuid) >= pool->latest.asked_ms);
 	if (ret->status == NULL || ret->status->n_tiers == 0)
 		ret->silent = srv_poolquery_is_silent(s->deps.poolquery, &pool->uuid);
 	if (ret->held ||
@@ -135,12 +163,14 @@ with_reservations(const struct sys_db *db, Health__SystemFacts facts, srv_facts_
 }
 
 int
-srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, void *arg)
+srv_with_system_facts(struct srv_health *s, const struct srv_facts_request *request,
+		      srv_facts_fn fn, void *arg)
 {
-	struct sys_db      *db      = srv_health_db(s);
-	struct sys_members  members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
-	struct sys_pools    records = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
-	Health__SystemFacts facts   = HEALTH__SYSTEM_FACTS__INIT;
+	uint64_t            since_ms = request != NULL ? request->start_ms : 0;
+	struct sys_db      *db       = srv_health_db(s);
+	struct sys_members  members  = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	struct sys_pools    records  = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
+	Health__SystemFacts facts    = HEALTH__SYSTEM_FACTS__INIT;
 	_cleanup_(freep) Health__Host **hosts = srv_make_rows(s->hosts.n, sizeof(Health__Host));
 	_cleanup_(freep) Health__Rank **ranks = srv_make_rows(members.n, sizeof(Health__Rank));
 	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));
@@ -159,7 +189,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 		compare_uuid(hosts[ranks[i]->host]->facts, members.v[i], ranks[i]);
 	}
 	for (size_t i = 0; i < records.n; i++)
-		describe_pool(s, db, records.v[i], s->pools.v[i], since_ms, pools[i]);
+		describe_pool(s, db, records.v[i], s->pools.v[i], request, pools[i]);
 	if (mutes != NULL) {
 		facts.mutes   = mutes->mutes;
 		facts.n_mutes = mutes->n_mutes;
@@ -173,6 +203,8 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.database_number  = srv_db_ref(s->deps.database).number;
 	facts.self_heal        = TEXT(db != NULL ? srv_self_heal_policy(s->deps.database) : "");
 	facts.reports_progress = true;
+	if (request != NULL && request->is_cut_short)
+		facts.continuation = s->pool_waits[request->slot].question_ms;
 	facts.hosts            = hosts;
 	facts.n_hosts          = s->hosts.n;
 	facts.ranks            = ranks;

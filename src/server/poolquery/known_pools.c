@@ -2,8 +2,11 @@
  * What this server has last read from each pool of upstream's engine, and what follows from it:
  * which requests cannot be answered, and whether the pool is silent without a reason.
  */
+#include "common/crc.h"
 #include "common/str.h"
+#include "harness/settings.h"
 #include "health/pool_usage.h"
+#include "server/events/events.h"
 #include "server/poolquery/poolquery_private.h"
 
 #define SWEEP_MS      1000
@@ -35,6 +38,8 @@ pool_free(struct srv_known_pool *pool)
 	srv_shared_calls_free(pool->calls);
 	mgmt__pool_query_resp__free_unpacked(pool->map, NULL);
 	health_survey_cache_fini(&pool->survey);
+	for (size_t i = 0; i < ARRAY_SIZE(pool->answers); i++)
+		srv_stored_answer_fini(&pool->answers[i]);
 	free(pool);
 }
 
@@ -109,16 +114,65 @@ srv_known_pool_get(struct srv_poolquery *s, const struct uuid *uuid)
 	return pool;
 }
 
+void
+srv_poolquery_note_change(struct srv_poolquery *s, const struct uuid *uuid)
+{
+	struct srv_known_pool *pool = srv_known_pool_find(s, uuid);
+
+	if (pool != NULL)
+		pool->changed_ms = loop_now_ms(s->deps.host->loop);
+}
+
+uint64_t
+srv_poolquery_changed_ms(const struct srv_poolquery *s, const struct uuid *uuid)
+{
+	const struct srv_known_pool *pool = srv_known_pool_find(s, uuid);
+
+	return pool != NULL ? pool->changed_ms : 0;
+}
+
+static bool
+may_run(const struct sys_member *m)
+{
+	return (m->state & (SYS_MEMBERS_AVAILABLE | SYS_MEMBER_UNRESPONSIVE)) != 0;
+}
+
+static uint32_t
+running_checksum(struct sys_members members)
+{
+	uint32_t crc = 0;
+
+	for (size_t i = 0; i < members.n; i++)
+		if (may_run(members.v[i]))
+			crc = crc32c(crc, &members.v[i]->rank, sizeof(members.v[i]->rank));
+	return crc;
+}
+
+/* Each engine reports the deaths that it learns of to its own server. */
+static void
+on_event(const struct srv_event *e, void *arg)
+{
+	struct srv_poolquery *s = arg;
+
+	if (e->id == SRV_EVENT_SWIM_RANK_DEAD)
+		s->ranks_changed_ms = loop_now_ms(s->deps.host->loop);
+}
+
 static void
 on_changed(void *arg)
 {
 	struct srv_poolquery *s  = arg;
 	const struct sys_db  *db = s->sweep != NULL ? srv_poolquery_db(s) : NULL;
+	uint32_t              running;
 
 	if (db == NULL)
 		return;
+	running = running_checksum(sys_db_members(db));
 	if (s->group_version != sys_db_map_version(db))
 		s->group_changed_ms = loop_now_ms(s->deps.host->loop);
+	if (s->group_version != sys_db_map_version(db) || s->running_checksum != running)
+		s->ranks_changed_ms = loop_now_ms(s->deps.host->loop);
+	s->running_checksum = running;
 	if (s->n_records != sys_db_pools(db).n)
 		loop_timer_start(s->sweep, 0, 0);
 	s->group_version = sys_db_map_version(db);
@@ -129,7 +183,8 @@ int
 srv_known_pools_init(struct srv_poolquery *s)
 {
 	return loop_timer_new(s->deps.host->loop, sweep, s, &s->sweep)
-		   ?: srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s);
+		   ?: srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s)
+		   ?: srv_events_subscribe(s->deps.events, on_event, s);
 }
 
 void
@@ -150,7 +205,7 @@ srv_rank_may_run(uint32_t rank, const void *poolquery)
 	const struct sys_db     *db = srv_poolquery_db(poolquery);
 	const struct sys_member *m  = db != NULL ? sys_db_member(db, rank) : NULL;
 
-	return m == NULL || (m->state & (SYS_MEMBERS_AVAILABLE | SYS_MEMBER_UNRESPONSIVE)) != 0;
+	return m == NULL || may_run(m);
 }
 
 void
@@ -233,6 +288,11 @@ srv_poolquery_is_silent(struct srv_poolquery *s, const struct uuid *uuid)
 	if (pool == NULL)
 		return false;
 	srv_known_pool_update(pool, &down);
+	for (size_t i = 0; i < har_harness_count(s->deps.harness); i++) {
+		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
+
+		limit_ms = MAX(limit_ms, silence_limit_ms(har_instance_launch_config(engine)));
+	}
 	if (srv_shared_calls_silent_ms(pool->calls, SRV_CALL_MAP) < limit_ms &&
 	    srv_shared_calls_silent_ms(pool->calls, SRV_CALL_SPACE) < limit_ms)
 		return false;

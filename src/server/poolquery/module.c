@@ -10,10 +10,9 @@ srv_poolquery_new(const struct srv_poolquery_deps *deps, struct srv_poolquery **
 	if (s == NULL)
 		return -ENOMEM;
 	s->deps = *deps;
-	TAILQ_INIT(&s->reads);
 	/* The database keeps its subscribers, so the caller owns s from here on. */
 	*ret = s;
-	return srv_known_pools_init(s) ?: srv_poller_init(s);
+	return srv_scheduler_init(s) ?: srv_known_pools_init(s) ?: srv_poller_init(s);
 }
 
 int
@@ -38,7 +37,7 @@ srv_poolquery_detach(struct srv_poolquery *s)
 	s->detached = true;
 	srv_poller_fini(s);
 	srv_relays_clear(s);
-	srv_pool_reads_fail(s);
+	srv_scheduler_fini(s);
 	srv_known_pools_fini(s);
 }
 

@@ -136,8 +136,14 @@ poll_pool(struct srv_poolquery *s, struct srv_polled_pool *pool)
 		return;
 	pool->read_ms  = now_ms(s);
 	pool->detailed = false;
-	srv_pool_query_start(&pool->query, s, &pool->uuid,
-			     pool->has_rd_fac ? 0 : HEALTH_POOL_PROPERTIES, NULL, on_polled, pool);
+	srv_pool_query_start(
+	    &pool->query, s, &pool->uuid,
+	    &(struct srv_pool_query_opts){.facts = pool->has_rd_fac ? 0 : HEALTH_POOL_PROPERTIES,
+					  .asker = SRV_ASKER_BACKGROUND,
+					  .map_since_ms  = now_ms(s),
+					  .rest_since_ms = now_ms(s),
+					  .done          = on_polled,
+					  .arg           = pool});
 }
 
 /* Queries overtake each other, so an older one can withdraw the map but not replace it. */
@@ -162,14 +168,14 @@ srv_poller_share(struct srv_pool_query *q, const Health__PoolStatus *status)
 	if (pool == NULL)
 		return;
 	pool->single_copy = status->single_copy;
-	note_map(pool, status, q->started_ms);
+	note_map(pool, status, q->opts.map_since_ms);
 	if (q == &pool->query || pool->single_copy)
 		return;
 	/* Queries overtake each other, so only the poller's own answer is recorded. */
 	if (s->on_map(&pool->uuid, status, false, s->on_map_arg))
 		poll_pool(s, pool);
 	else
-		pool->read_ms = MAX(pool->read_ms, q->started_ms);
+		pool->read_ms = MAX(pool->read_ms, q->opts.map_since_ms);
 }
 
 void

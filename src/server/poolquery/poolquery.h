@@ -10,6 +10,7 @@
 struct ctl_client;
 struct rpc_server;
 struct srv_db;
+struct srv_events;
 struct srv_host;
 struct srv_poolquery;
 
@@ -18,6 +19,7 @@ struct srv_poolquery_deps {
 	const struct srv_host *host;
 	struct ctl_client     *client;
 	struct har_harness    *harness;
+	struct srv_events     *events;
 	struct srv_db         *database;
 };
 
@@ -27,6 +29,16 @@ int srv_poolquery_register(struct srv_poolquery *s, struct rpc_server *rpc);
 /* Call it before the loop is freed, and srv_poolquery_free() after. Both accept NULL. */
 void                  srv_poolquery_detach(struct srv_poolquery *s);
 struct srv_poolquery *srv_poolquery_free(struct srv_poolquery *s);
+
+/* Each has a queue of its own, and the queues take turns. */
+enum srv_asker {
+	SRV_ASKER_COMMAND,
+	SRV_ASKER_HEALTH,
+	SRV_ASKER_REFRESH, /* a request for health facts that needs new answers */
+	SRV_ASKER_MAINTENANCE,
+	SRV_ASKER_BACKGROUND,
+	_SRV_ASKER_MAX
+};
 
 /*
  * As har_harness_call(), for a PoolQuery, PoolQueryTarget, PoolGetProp, PoolGetACL or ListContainers
@@ -43,37 +55,47 @@ typedef void (*srv_properties_fn)(const struct uuid *pool, const Mgmt__PoolGetPr
 				  uint64_t asked_ms, void *arg);
 /* There is one subscriber. */
 void srv_poolquery_on_properties(struct srv_poolquery *s, srv_properties_fn fn, void *arg);
+/* A request that may have changed the pool has ended, so earlier answers serve no later read. */
+void srv_poolquery_note_change(struct srv_poolquery *s, const struct uuid *uuid);
+/* When that last happened; 0: not since this server has read the pool. */
+uint64_t srv_poolquery_changed_ms(const struct srv_poolquery *s, const struct uuid *uuid);
 /* Whether queries have long had no answer, although no rank of the pool is known to be down. */
 bool srv_poolquery_is_silent(struct srv_poolquery *s, const struct uuid *uuid);
 
 typedef void (*srv_pool_query_cb)(void *arg);
 
-/* A probe on its way. The caller zeroes it once, may reuse it, and touches only the probe. */
+struct srv_pool_query_opts {
+	unsigned               facts;     /* a mask of enum health_pool_facts */
+	const struct rank_set *returning; /* may be NULL; see health_pool_probe_returning() */
+	enum srv_asker         asker;
+	/* Any answer that was requested after this time serves. Times are the loop's. */
+	uint64_t map_since_ms, rest_since_ms;
+	/* It runs when no request is left, possibly before the start returns. */
+	srv_pool_query_cb done;
+	void             *arg;
+};
+
+/* A probe on its way. The caller zeroes it once, may reuse it, and changes only the probe. */
 struct srv_pool_query {
 	struct health_pool_probe *probe; /* NULL: none runs */
 
-	struct srv_poolquery *owner;
-	struct uuid           pool;
-	srv_pool_query_cb     done;
-	void                 *arg;
-	uint64_t              started_ms;
-	bool                  shared; /* the poller has seen its map */
-	struct srv_pool_read *call;
-	/* While no engine runs here, the requests go through the hosts of the service ranks. */
-	struct ctl_call *relay;
-	char             relay_method[32];
-	size_t           relay_index;    /* in the service ranks; stays with a host that answers */
-	size_t           relay_failures; /* of the current request */
+	struct srv_poolquery      *owner;
+	struct uuid                pool;
+	struct srv_pool_query_opts opts;
+	uint64_t                   answered_ms; /* of its latest request; 0: none yet */
+	bool                       shared;      /* the poller has seen its map */
+	struct srv_pool_read      *call;
 };
 
-/*
- * facts is a mask of enum health_pool_facts. returning may be NULL; see health_pool_probe_returning().
- * done runs when no request is left, possibly before this returns. The probe is NULL without memory,
- * or if the database lacks the pool.
- */
+/* The probe is NULL without memory, or if the database lacks the pool. */
 void srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s,
-			  const struct uuid *pool, unsigned facts, const struct rank_set *returning,
-			  srv_pool_query_cb done, void *arg);
+			  const struct uuid *pool, const struct srv_pool_query_opts *opts);
+/* Whether it still waits for its first turn, so that the pool has not been asked. */
+bool srv_pool_query_is_queued(const struct srv_pool_query *q);
+/* For such a query: it keeps its place in the queue, and takes only answers requested from now on. */
+void srv_pool_query_renew(struct srv_pool_query *q);
+/* When a request was last sent or answered for it. While it waits, when its queue last advanced. */
+uint64_t srv_pool_query_progress_ms(const struct srv_pool_query *q);
 /* Sends what was added to the probe; done runs again. */
 void srv_pool_query_continue(struct srv_pool_query *q);
 /* Frees the probe, without a callback. */

@@ -1,19 +1,17 @@
 /*
- * Sends the requests of a pool probe. They go straight to an engine of this host and not through
- * server/pools, where a failed request makes the leader transfer leadership. If no engine runs here,
- * another server relays them.
+ * Hands the requests of a pool probe to the scheduler, one after the other. They do not pass
+ * server/pools, where a failed request makes the leader transfer leadership.
  */
-#include <stdio.h>
 #include <string.h>
 
-#include "common/str.h"
-#include "control/call.h"
 #include "control/client.h"
 #include "server/poolquery/poolquery_private.h"
 
-#define RELAY_KEEP_MS 1000 /* the requests of one probe share a connection */
-
-static void relay_next(struct srv_pool_query *q);
+static uint64_t
+now_ms(const struct srv_pool_query *q)
+{
+	return loop_now_ms(q->owner->deps.host->loop);
+}
 
 static const struct sys_pool *
 find_record(const struct srv_pool_query *q)
@@ -65,60 +63,6 @@ take_answer(struct srv_pool_query *q, const ProtobufCMessage *resp)
 }
 
 static void
-on_relayed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
-{
-	struct srv_pool_query *q = arg;
-
-	q->relay = NULL;
-	if (resp != NULL) {
-		take_answer(q, resp);
-		srv_pool_query_continue(q);
-		return;
-	}
-	q->relay_index++;
-	q->relay_failures++;
-	relay_next(q);
-}
-
-static bool
-start_relay(struct srv_pool_query *q, const struct sys_member *member)
-{
-	struct health_pool_request request;
-
-	if (member == NULL || member->state != SYS_MEMBER_JOINED ||
-	    !health_pool_probe_next(q->probe, &request))
-		return false;
-	(void)snprintf(q->relay_method, sizeof(q->relay_method), "Relay%s", request.method);
-	return ctl_call_start(q->owner->deps.client,
-			      &(struct ctl_call_opts){.address  = member->addr,
-						      .service  = &health__facts_svc__descriptor,
-						      .method   = q->relay_method,
-						      .req      = request.message,
-						      .limit_ms = SRV_POOL_QUERY_REQUEST_MS,
-						      .keep_ms  = RELAY_KEEP_MS,
-						      .cb       = on_relayed,
-						      .arg      = q},
-			      &q->relay) == 0;
-}
-
-static void
-relay_next(struct srv_pool_query *q)
-{
-	const struct sys_pool *record = find_record(q);
-
-	for (; record != NULL && q->relay_failures < record->n_replicas;
-	     q->relay_failures++, q->relay_index++) {
-		uint32_t rank = record->replicas[q->relay_index % record->n_replicas];
-
-		if (start_relay(q, find_member(q, rank)))
-			return;
-	}
-	health_pool_probe_fail(q->probe, "no engine runs on the server that was asked, and no "
-					 "host of the pool's service answers for it");
-	srv_pool_query_continue(q);
-}
-
-static void
 on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
 {
 	struct srv_pool_query     *q = arg;
@@ -126,11 +70,8 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 	ProtobufCMessage          *resp = NULL;
 
 	q->call = NULL;
-	if (err == -EAGAIN) {
-		q->relay_failures = 0;
-		relay_next(q);
-		return;
-	}
+	if (err == 0)
+		q->answered_ms = now_ms(q);
 	if (err == 0 && health_pool_probe_next(q->probe, &request))
 		resp = protobuf_c_message_unpack(request.response, NULL, len, body);
 	if (resp != NULL)
@@ -140,6 +81,24 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 							 : "the engine's answer cannot be read");
 	protobuf_c_message_free_unpacked(resp, NULL);
 	srv_pool_query_continue(q);
+}
+
+static int
+start_read(struct srv_pool_query *q, const ProtobufCMessage *req)
+{
+	enum srv_call_kind kind   = srv_call_kind_of(req);
+	bool               is_map = kind == SRV_CALL_MAP || kind == SRV_CALL_TARGETS;
+
+	return srv_pool_read_with(q->owner, req,
+				  &(struct srv_read_opts){.asker     = q->opts.asker,
+							  .since_ms  = is_map
+									   ? q->opts.map_since_ms
+									   : q->opts.rest_since_ms,
+							  .time_ms   = SRV_POOL_QUERY_REQUEST_MS,
+							  .continues = q->answered_ms != 0,
+							  .cb        = on_reply,
+							  .arg       = q},
+				  &q->call);
 }
 
 void
@@ -154,14 +113,13 @@ srv_pool_query_continue(struct srv_pool_query *q)
 		srv_poller_share(q, map);
 	}
 	while (q->probe != NULL && health_pool_probe_next(q->probe, &request)) {
-		int r = srv_pool_read_start(q->owner, request.message, SRV_POOL_QUERY_REQUEST_MS,
-					    on_reply, q, &q->call);
+		int r = start_read(q, request.message);
 
 		if (r == 0)
 			return;
 		health_pool_probe_fail(q->probe, strerror(-r));
 	}
-	q->done(q->arg);
+	q->opts.done(q->opts.arg);
 }
 
 static bool
@@ -175,20 +133,14 @@ rank_runs(uint32_t rank, const void *arg)
 
 void
 srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const struct uuid *pool,
-		     unsigned facts, const struct rank_set *returning, srv_pool_query_cb done,
-		     void *arg)
+		     const struct srv_pool_query_opts *opts)
 {
 	const struct sys_pool *record;
 	uint32_t               joined[SYS_POOL_REPLICAS_MAX];
 	size_t                 n = 0;
 
-	q->owner      = s;
-	q->pool       = *pool;
-	q->done       = done;
-	q->arg        = arg;
-	q->shared     = false;
-	q->started_ms = loop_now_ms(s->deps.host->loop);
-	record        = find_record(q);
+	*q     = (struct srv_pool_query){.owner = s, .pool = *pool, .opts = *opts};
+	record = find_record(q);
 	for (size_t i = 0; record != NULL && i < MIN(record->n_replicas, ARRAY_SIZE(joined)); i++) {
 		const struct sys_member *m = find_member(q, record->replicas[i]);
 
@@ -197,20 +149,39 @@ srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const st
 	}
 	if (record != NULL && health_pool_probe_new(ctl_client_sys(s->deps.client), pool->s, joined,
 						    n, &q->probe) == 0) {
-		health_pool_probe_want(q->probe, facts);
+		health_pool_probe_want(q->probe, opts->facts);
 		health_pool_probe_ranks_run(q->probe, rank_runs, s);
 		if (n <= record->n_replicas / 2)
 			health_pool_probe_fail(q->probe, "its service has no quorum");
-		else if (returning != NULL && health_pool_probe_returning(q->probe, returning) < 0)
+		else if (opts->returning != NULL &&
+			 health_pool_probe_returning(q->probe, opts->returning) < 0)
 			health_pool_probe_fail(q->probe, strerror(ENOMEM));
 	}
 	srv_pool_query_continue(q);
+}
+
+bool
+srv_pool_query_is_queued(const struct srv_pool_query *q)
+{
+	return q->call != NULL && q->answered_ms == 0 && srv_pool_read_is_queued(q->call);
+}
+
+void
+srv_pool_query_renew(struct srv_pool_query *q)
+{
+	q->opts.map_since_ms = q->opts.rest_since_ms = now_ms(q);
+	srv_pool_read_renew(q->call);
+}
+
+uint64_t
+srv_pool_query_progress_ms(const struct srv_pool_query *q)
+{
+	return MAX(q->answered_ms, q->call != NULL ? srv_pool_read_progress_ms(q->call) : 0);
 }
 
 void
 srv_pool_query_cancel(struct srv_pool_query *q)
 {
 	srv_pool_read_cancel(TAKE_PTR(q->call));
-	ctl_call_cancel(TAKE_PTR(q->relay));
 	q->probe = health_pool_probe_free(q->probe);
 }

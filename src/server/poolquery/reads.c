@@ -1,5 +1,5 @@
 /*
- * Every request that only reads a listed pool passes here. With upstream's engine, one that needs a
+ * Sends a read that has its turn. With upstream's engine, one that needs a
  * rank that is down does not reach the engine: it waits here while the rank may return or leave the
  * pool, and is then refused. The embedded engine leaves dead ranks out by itself.
  */
@@ -18,7 +18,7 @@
 #define QUERY_MAP 0x1eU /* bits of query_mask: the rebuild and the three lists of ranks */
 
 #define TICK_MS        500ULL
-#define MAP_CURRENT_MS 5000 /* the poller's maps are younger */
+#define MAP_CURRENT_MS 5000
 #define DEAD_VALID_MS  60000
 /* Since the last change of the ranks: time for an exclusion or a restart, or for a group update. */
 #define LONG_WAIT_MS    120000
@@ -31,8 +31,7 @@ enum phase {
 	AWAITS_ANSWER,
 };
 
-struct srv_pool_read {
-	TAILQ_ENTRY(srv_pool_read) link;
+struct srv_sent_read {
 	struct srv_poolquery *owner;
 	har_reply_cb          cb;
 	void                 *arg;
@@ -49,17 +48,16 @@ struct srv_pool_read {
 };
 
 static uint64_t
-now_ms(const struct srv_pool_read *r)
+now_ms(const struct srv_sent_read *r)
 {
 	return loop_now_ms(r->owner->deps.host->loop);
 }
 
 void
-srv_pool_read_cancel(struct srv_pool_read *r)
+srv_sent_read_cancel(struct srv_sent_read *r)
 {
 	if (r == NULL)
 		return;
-	TAILQ_REMOVE(&r->owner->reads, r, link);
 	if (r->direct != NULL)
 		har_call_cancel(r->direct);
 	if (r->pool != NULL) {
@@ -79,7 +77,7 @@ srv_poolquery_on_properties(struct srv_poolquery *s, srv_properties_fn fn, void 
 }
 
 static void
-publish_properties(const struct srv_pool_read *r, const void *body, size_t len)
+publish_properties(const struct srv_sent_read *r, const void *body, size_t len)
 {
 	struct srv_poolquery  *s = r->owner;
 	Mgmt__PoolGetPropResp *resp;
@@ -93,19 +91,19 @@ publish_properties(const struct srv_pool_read *r, const void *body, size_t len)
 }
 
 static void
-finish(struct srv_pool_read *r, int err, const struct fault *f, const void *body, size_t len)
+finish(struct srv_sent_read *r, int err, const struct fault *f, const void *body, size_t len)
 {
 	har_reply_cb cb  = r->cb;
 	void        *arg = r->arg;
 
 	if (err == 0)
 		publish_properties(r, body, len);
-	srv_pool_read_cancel(r);
+	srv_sent_read_cancel(r);
 	cb(err, f, body, len, arg);
 }
 
 static void
-fail(struct srv_pool_read *r, int err, const char *text)
+fail(struct srv_sent_read *r, int err, const char *text)
 {
 	struct fault f = FAULT_INIT;
 
@@ -115,7 +113,7 @@ fail(struct srv_pool_read *r, int err, const char *text)
 /* ---- ranks that are down ---- */
 
 static bool
-needs_ranks(const struct srv_pool_read *r)
+needs_ranks(const struct srv_sent_read *r)
 {
 	enum srv_call_kind kind = srv_call_kind_of(r->req);
 
@@ -137,7 +135,7 @@ reaches_rank(const Mgmt__PoolQueryTargetReq *req, const Mgmt__PoolQueryResp *map
 
 /* Whether the request needs ranks that are down, according to the latest map. */
 static bool
-is_blocked(const struct srv_pool_read *r, struct rank_set *ret)
+is_blocked(const struct srv_sent_read *r, struct rank_set *ret)
 {
 	const Mgmt__PoolQueryTargetReq *targets = (const Mgmt__PoolQueryTargetReq *)r->req;
 
@@ -151,7 +149,7 @@ is_blocked(const struct srv_pool_read *r, struct rank_set *ret)
 }
 
 static bool
-is_worth_waiting(const struct srv_pool_read *r, const struct rank_set *down)
+is_worth_waiting(const struct srv_sent_read *r, const struct rank_set *down)
 {
 	const struct sys_db *db = srv_poolquery_db(r->owner);
 
@@ -165,7 +163,7 @@ is_worth_waiting(const struct srv_pool_read *r, const struct rank_set *down)
 
 /* A fault, because upstream's dmg would print an answer without the space as zeros. */
 static void
-refuse(struct srv_pool_read *r, const struct rank_set *down)
+refuse(struct srv_sent_read *r, const struct rank_set *down)
 {
 	_cleanup_(freep) char *ranks = rank_set_text(down);
 	struct fault           f     = FAULT_INIT;
@@ -181,10 +179,19 @@ refuse(struct srv_pool_read *r, const struct rank_set *down)
 /* ---- the way of a request ---- */
 
 static bool
-has_recent_map(const struct srv_pool_read *r, uint64_t max_age_ms)
+has_recent_map(const struct srv_sent_read *r, uint64_t max_age_ms)
 {
 	return r->pool->map != NULL && r->pool->map_ms >= r->owner->group_changed_ms &&
 	       now_ms(r) < r->pool->map_ms + max_age_ms;
+}
+
+/* Whether the latest map tells if a request is blocked. No rank goes down without a sign. */
+static bool
+knows_down_ranks(const struct srv_sent_read *r)
+{
+	return has_recent_map(r, MAP_CURRENT_MS) ||
+	       (r->pool->map != NULL && r->pool->map_ms > r->owner->ranks_changed_ms &&
+		srv_poolquery_db(r->owner) != NULL);
 }
 
 static uint32_t *
@@ -199,7 +206,7 @@ service_ranks_of(ProtobufCMessage *req, size_t **ret_n)
 
 /* The engine tries any of the service ranks first. The others name a leader that is left out. */
 static void
-omit_down_service_ranks(const struct srv_pool_read *r, ProtobufCMessage *req)
+omit_down_service_ranks(const struct srv_sent_read *r, ProtobufCMessage *req)
 {
 	_cleanup_(rank_set_fini) struct rank_set dead = RANK_SET_INIT;
 	const struct srv_known_pool             *pool = r->pool;
@@ -218,7 +225,7 @@ omit_down_service_ranks(const struct srv_pool_read *r, ProtobufCMessage *req)
 static void on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg);
 
 static int
-send_request(struct srv_pool_read *r, enum phase phase)
+send_request(struct srv_sent_read *r, enum phase phase)
 {
 	Mgmt__PoolQueryReq map = MGMT__POOL_QUERY_REQ__INIT;
 	ProtobufCMessage  *req;
@@ -253,7 +260,7 @@ static void
 on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
 {
 	_cleanup_(rank_set_fini) struct rank_set down = RANK_SET_INIT;
-	struct srv_pool_read                    *r    = arg;
+	struct srv_sent_read                    *r    = arg;
 
 	r->waiter = NULL;
 	if (err == 0 && (r->phase == READS_MAP || asks_for_map(r->req)))
@@ -270,7 +277,7 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 }
 
 static void
-arm_timer(struct srv_pool_read *r)
+arm_timer(struct srv_sent_read *r)
 {
 	uint64_t now = now_ms(r), left_ms = deadline_left_ms(r->deadline_ms, now);
 
@@ -282,7 +289,7 @@ static void
 on_tick(struct loop_timer *timer, void *arg)
 {
 	_cleanup_(rank_set_fini) struct rank_set down    = RANK_SET_INIT;
-	struct srv_pool_read                    *r       = arg;
+	struct srv_sent_read                    *r       = arg;
 	bool                                     blocked = is_blocked(r, &down);
 	bool needs_map = r->phase == AWAITS_RANKS || (blocked && r->phase == AWAITS_ANSWER);
 
@@ -297,7 +304,7 @@ on_tick(struct loop_timer *timer, void *arg)
 }
 
 static int
-start_shared(struct srv_pool_read *r, const ProtobufCMessage *req, uint64_t time_ms)
+start_shared(struct srv_sent_read *r, const ProtobufCMessage *req, uint64_t time_ms)
 {
 	_cleanup_(rank_set_fini) struct rank_set down = RANK_SET_INIT;
 	struct uuid                              uuid;
@@ -315,7 +322,7 @@ start_shared(struct srv_pool_read *r, const ProtobufCMessage *req, uint64_t time
 	r->deadline_ms = time_ms == 0 || time_ms == UINT64_MAX ? UINT64_MAX : now_ms(r) + time_ms;
 	r->wait_ms     = time_ms > SHORT_CALLER_MS ? LONG_WAIT_MS : SHORT_WAIT_MS;
 	arm_timer(r);
-	has_map = has_recent_map(r, MAP_CURRENT_MS);
+	has_map = knows_down_ranks(r);
 	return send_request(
 	    r, is_blocked(r, &down) || (needs_ranks(r) && !has_map) ? READS_MAP : AWAITS_ANSWER);
 }
@@ -323,7 +330,7 @@ start_shared(struct srv_pool_read *r, const ProtobufCMessage *req, uint64_t time
 static void
 on_direct_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
 {
-	struct srv_pool_read *r = arg;
+	struct srv_sent_read *r = arg;
 
 	r->direct = NULL;
 	finish(r, err, f, body, len);
@@ -345,36 +352,34 @@ srv_poolquery_is_embedded(struct srv_poolquery *s)
 }
 
 int
-srv_pool_read_start(struct srv_poolquery *s, const ProtobufCMessage *req, uint64_t time_ms,
-		    har_reply_cb cb, void *arg, struct srv_pool_read **ret)
+srv_read_send(struct srv_poolquery *s, const ProtobufCMessage *req, uint64_t time_ms,
+	      har_reply_cb cb, void *arg, struct srv_sent_read **ret)
 {
-	struct srv_pool_read *r;
+	struct srv_sent_read *r;
 	int                   err;
 
-	if (s->detached)
-		return -ESHUTDOWN;
 	r = malloc(sizeof(*r));
 	if (r == NULL)
 		return -ENOMEM;
-	*r = (struct srv_pool_read){.owner = s, .cb = cb, .arg = arg};
+	*r          = (struct srv_sent_read){.owner = s, .cb = cb, .arg = arg};
 	r->asked_ms = now_ms(r);
 	if (srv_call_kind_of(req) == SRV_CALL_PROPERTIES) /* any other id leaves it empty */
 		(void)uuid_read(((const Mgmt__PoolGetPropReq *)req)->id, &r->properties_of);
-	TAILQ_INSERT_TAIL(&s->reads, r, link);
 	err = srv_poolquery_is_embedded(s)
 		  ? har_harness_call(s->deps.harness, srv_call_method_of(req), req, time_ms,
 				     on_direct_reply, r, &r->direct)
 		  : start_shared(r, req, time_ms);
 	if (err < 0)
-		srv_pool_read_cancel(r);
+		srv_sent_read_cancel(r);
 	else
 		*ret = r;
 	return err;
 }
 
+/* The shared calls do that by themselves. */
 void
-srv_pool_reads_fail(struct srv_poolquery *s)
+srv_sent_read_release_place(struct srv_sent_read *r)
 {
-	while (!TAILQ_EMPTY(&s->reads))
-		fail(TAILQ_FIRST(&s->reads), -ECANCELED, "the server is shutting down");
+	if (r != NULL && r->direct != NULL)
+		har_call_release_place(r->direct);
 }

@@ -6,34 +6,22 @@
 #include <sys/queue.h>
 
 #include "common/der.h"
-#include "mgmt/mgmt.pb-c.h"
 
-#define QUERY_SPACE 0x01U /* a bit of query_mask */
-
-#define CALL_MS    (310 * 1000) /* the engine gives up first */
-#define OVERDUE_MS 4000ULL      /* doubles with each further call of the kind */
-#define CALLS_MAX  4            /* of one kind */
-
-struct request {
-	ProtobufCMessage  *message;
-	enum srv_call_kind kind;
-	uint32_t           rank;
-	uint8_t           *packed;
-	size_t             size;
-};
+#define CALL_MS   (310 * 1000) /* the engine gives up first */
+#define CALLS_MAX 4            /* of one kind */
 
 struct srv_call_waiter {
 	TAILQ_ENTRY(srv_call_waiter) link;
-	struct request request;
-	uint64_t       first_call; /* the number of the first call that can serve it; 0: none yet */
-	har_reply_cb   cb;
-	void          *arg;
+	struct srv_request request;
+	uint64_t     first_call; /* the number of the first call that can serve it; 0: none yet */
+	har_reply_cb cb;
+	void        *arg;
 };
 
 struct call {
 	TAILQ_ENTRY(call) link;
 	struct srv_shared_calls *owner;
-	struct request           request;
+	struct srv_request       request;
 	struct har_call         *engine;
 	uint64_t                 number, started_ms;
 	bool                     counts, is_overdue;
@@ -49,83 +37,13 @@ struct srv_shared_calls {
 	uint64_t unanswered_ms[_SRV_CALL_KIND_MAX]; /* since when; 0: the latest was answered */
 };
 
-/* ---- requests ---- */
-
-enum srv_call_kind
-srv_call_kind_of(const ProtobufCMessage *req)
-{
-	if (req->descriptor == &mgmt__pool_get_prop_req__descriptor)
-		return SRV_CALL_PROPERTIES;
-	if (req->descriptor == &mgmt__get_aclreq__descriptor)
-		return SRV_CALL_ACL;
-	if (req->descriptor == &mgmt__list_cont_req__descriptor)
-		return SRV_CALL_CONTAINERS;
-	if (req->descriptor == &mgmt__pool_query_target_req__descriptor)
-		return SRV_CALL_TARGETS;
-	assert(req->descriptor == &mgmt__pool_query_req__descriptor);
-	return (((const Mgmt__PoolQueryReq *)req)->query_mask & QUERY_SPACE) != 0 ? SRV_CALL_SPACE
-										  : SRV_CALL_MAP;
-}
-
-enum drpc_mgmt_method
-srv_call_method_of(const ProtobufCMessage *req)
-{
-	static const enum drpc_mgmt_method methods[_SRV_CALL_KIND_MAX] = {
-	    [SRV_CALL_MAP]        = DRPC_MGMT_POOL_QUERY,
-	    [SRV_CALL_SPACE]      = DRPC_MGMT_POOL_QUERY,
-	    [SRV_CALL_PROPERTIES] = DRPC_MGMT_POOL_GET_PROP,
-	    [SRV_CALL_ACL]        = DRPC_MGMT_POOL_GET_ACL,
-	    [SRV_CALL_CONTAINERS] = DRPC_MGMT_LIST_CONTAINERS,
-	    [SRV_CALL_TARGETS]    = DRPC_MGMT_POOL_QUERY_TARGET,
-	};
-
-	return methods[srv_call_kind_of(req)];
-}
-
-static void
-request_fini(struct request *r)
-{
-	protobuf_c_message_free_unpacked(r->message, NULL);
-	free(r->packed);
-}
-
-static int
-request_init(struct request *r, const ProtobufCMessage *message)
-{
-	r->kind = srv_call_kind_of(message);
-	if (r->kind == SRV_CALL_TARGETS)
-		r->rank = ((const Mgmt__PoolQueryTargetReq *)message)->rank;
-	r->packed = malloc(protobuf_c_message_get_packed_size(message) + 1);
-	if (r->packed == NULL)
-		return -ENOMEM;
-	r->size    = protobuf_c_message_pack(message, r->packed);
-	r->message = protobuf_c_message_unpack(message->descriptor, NULL, r->size, r->packed);
-	if (r->message != NULL)
-		return 0;
-	free(r->packed);
-	return -ENOMEM;
-}
-
-static bool
-is_same_kind(const struct request *a, const struct request *b)
-{
-	return a->kind == b->kind && a->rank == b->rank;
-}
-
-static bool
-is_equal(const struct request *a, const struct request *b)
-{
-	return is_same_kind(a, b) && a->size == b->size &&
-	       memcmp(a->packed, b->packed, a->size) == 0;
-}
-
 /* ---- answers ---- */
 
 static void
 call_free(struct call *c)
 {
 	TAILQ_REMOVE(&c->owner->calls, c, link);
-	request_fini(&c->request);
+	srv_request_fini(&c->request);
 	free(c);
 }
 
@@ -146,20 +64,16 @@ first_waiter_of(const struct call *c)
 	struct srv_call_waiter *w;
 
 	TAILQ_FOREACH(w, &c->owner->waiters, link)
-	if (w->first_call != 0 && w->first_call <= c->number && is_equal(&w->request, &c->request))
+	if (w->first_call != 0 && w->first_call <= c->number &&
+	    srv_request_is_equal(&w->request, &c->request))
 		return w;
 	return NULL;
 }
 
-/* Every response begins with its status, as a DaosResp does. */
 static bool
 is_timeout(int err, const void *body, size_t len)
 {
-	Mgmt__DaosResp *resp = err == 0 ? mgmt__daos_resp__unpack(NULL, len, body) : NULL;
-	bool timed_out       = resp != NULL ? resp->status == -DER_TIMEDOUT : err == -ETIMEDOUT;
-
-	mgmt__daos_resp__free_unpacked(resp, NULL);
-	return timed_out;
+	return err == 0 ? srv_answer_status(body, len) == -DER_TIMEDOUT : err == -ETIMEDOUT;
 }
 
 static void
@@ -172,7 +86,8 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 	if (!is_timeout(err, body, len)) {
 		s->unanswered_ms[c->request.kind] = 0;
 		TAILQ_FOREACH(older, &s->calls, link)
-		if (older->number < c->number && is_same_kind(&older->request, &c->request))
+		if (older->number < c->number &&
+		    srv_request_is_same_kind(&older->request, &c->request))
 			older->counts = false;
 	}
 	/* A callback can add and remove waiters. */
@@ -185,13 +100,13 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 /* ---- calls ---- */
 
 static int
-start_call(struct srv_shared_calls *s, const struct request *request)
+start_call(struct srv_shared_calls *s, const struct srv_request *request)
 {
 	struct call            *c = calloc(1, sizeof(*c));
 	struct srv_call_waiter *w;
 	int                     r;
 
-	if (c == NULL || request_init(&c->request, request->message) < 0) {
+	if (c == NULL || srv_request_init(&c->request, request->message) < 0) {
 		free(c);
 		return -ENOMEM;
 	}
@@ -209,22 +124,22 @@ start_call(struct srv_shared_calls *s, const struct request *request)
 	if (s->unanswered_ms[request->kind] == 0)
 		s->unanswered_ms[request->kind] = c->started_ms;
 	TAILQ_FOREACH(w, &s->waiters, link)
-	if (w->first_call == 0 && is_equal(&w->request, request))
+	if (w->first_call == 0 && srv_request_is_equal(&w->request, request))
 		w->first_call = c->number;
 	return 0;
 }
 
 /* When a call for this request may start. */
 static uint64_t
-turn_ms(const struct srv_shared_calls *s, const struct request *request)
+turn_ms(const struct srv_shared_calls *s, const struct srv_request *request)
 {
 	const struct call *c;
 	uint64_t           turn = 0;
 	unsigned           n    = 0;
 
 	TAILQ_FOREACH(c, &s->calls, link)
-	if (c->counts && is_same_kind(&c->request, request))
-		turn = c->started_ms + (OVERDUE_MS << n++);
+	if (c->counts && srv_request_is_same_kind(&c->request, request))
+		turn = c->started_ms + (SRV_CALL_OVERDUE_MS << n++);
 	return n < CALLS_MAX ? turn : UINT64_MAX;
 }
 
@@ -236,8 +151,8 @@ release_overdue(struct srv_shared_calls *s, uint64_t now_ms)
 
 	TAILQ_FOREACH(c, &s->calls, link)
 	{
-		if (now_ms < c->started_ms + OVERDUE_MS)
-			return c->started_ms + OVERDUE_MS;
+		if (now_ms < c->started_ms + SRV_CALL_OVERDUE_MS)
+			return c->started_ms + SRV_CALL_OVERDUE_MS;
 		if (!c->is_overdue)
 			har_call_release_place(c->engine);
 		c->is_overdue = true;
@@ -340,7 +255,7 @@ srv_shared_calls_join(struct srv_shared_calls *s, const ProtobufCMessage *req, h
 {
 	struct srv_call_waiter *w = calloc(1, sizeof(*w));
 
-	if (w == NULL || request_init(&w->request, req) < 0) {
+	if (w == NULL || srv_request_init(&w->request, req) < 0) {
 		free(w);
 		return -ENOMEM;
 	}
@@ -358,6 +273,6 @@ srv_shared_calls_leave(struct srv_shared_calls *s, struct srv_call_waiter *w)
 	if (w == NULL)
 		return;
 	TAILQ_REMOVE(&s->waiters, w, link);
-	request_fini(&w->request);
+	srv_request_fini(&w->request);
 	free(w);
 }

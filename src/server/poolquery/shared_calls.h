@@ -10,24 +10,13 @@
  */
 #pragma once
 
-#include "harness/harness.h"
+#include "server/poolquery/request.h"
 
-/* Requests of one kind wait for the same things. */
-enum srv_call_kind {
-	SRV_CALL_MAP,
-	SRV_CALL_SPACE,
-	SRV_CALL_PROPERTIES,
-	SRV_CALL_ACL,
-	SRV_CALL_CONTAINERS,
-	SRV_CALL_TARGETS, /* a kind for each rank */
-	_SRV_CALL_KIND_MAX
-};
+/* Such a call gives up its place. The time until the next call of its kind doubles with each. */
+#define SRV_CALL_OVERDUE_MS 4000ULL
 
 struct srv_shared_calls;
 struct srv_call_waiter;
-
-enum srv_call_kind    srv_call_kind_of(const ProtobufCMessage *req);
-enum drpc_mgmt_method srv_call_method_of(const ProtobufCMessage *req);
 
 int srv_shared_calls_new(struct loop *loop, struct har_harness *harness,
 			 struct srv_shared_calls **ret);

@@ -8,6 +8,7 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/message_marks.h"
+#include "control/message.h"
 #include "embedded/pool_ext.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pool_private.h"
@@ -19,6 +20,7 @@ struct srv_engine_request {
 	void                             *arg;
 	struct har_call                  *call;
 	struct srv_pool_read             *read; /* instead of the call */
+	struct uuid                       pool; /* that the call names; may be empty */
 };
 
 static void
@@ -28,6 +30,7 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 	ProtobufCMessage          *resp = NULL;
 	struct fault               told = FAULT_INIT;
 
+	srv_poolquery_note_change(c->s->poolquery, &c->pool);
 	if (err < 0)
 		srv_leader_engine_failed(c->s->group, f);
 	/* The engine is starting and has not got the request. Clients retry only on this fault. */
@@ -54,13 +57,16 @@ srv_engine_call(struct srv_pools *s, enum drpc_mgmt_method method, const Protobu
 		const ProtobufCMessageDescriptor *resp, uint64_t time_ms, srv_engine_cb cb,
 		void *arg, struct srv_engine_request **ret)
 {
-	struct srv_engine_request *c = calloc(1, sizeof(*c));
+	struct srv_engine_request *c  = calloc(1, sizeof(*c));
+	char *const               *id = ctl_message_pool_id((ProtobufCMessage *)(uintptr_t)req);
 	int                        r;
 
 	if (c == NULL)
 		return -ENOMEM;
 	*c = (struct srv_engine_request){.s = s, .type = resp, .cb = cb, .arg = arg};
-	r  = har_harness_call(s->harness, method, req, time_ms, answered, c, &c->call);
+	if (id != NULL)
+		(void)uuid_read(*id, &c->pool);
+	r = har_harness_call(s->harness, method, req, time_ms, answered, c, &c->call);
 	if (r < 0)
 		free(c);
 	else if (ret != NULL)

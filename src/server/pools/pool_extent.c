@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/ranks.h"
+#include "health/pool_probe.h"
 #include "server/pools/pool_private.h"
 
 /* The index of the pool's entry, or else of the first one after it. */
@@ -95,12 +96,18 @@ srv_pool_note_creation(struct srv_pools *s, const struct uuid *pool, const uint3
 }
 
 void
-srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const struct rank_set *ranks)
+srv_pools_note_probe(struct srv_pools *s, const struct uuid *pool, struct health_pool_probe *probe)
 {
-	struct srv_pool_extent *x = find_or_add(s, pool);
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	Health__Pool                             facts = HEALTH__POOL__INIT;
+	struct srv_pool_extent                  *x;
 
+	health_pool_probe_result(probe, &facts);
+	if (facts.status == NULL || health_pool_ranks(facts.status, &ranks) < 0)
+		return;
+	x = find_or_add(s, pool);
 	if (x != NULL)
-		x->is_whole = !rank_set_empty(ranks) && rank_set_merge(&x->ranks, ranks) == 0;
+		x->is_whole = !rank_set_empty(&ranks) && rank_set_merge(&x->ranks, &ranks) == 0;
 }
 
 /* A map does not tell this: an extension that fails leaves shards on ranks outside of it. */

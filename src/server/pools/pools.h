@@ -252,8 +252,10 @@ void srv_pool_step_on_ranks(const struct rpc_status *failed, const struct srv_fo
 int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
 			uint64_t time_ms, srv_ranks_cb cb, void *arg);
 
-/* A pool's service has listed its ranks, in any state. */
-void srv_pools_note_map(struct srv_pools *s, const struct uuid *pool, const struct rank_set *ranks);
+/* Takes the ranks from the map, if the probe has read one. */
+struct health_pool_probe;
+void srv_pools_note_probe(struct srv_pools *s, const struct uuid *pool,
+			  struct health_pool_probe *probe);
 /* The ranks that the pool can have, until the next turn of the loop. NULL: they are not known. */
 const struct rank_set *srv_pool_extent(const struct srv_pools *s, const struct uuid *pool);
 /* The loop's time at which this leader began to create the pool; 0 if it has not. */

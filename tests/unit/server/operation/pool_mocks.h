@@ -86,10 +86,11 @@ MOCK(enum sys_rank_state, sys_db_rank_state, const struct sys_db *db, uint32_t r
 	return sys_rank_state_of(sys_db_member(db, rank), NULL);
 }
 
-MOCK(bool, sys_db_healing_is_suspended, const struct sys_db *db)
+static bool
+pools_may_exclude(void *arg)
 {
-	check(db != NULL);
-	return true;
+	check(srv_db_get(NULL) != NULL);
+	return false;
 }
 
 MOCK(const char *, srv_system_property, const struct srv_db *s, const struct sysprop *p)
@@ -353,6 +354,10 @@ MOCK(bool, har_embedded_owns_storage, const struct har_instance *i)
 	return false;
 }
 
+MOCK(void, srv_poolquery_note_change, struct srv_poolquery *s, const struct uuid *uuid)
+{
+}
+
 MOCK(void, srv_leader_engine_failed, struct srv_group *s, const struct fault *f)
 {
 }
@@ -549,6 +554,7 @@ cluster_begin(void)
 			       .recorder    = {begin_intent, end_intent},
 			       .admit       = admit_all},
 	    .mgmt           = {.cfg            = &world.cfg,
+			       .policy         = {.pools_may_exclude = pools_may_exclude},
 			       .host           = &world.host,
 			       .runner         = &world.runner,
 			       .pools          = &cluster.pools,
