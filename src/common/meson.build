@@ -37,6 +37,7 @@ room_sources = files(
   'logmask.c',
   'manual.c',
   'marks.c',
+  'name_list.c',
   'names.c',
   'open_files.c',
   'owner.c',
