@@ -8,6 +8,7 @@
 
 #include "common/der.h"
 #include "common/log.h"
+#include "common/name_list.h"
 #include "common/sysprop.h"
 #include "mgmt/svc.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
@@ -18,8 +19,7 @@ struct heal_op {
 	struct srv_mgmt          *s;
 	Mgmt__GetGroupStatusResp *group;    /* NULL: no rank is to be excluded */
 	struct srv_walk          *walk;     /* until it is started */
-	struct strbuf             failures; /* pools that were not told, "a, b" */
-	unsigned                  n_failures;
+	struct name_list          failures; /* pools that were not told */
 };
 
 static bool
@@ -131,7 +131,7 @@ heal_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
 		return 0;
 	log_error("pool %s did not evaluate self_heal: %s", step->pool,
 		  rpc_status_format(failed, text, sizeof(text)));
-	strbuf_addf(&x->failures, "%s%s", x->n_failures++ > 0 ? ", " : "", step->pool);
+	name_list_add(&x->failures, step->pool);
 	return 0;
 }
 
@@ -170,21 +170,23 @@ heal_notify_pools(void *arg)
 static int
 heal_notify_pools_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct heal_op *x      = arg;
-	const char     *policy = "";
-	char            text[1200];
-	int             r;
+	struct heal_op                      *x      = arg;
+	_cleanup_(strbuf_fini) struct strbuf names  = STRBUF_INIT;
+	const char                          *policy = "";
+	char                                 text[1200];
+	int                                  r;
 
-	if (outcome->failed == NULL && x->n_failures == 0)
+	if (outcome->failed == NULL && x->failures.n == 0)
 		return SRV_STEP_NEXT;
+	name_list_write(&x->failures, NULL, &names);
 	if (outcome->failed != NULL)
 		r = fault_plain(&x->op.fault, -EIO, "%s",
 				rpc_status_format(outcome->failed, text, sizeof(text)));
 	else
 		r = fault_plain(
 		    &x->op.fault, -EIO,
-		    "pool self-heal evaluate drpc failed for %u pool%s (%s), check server log",
-		    x->n_failures, x->n_failures == 1 ? "" : "s", strbuf_str(&x->failures));
+		    "pool self-heal evaluate drpc failed for %zu pool%s (%s), check server log",
+		    x->failures.n, x->failures.n == 1 ? "" : "s", strbuf_str(&names));
 	if (x->op.db != NULL)
 		policy = srv_self_heal_policy(x->s->database);
 	fault_wrap(&x->op.fault, "notify pool services of self_heal=\"%s\"", policy);
@@ -216,7 +218,7 @@ heal_fini(void *arg)
 
 	mgmt__get_group_status_resp__free_unpacked(x->group, NULL);
 	x->walk = srv_walk_free(x->walk);
-	strbuf_fini(&x->failures);
+	name_list_fini(&x->failures);
 }
 
 static const struct srv_op_type heal_type = {

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/log.h"
+#include "common/name_list.h"
 #include "common/str.h"
 #include "common/sysprop.h"
 #include "common/version.h"
@@ -93,7 +95,7 @@ struct set_op {
 	Mgmt__PoolSetPropReq         *pool_req; /* what pools are to have as well; NULL: nothing */
 	struct srv_walk              *walk;     /* until it is started */
 	Mgmt__DaosResp                resp;     /* collects the warnings of pools */
-	struct strbuf                 missed;   /* the pools that did not take it */
+	struct name_list              missed;   /* the pools that did not take it */
 	int32_t                       status;   /* of the first of them */
 };
 
@@ -142,25 +144,29 @@ set_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
 	    const ProtobufCMessage *resp, void *arg)
 {
 	struct set_op *x = arg;
+	char           text[1200];
 
 	if (failed == NULL)
 		return pool_ext_copy(&x->resp.base, resp);
 	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
 		return -EIO;
-	strbuf_addf(&x->missed, "%s%s", x->status != 0 ? ", " : "", step->pool);
+	log_notice("pool %s did not take a system property: %s", step->pool,
+		   rpc_status_format(failed, text, sizeof(text)));
+	name_list_add(&x->missed, step->pool);
 	x->status = x->status ?: failed->daos_status;
 	return 0;
 }
 
 static int
-add_pool(struct set_op *x, const struct sys_pool *p)
+add_pool(const struct uuid *pool, const struct sys_pool *p, void *arg)
 {
+	struct set_op       *x   = arg;
 	Mgmt__PoolSetPropReq req = *x->pool_req;
 
-	req.id          = TEXT(p->uuid.s);
-	req.svc_ranks   = p->replicas;
-	req.n_svc_ranks = p->n_replicas;
-	return srv_walk_add(x->walk, "PoolSetProp", p->uuid.s, DAOS_RANK_NIL, &req.base);
+	req.id          = TEXT(pool->s);
+	req.svc_ranks   = p != NULL ? p->replicas : NULL;
+	req.n_svc_ranks = p != NULL ? p->n_replicas : 0;
+	return srv_walk_add(x->walk, "PoolSetProp", pool->s, DAOS_RANK_NIL, &req.base);
 }
 
 static int
@@ -172,35 +178,36 @@ set_update_pools(void *arg)
 				    .each    = set_on_pool,
 				    .done    = srv_op_on_status,
 				    .arg     = x};
+	int                  r   = 0;
 
 	x->walk = srv_walk_new(x->s->pools, &o);
 	if (x->walk == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < all.n; i++) {
-		int r;
-
-		if (all.v[i]->state != SYS_POOL_READY)
-			continue;
-		r = add_pool(x, all.v[i]);
-		if (r < 0)
-			return r;
-	}
+	for (size_t i = 0; r == 0 && i < all.n; i++)
+		if (all.v[i]->state == SYS_POOL_READY)
+			r = add_pool(&all.v[i]->uuid, all.v[i], x);
+	/* These have read the former values. A later creation reads the new ones. */
+	if (r == 0)
+		r = srv_pools_each_creation(x->s->pools, add_pool, x);
+	if (r < 0)
+		return r;
 	return srv_op_wait(srv_walk_start_take(TAKE_PTR(x->walk)));
 }
 
 static int
 set_update_pools_done(void *arg, const struct srv_outcome *outcome)
 {
-	struct set_op *x = arg;
+	_cleanup_(strbuf_fini) struct strbuf missed = STRBUF_INIT;
+	struct set_op                       *x      = arg;
 
 	if (outcome->failed != NULL)
 		return srv_op_fail(&x->op, outcome->failed);
-	if (x->status != 0)
-		return fault_plain(
-		    &x->op.fault, -EREMOTEIO,
-		    "SystemSetProp: %d: these pools did not take it, all others did: %.400s",
-		    x->status, strbuf_str(&x->missed));
-	return SRV_STEP_NEXT;
+	if (x->status == 0)
+		return SRV_STEP_NEXT;
+	name_list_write(&x->missed, "the leader's log names all", &missed);
+	return fault_plain(&x->op.fault, -EREMOTEIO,
+			   "SystemSetProp: %d: these pools did not take it, all others did: %s",
+			   x->status, strbuf_str(&missed));
 }
 
 static int
@@ -232,7 +239,7 @@ set_fini(void *arg)
 	mgmt__pool_set_prop_req__free_unpacked(x->pool_req, NULL);
 	x->walk = srv_walk_free(x->walk);
 	pool_ext_clear(&x->resp.base);
-	strbuf_fini(&x->missed);
+	name_list_fini(&x->missed);
 }
 
 static const struct srv_op_type set_type = {

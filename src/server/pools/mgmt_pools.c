@@ -186,19 +186,19 @@ drain_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
 }
 
 static int
-add_drain(const struct all_op *x, struct srv_walk *w, const char *pool, uint32_t rank)
+add_drain(const struct all_op *x, struct srv_walk *w, const struct srv_pool_ranks *p, uint32_t rank)
 {
 	Mgmt__PoolDrainReq drain = MGMT__POOL_DRAIN_REQ__INIT;
 	Mgmt__PoolReintReq reint = MGMT__POOL_REINT_REQ__INIT;
 
 	if (x->reint) {
-		reint.id   = (char *)(uintptr_t)pool;
+		reint.id   = TEXT(p->uuid.s);
 		reint.rank = rank;
-		return srv_walk_add(w, "PoolReintegrate", pool, rank, &reint.base);
+		return srv_walk_add(w, "PoolReintegrate", p->pool, rank, &reint.base);
 	}
-	drain.id   = (char *)(uintptr_t)pool;
+	drain.id   = TEXT(p->uuid.s);
 	drain.rank = rank;
-	return srv_walk_add(w, "PoolDrain", pool, rank, &drain.base);
+	return srv_walk_add(w, "PoolDrain", p->pool, rank, &drain.base);
 }
 
 /* A pool that gave no answer may use the ranks, so the request has not succeeded there. */
@@ -243,7 +243,7 @@ drain_find_pools_done(void *arg, const struct srv_outcome *outcome)
 		return r;
 	vec_foreach (&found->list, p) {
 		for (size_t i = 0; i < p->n; i++) {
-			r = add_drain(x, x->walk, p->pool, p->ranks[i]);
+			r = add_drain(x, x->walk, p, p->ranks[i]);
 			if (r < 0)
 				return r;
 		}

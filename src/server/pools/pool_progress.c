@@ -34,3 +34,18 @@ srv_pool_is_in_progress(const struct srv_pools *s, const struct sys_pool *p)
 	return is_unfinished(p) && srv_pool_is_locked(s, &p->uuid) &&
 	       srv_pool_record_age_ms(s, p) < limit_ms;
 }
+
+int
+srv_pools_each_creation(const struct srv_pools *s, srv_creation_fn fn, void *arg)
+{
+	struct sys_pools all = sys_db_pools(srv_db_get(s->database));
+	int              r   = 0;
+
+	for (size_t i = 0; r == 0 && i < all.n; i++)
+		if (all.v[i]->state == SYS_POOL_CREATING && is_unfinished(all.v[i]))
+			r = fn(&all.v[i]->uuid, all.v[i], arg);
+	vec_foreach (&s->locks, lock)
+		if (r == 0 && sys_pools_by_uuid(&all, &lock->pool) == NULL)
+			r = fn(&lock->pool, NULL, arg);
+	return r;
+}

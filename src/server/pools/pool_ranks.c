@@ -7,6 +7,7 @@
 
 #include "common/ranks.h"
 #include "embedded/pool_ext.h"
+#include "health/planned.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 #include "server/pools/pool_private.h"
@@ -66,10 +67,11 @@ note_doubt(struct search *x, const Health__PoolStatus *status, const struct rank
 }
 
 static int
-add_row(struct search *x, const char *pool, const struct rank_set *ranks, bool is_known)
+add_row(struct search *x, const struct srv_walk_step *step, const struct rank_set *ranks,
+	bool is_known)
 {
-	_cleanup_(freep) char *name = strdup(pool);
-	struct srv_pool_ranks  row  = {.pool = name};
+	_cleanup_(freep) char *name = strdup(step->pool);
+	struct srv_pool_ranks  row  = {.pool = name, .uuid = step->uuid};
 	int                    r;
 
 	x->n_pairs += rank_set_count(ranks);
@@ -110,7 +112,7 @@ add_embedded_ranks(const struct search *x, const ProtobufCMessage *resp, struct 
 }
 
 static int
-take_answer(struct search *x, const char *pool, const Mgmt__PoolQueryResp *resp)
+take_answer(struct search *x, const struct srv_walk_step *step, const Mgmt__PoolQueryResp *resp)
 {
 	_cleanup_(rank_set_fini) struct rank_set has = RANK_SET_INIT, hit = RANK_SET_INIT;
 	_cleanup_(rank_set_fini) struct rank_set embedded = RANK_SET_INIT;
@@ -139,7 +141,7 @@ take_answer(struct search *x, const char *pool, const Mgmt__PoolQueryResp *resp)
 		if (r < 0)
 			return r;
 	}
-	return add_row(x, pool, &hit, true);
+	return add_row(x, step, &hit, true);
 }
 
 static int
@@ -149,32 +151,52 @@ search_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed
 	struct search *x = arg;
 
 	if (failed == NULL)
-		return take_answer(x, step->pool, (const Mgmt__PoolQueryResp *)resp);
+		return take_answer(x, step, (const Mgmt__PoolQueryResp *)resp);
 	(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
 	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
 		return -EIO;
 	/* The others are asked all the same. */
-	return add_row(x, step->pool, &x->wanted, false);
+	return add_row(x, step, &x->wanted, false);
 }
 
 static int
-add_queries(struct srv_pools *s, struct srv_walk *w, bool enabled)
+add_query(struct search *x, const char *pool)
 {
 	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
-	const char       **names;
-	size_t             n;
-	int                r = srv_pool_names(s, &names, &n);
 
-	if (r < 0)
+	req.sys        = x->s->cfg->name;
+	req.query_mask = x->enabled ? QUERY_ENABLED | QUERY_DISABLED : QUERY_DISABLED;
+	req.id         = TEXT(pool);
+	return srv_walk_add(x->walk, "PoolQuery", pool, DAOS_RANK_NIL, &req.base);
+}
+
+/* An abandoned creation may be waiting for the very ranks that are to be replaced. */
+static int
+add_creation(const struct uuid *pool, const struct sys_pool *record, void *arg)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	struct search                           *x     = arg;
+	int                                      r;
+
+	if (record == NULL || !srv_pool_is_in_progress(x->s, record))
+		return 0;
+	r = health_ranks_among(record->ranks, &x->wanted, &ranks);
+	if (r < 0 || rank_set_empty(&ranks))
 		return r;
-	req.sys        = s->cfg->name;
-	req.query_mask = enabled ? QUERY_ENABLED | QUERY_DISABLED : QUERY_DISABLED;
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		req.id = (char *)(uintptr_t)names[i];
-		r      = srv_walk_add(w, "PoolQuery", names[i], DAOS_RANK_NIL, &req.base);
-	}
-	free(names);
-	return r;
+	return add_query(x, str_empty(record->label) ? pool->s : record->label);
+}
+
+static int
+add_queries(struct search *x)
+{
+	_cleanup_(freep) const char **names = NULL;
+	size_t                        n     = 0;
+	int                           r     = srv_pool_names(x->s, &names, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = add_query(x, names[i]);
+	/* A new pool has no target out. */
+	return r == 0 && x->enabled ? srv_pools_each_creation(x->s, add_creation, x) : r;
 }
 
 /* ---- the steps ---- */
@@ -220,7 +242,7 @@ search_read_map(void *arg)
 	struct search      *x     = arg;
 	const struct doubt *doubt = &x->doubts.v[x->doubts.n - 1];
 
-	if (srv_pool_read_map(x->s, x->found.list.v[doubt->row].pool, x->time_ms, &x->op) < 0)
+	if (srv_pool_read_map(x->s, x->found.list.v[doubt->row].uuid.s, x->time_ms, &x->op) < 0)
 		return SRV_STEP_NEXT;
 	return SRV_STEP_WAIT;
 }
@@ -258,11 +280,38 @@ static const struct srv_step search_steps[] = {
      .only_if = has_doubts},
 };
 
+static bool
+is_destroyed(const struct sys_db *db, const struct uuid *pool)
+{
+	const struct sys_pool *p = sys_db_pool(db, pool);
+
+	return p == NULL || p->state == SYS_POOL_DESTROYING;
+}
+
+/* A pool may have been destroyed since it answered. */
+static void
+drop_destroyed(struct search *x)
+{
+	size_t kept = 0;
+
+	vec_foreach (&x->found.list, row) {
+		if (!is_destroyed(x->op.db, &row->uuid)) {
+			x->found.list.v[kept++] = *row;
+			continue;
+		}
+		free(row->pool);
+		free(row->ranks);
+	}
+	x->found.list.n = kept;
+}
+
 static void
 search_finish(void *arg, struct rpc_status *failed)
 {
 	struct search *x = arg;
 
+	if (x->op.db != NULL)
+		drop_destroyed(x);
 	x->cb(failed, &x->found, x->arg);
 }
 
@@ -309,7 +358,7 @@ search_prepare(struct search *x, const uint32_t *ranks, size_t n)
 	x->walk = srv_walk_new(x->s, &o);
 	if (x->walk == NULL)
 		return -ENOMEM;
-	return add_queries(x->s, x->walk, x->enabled);
+	return add_queries(x);
 }
 
 static int

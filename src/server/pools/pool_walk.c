@@ -1,23 +1,29 @@
 /*
  * Requests on several pools, one after the other. A step that has to fail, because its pool or its
- * rank is down, fails at once, so that it does not use up the time of the others.
+ * rank is down, fails at once, so that it does not use up the time of the others. Pools come and go
+ * meanwhile: a step waits for a creation, and a pool that is destroyed needs no step.
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "common/der.h"
+#include "control/message.h"
 #include "control/ms.h"
 #include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
 #define REPLY_MS 1000 /* of the caller's time, kept for the reply */
+#define PAUSE_MS 50
+#define LOCK_PAUSES_MAX                                                                            \
+	200 /* a destruction that holds the lock marks the record within that time */
 
 struct srv_walk {
 	struct srv_op        op;
 	struct srv_pools    *s;
 	struct srv_walk_opts o;
 	VEC(struct srv_walk_step) steps;
-	size_t at;
+	size_t   at;
+	unsigned lock_pauses; /* of that step */
 };
 
 /* Through the management service, which repeats what is busy, and goes on when the leader changes. */
@@ -55,17 +61,13 @@ check_rank_runs(const struct srv_pools *s, uint32_t rank, struct rpc_status *ret
 static int
 check_step(const struct srv_walk *w, const struct srv_walk_step *step, struct rpc_status *ret)
 {
-	const struct sys_pool *p = NULL;
-	struct uuid            uuid;
+	const struct sys_pool *p = sys_db_pool(w->op.db, &step->uuid);
 	int                    r = 0;
 
 	if (loop_now_ms(w->s->loop) >= w->op.deadline_ms) {
 		rpc_status_set(ret, RPC_UNKNOWN, "no time was left for pool %s", step->pool);
 		return -ETIMEDOUT;
 	}
-	if (srv_pool_resolve(w->s, step->pool, &uuid, ret) == 0)
-		p = sys_db_pool(w->op.db, &uuid);
-	rpc_status_fini(ret); /* the call reports a pool that has gone */
 	if (srv_pool_method_needs_running_rank(step->method))
 		r = check_rank_runs(w->s, step->rank, ret);
 	if (r == 0 && p != NULL && p->state == SYS_POOL_READY)
@@ -73,17 +75,57 @@ check_step(const struct srv_walk *w, const struct srv_walk_step *step, struct rp
 	return r;
 }
 
+static bool
+is_being_created(const struct srv_walk *w, const struct uuid *pool)
+{
+	const struct sys_pool *p = sys_db_pool(w->op.db, pool);
+
+	if (p == NULL)
+		return srv_pool_is_locked(w->s, pool);
+	return p->state == SYS_POOL_CREATING && srv_pool_is_in_progress(w->s, p);
+}
+
+/* A pool in state Destroying never returns to service. */
+static bool
+is_gone(const struct srv_walk *w, const struct uuid *pool)
+{
+	const struct sys_pool *p = sys_db_pool(w->op.db, pool);
+
+	return p != NULL ? p->state == SYS_POOL_DESTROYING : !is_being_created(w, pool);
+}
+
+static int
+next_step(struct srv_walk *w)
+{
+	w->at++;
+	w->lock_pauses = 0;
+	return SRV_STEP_REPEAT;
+}
+
 /* Passes the outcome to the owner, who decides whether the walk goes on. */
 static int
 report(struct srv_walk *w, const struct rpc_status *failed, const ProtobufCMessage *resp)
 {
-	int r = w->o.each(&w->steps.v[w->at++], failed, resp, w->o.arg);
+	int r = w->o.each(&w->steps.v[w->at], failed, resp, w->o.arg);
 
 	if (r == 0)
-		return SRV_STEP_REPEAT;
+		return next_step(w);
 	if (failed != NULL)
 		return srv_op_fail(&w->op, failed);
 	return r;
+}
+
+/* Another leader may know of a destruction before this server does. */
+static int
+take_failure(struct srv_walk *w, const struct rpc_status *failed)
+{
+	if (failed->detail == RPC_DETAIL_POOL_NOT_FOUND ||
+	    (w->op.db != NULL && is_gone(w, &w->steps.v[w->at].uuid)))
+		return next_step(w);
+	if (failed->detail == RPC_DETAIL_FAULT && failed->fault.code == FAULT_SYSTEM_POOL_LOCKED &&
+	    w->lock_pauses++ < LOCK_PAUSES_MAX)
+		return srv_op_repeat_after(&w->op, PAUSE_MS);
+	return report(w, failed, NULL);
 }
 
 static bool
@@ -102,17 +144,27 @@ walk_ask_pool(void *arg)
 	uint64_t                                     time_ms = srv_op_time_left_ms(&w->op);
 	_cleanup_(rpc_status_fini) struct rpc_status failed  = RPC_STATUS_INIT;
 
+	if (is_gone(w, &step->uuid))
+		return next_step(w);
 	if (check_step(w, step, &failed) < 0)
 		return report(w, &failed, NULL);
+	if (is_being_created(w, &step->uuid))
+		return srv_op_repeat_after(&w->op, PAUSE_MS);
 	if (w->o.relayed)
 		return srv_op_wait(relay(w, step, time_ms));
-	return srv_pool_step_call(w->s, &w->op, step->method, step->req, time_ms);
+	if (srv_pool_step_call(w->s, &w->op, step->method, step->req, time_ms) >= 0)
+		return SRV_STEP_WAIT;
+	failed       = w->op.status;
+	w->op.status = (struct rpc_status)RPC_STATUS_INIT;
+	return take_failure(w, &failed);
 }
 
 static int
 walk_ask_pool_done(void *arg, const struct srv_outcome *outcome)
 {
-	return report(arg, outcome->failed, outcome->value);
+	if (outcome->failed != NULL)
+		return take_failure(arg, outcome->failed);
+	return report(arg, NULL, outcome->value);
 }
 
 static const struct srv_step walk_steps[] = {
@@ -182,9 +234,11 @@ srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t 
 	struct srv_walk_step step = {
 	    .method = method, .pool = strdup(pool), .rank = rank, .req = rpc_message_copy(req)};
 
-	if (step.pool != NULL && step.req != NULL && srv_pool_name_by_uuid(w->s, step.req) == 0 &&
-	    vec_push(&w->steps, step) == 0)
-		return 0;
+	if (step.pool != NULL && step.req != NULL && srv_pool_name_by_uuid(w->s, step.req) == 0) {
+		(void)uuid_read(*ctl_message_pool_id(step.req), &step.uuid); /* else it is gone */
+		if (vec_push(&w->steps, step) == 0)
+			return 0;
+	}
 	free(step.pool);
 	if (step.req != NULL)
 		protobuf_c_message_free_unpacked(step.req, NULL);

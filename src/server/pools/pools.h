@@ -130,6 +130,13 @@ bool srv_pool_is_in_progress(const struct srv_pools *s, const struct sys_pool *p
 /* Whether the record is unfinished, and so young that another server may be working on it. */
 bool srv_pool_may_be_in_progress(const struct srv_pools *s, const struct sys_pool *p);
 
+/*
+ * Calls fn, until that fails, for each pool that may still become ready. A creation has read the
+ * system's properties before its record is committed, so `record` can be NULL.
+ */
+typedef int (*srv_creation_fn)(const struct uuid *pool, const struct sys_pool *record, void *arg);
+int srv_pools_each_creation(const struct srv_pools *s, srv_creation_fn fn, void *arg);
+
 /* ---- pool_lock.c: one operation a pool at a time, on the leader, in memory ---- */
 
 /* Fault 402 when it is taken. */
@@ -201,13 +208,17 @@ struct srv_walk_step {
 	char             *pool;
 	uint32_t          rank; /* for the owner */
 	ProtobufCMessage *req;
+	struct uuid       uuid; /* empty: the pool was gone when the step was added */
 };
 
 struct srv_walk_opts {
 	/* Through the management service, as a client: it repeats what is busy. Else at the engine. */
 	bool     relayed;
 	uint64_t time_ms;
-	/* A step's outcome, as of srv_pool_call(); a negative errno ends the walk with failed. */
+	/*
+	 * A step's outcome, as of srv_pool_call(); a negative errno ends the walk with failed. A step
+	 * waits for its pool's creation, and has no outcome if the pool is destroyed meanwhile.
+	 */
 	int (*each)(const struct srv_walk_step *step, const struct rpc_status *failed,
 		    const ProtobufCMessage *resp, void *arg);
 	/* Once. failed is NULL when all steps were taken. The walk is gone afterwards. */
@@ -229,12 +240,13 @@ int srv_pool_names(const struct srv_pools *s, const char ***ret, size_t *ret_n);
 
 /*
  * Which of `ranks` pools use (`enabled`), or have targets out on: a query to each pool. found has one entry a pool that has
- * any, sorted by name.
+ * any, sorted by name. Those that were being created on the ranks follow.
  */
 struct srv_pool_ranks {
-	char     *pool;
-	uint32_t *ranks;
-	size_t    n;
+	char       *pool;
+	uint32_t   *ranks;
+	size_t      n;
+	struct uuid uuid;
 };
 struct srv_found_ranks {
 	VEC(struct srv_pool_ranks) list;
