@@ -322,8 +322,8 @@ continue_facts(struct search *s, uint64_t limit_ms)
 	}
 }
 
-int
-ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
+static int
+collect(struct ctl_collection *x, Health__SystemFacts **ret)
 {
 	struct daosctl        *c        = x->context;
 	struct search          s        = {.x = x, .req = HEALTH__SYSTEM_FACTS_REQ__INIT};
@@ -340,7 +340,9 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 	s.req.refresh_all         = x->refresh;
 	s.req.hosts_only          = x->hosts_only;
 	s.req.ranks               = ranks ?: s.req.ranks; /* without memory, all pools are asked */
-	x->end_ms = s.start_ms + (c->timeout_ms != 0 ? MIN(c->timeout_ms, limit_ms) : limit_ms);
+	if (!x->is_repeated)
+		x->end_ms =
+		    s.start_ms + (c->timeout_ms != 0 ? MIN(c->timeout_ms, limit_ms) : limit_ms);
 	if (ctl_survey_new(c->client, &opts, &s.survey) < 0)
 		return -ENOMEM;
 	search_facts(&s);
@@ -358,9 +360,20 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 		return ctl_collect_without_service(x, source, voters, voters != NULL ? n : 0, ret);
 	}
 	ctl_survey_free(s.survey);
-	if (s.facts == NULL || (!x->brief && ctl_collect_unknown_hosts(x, s.facts) < 0))
+	if (s.facts == NULL ||
+	    (!x->brief && !x->is_repeated && ctl_collect_unknown_hosts(x, s.facts) < 0))
 		return -ENOMEM;
 	record_host_names(s.facts);
 	*ret = s.facts;
 	return 0;
+}
+
+int
+ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
+{
+	int r = collect(x, ret);
+
+	if (r != 0 || (*ret)->reports_progress || x->brief || x->hosts_only || x->is_repeated)
+		return r;
+	return ctl_settle_unreported(x, *ret);
 }

@@ -11,13 +11,15 @@ struct ctl_collection {
 	bool              patient; /* a slow server gets as much time as for a refresh */
 	bool              brief;   /* only what one server sends; -ENOTSUP if it has no FactsSvc */
 	bool              hosts_only;  /* see SystemFactsReq */
+	bool              is_repeated; /* for health_settle.c, which needs only the pools */
 	const struct rank_set *ranks;  /* likewise; may be NULL */
 	uint64_t               end_ms; /* on the loop's clock */
 };
 
 /*
  * Runs the loop until it has facts or the time is up; then the facts say no_answer. Fails only for
- * lack of memory. Sets x->end_ms. The time is extended while pools keep answering.
+ * lack of memory. Sets x->end_ms, unless the collection is repeated. The time is extended while pools
+ * keep answering.
  */
 int ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret);
 /* At least 1. */
@@ -45,6 +47,14 @@ int ctl_export_report(const struct health_report *report, const char *ignore,
 int ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char *ignore,
 		    struct daosctl_health_report *ret, struct health_conditions *ret_conditions,
 		    struct daosctl_error *e);
+
+/* ---- health_settle.c: both replace or remove pools of the facts, and fail only without memory ---- */
+
+/* For facts without reports_progress: follows their unfinished pools for the rest of x's time. */
+int ctl_settle_unreported(struct ctl_collection *x, Health__SystemFacts *facts);
+/* Waits for the pools in progress that may have ranks of these hosts, but not for later ones. */
+int ctl_settle_creations(struct daosctl *c, struct ctl_arena *memory, Health__SystemFacts *facts,
+			 const bool *hosts);
 
 /* ---- health_hostlist.c ---- */
 

@@ -498,7 +498,7 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 	r = select_hosts(&selection, facts, stop, e);
 	if (r < 0)
 		return r;
-	r = health_ok_to_stop(facts, stop, &report);
+	r = ctl_settle_creations(c, memory, facts, stop) ?: health_ok_to_stop(facts, stop, &report);
 	if (r == 0)
 		r = ctl_export_report(&report, report.status == HEALTH_ERROR ? CONDITIONS : NULL,
 				      ret);

@@ -217,6 +217,8 @@ ctl_maintenance_check(struct daosctl *c, const struct daosctl_maintenance_req *r
 	Admin__ReserveReq                                        wanted;
 	int r = begin(&w, req, ret_reasons) ?: ctl_work_poll(&w, true);
 
+	if (r == 0)
+		r = ctl_work_errno(&w, ctl_settle_creations(c, w.facts_memory, w.facts, w.chosen));
 	if (r != 0)
 		return r;
 	wanted = make_request(&w, req, ADMIN__RESERVATION__KIND__MAINTENANCE, flags);

@@ -331,7 +331,7 @@ check_still_in_pools(struct exit_work *x)
 
 		/* Nothing has waited for the pools of the ranks that an administrator has excluded. */
 		if (pool->status == NULL && !rank_set_empty(&x->admin_excluded) &&
-		    !str_eq(pool->state, "Destroying"))
+		    !str_eq(pool->state, "Destroying") && !pool->in_progress)
 			return ctl_error_set(
 			    w->e, -EREMOTEIO,
 			    "pool %s does not answer, and may need ranks %s; " MARK_FIX

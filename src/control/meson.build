@@ -32,6 +32,7 @@ room_sources = files(
   'health_hostlist.c',
   'health_ids.c',
   'health_report.c',
+  'health_settle.c',
   'host_state.c',
   'hostlist_names.c',
   'http.c',

@@ -128,8 +128,9 @@ add_pool(struct ctl_overview *o, const Health__Pool *pool, enum health_pool_cond
 
 	if (vec_push(&o->pools, summary) < 0)
 		return -ENOMEM;
+	o->n_without_space += !pool->in_progress && (status == NULL || status->n_tiers == 0);
 	if (status == NULL) {
-		o->n_unanswered++;
+		o->n_unanswered += !pool->in_progress;
 		return 0;
 	}
 	o->n_degraded += status->degraded || !str_empty(status->unavailable_ranks);

@@ -82,8 +82,9 @@ struct ctl_overview {
 	struct ctl_word_counts pool_conditions; /* the gravest first */
 	VEC(struct ctl_rank_condition) marked_ranks;
 	VEC(struct ctl_pool_summary) pools;
-	size_t                n_ranks, n_unreachable; /* the latter are recorded as joined */
-	size_t                n_pools, n_degraded, n_unanswered, n_with_space;
+	size_t n_ranks, n_unreachable; /* the latter are recorded as joined */
+	size_t n_pools, n_degraded, n_unanswered, n_with_space;
+	size_t n_without_space; /* like n_unanswered, without the pools in progress */
 	struct ctl_tier_space tiers[CTL_TIERS];
 	bool                  md_on_ssd;
 	VEC(struct ctl_rebuild) rebuilds;

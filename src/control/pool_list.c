@@ -209,6 +209,52 @@ ask_next(struct queries *q)
 	q->done = q->active == 0;
 }
 
+static int
+by_uuid(const void *a, const void *b)
+{
+	return strcmp(((const struct daosctl_pool *)a)->uuid, ((const struct daosctl_pool *)b)->uuid);
+}
+
+static bool
+has_error(const struct queries *q)
+{
+	for (size_t i = 0; i < q->n; i++)
+		if (q->v[i].error != NULL)
+			return true;
+	return false;
+}
+
+/*
+ * A pool that was destroyed after the first list has failed with any of several errors, so a second
+ * list tells. Without that the errors stay.
+ */
+static void
+drop_destroyed(struct queries *q, struct daosctl_pool_list *list)
+{
+	_cleanup_(daosctl_pool_list_fini) struct daosctl_pool_list now = {0};
+	Mgmt__ListPoolsReq   m = MGMT__LIST_POOLS_REQ__INIT;
+	struct ctl_sync_opts request = {.method = "ListPools", .req = &m.base, .total_ms = REST_MS, .take = take_list, .arg = &now};
+	struct daosctl_error unused;
+
+	if (!has_error(q) || ctl_ms_sync(q->c, &request, &unused) != 0)
+		return;
+	if (now.n > 1)
+		qsort((void *)(uintptr_t)now.v, now.n, sizeof(*now.v), by_uuid);
+	list->n = 0;
+	for (size_t i = 0; i < q->n; i++) {
+		struct daosctl_pool *p = &q->v[i];
+		const struct daosctl_pool *listed = now.n > 0 ? bsearch(p, now.v, now.n, sizeof(*now.v), by_uuid) : NULL;
+
+		if (p->error != NULL && listed != NULL && str_eq(listed->state, "Destroying")) {
+			p->state = "Destroying";
+			p->error = NULL;
+		}
+		if (p->error == NULL || listed != NULL)
+			q->v[list->n++] = *p;
+	}
+	q->n = list->n;
+}
+
 /* Adds the cause to the first error; it would be the same for all pools. */
 static void
 explain_first_error(struct queries *q)
@@ -266,6 +312,10 @@ daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 				ctl_ms_abort(x->call, &q.cause);
 	if (q.cause.code == RPC_OK && warning.len > 0)
 		on_stale(strbuf_str(&warning), arg);
+	daosctl_on_stale_answer(c, NULL, NULL);
+	if (q.cause.code == RPC_OK)
+		drop_destroyed(&q, &list);
+	daosctl_on_stale_answer(c, on_stale, arg);
 	rpc_status_fini(&q.cause);
 	explain_first_error(&q);
 	if (ctl_arena_error(list.memory) != 0) {

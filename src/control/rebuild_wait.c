@@ -417,7 +417,9 @@ poll_pool(struct wait *w, struct pool *p)
 	int                      r       = read_sample(w, p);
 
 	if (r != 0) {
-		if (is_final(w, r))
+		if (w->req->is_for_all_pools && w->status.detail == RPC_DETAIL_POOL_NOT_FOUND)
+			p->has_ended = true;
+		else if (is_final(w, r))
 			fail(w, p, r, "waiting for rebuild: ");
 		else
 			note_trouble(w, "pool %s does not answer: %s", p->name, w->error.brief);

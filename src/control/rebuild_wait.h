@@ -25,9 +25,10 @@ struct ctl_rebuild_wait {
 	const struct daosctl_rank_filter *unreported;
 	const uint32_t                   *targets; /* of each rank; none: all */
 	size_t                            n_targets;
-	bool                              are_leaving;    /* an exclusion or a drain */
-	uint32_t                          version_before; /* ctl_pool_map_version(); 0: not known */
-	uint64_t                          timeout_ms;     /* 0: none */
+	bool                              are_leaving; /* an exclusion or a drain */
+	bool     is_for_all_pools; /* then a pool that is destroyed meanwhile is no failure */
+	uint32_t version_before;   /* ctl_pool_map_version(); 0: not known */
+	uint64_t timeout_ms;       /* 0: none */
 	/* Gets a short description of the progress. May be NULL. */
 	void (*on_progress)(const char *text);
 };
