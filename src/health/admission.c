@@ -5,11 +5,10 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "common/name_list.h"
 #include "health/fix_commands.h"
 #include "health/health_private.h"
 #include "health/pool_usage.h"
-
-#define POOL_NAMES_MAX 50
 
 struct request {
 	const Health__SystemFacts *facts;
@@ -206,26 +205,30 @@ choose_treatment(struct request *x)
 	return true;
 }
 
+static bool
+may_use(const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+
+	if (str_eq(pool->state, "Destroying"))
+		return false;
+	if (pool->status != NULL)
+		return health_used_among(pool->status, ranks, &used) < 0 || !rank_set_empty(&used);
+	return str_empty(pool->possible_ranks) ||
+	       health_ranks_among(pool->possible_ranks, ranks, &used) < 0 || !rank_set_empty(&used);
+}
+
 size_t
 health_name_pools(const Health__SystemFacts *facts, const struct rank_set *ranks,
 		  struct strbuf *out)
 {
-	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
-	size_t                                   n    = 0;
+	_cleanup_(name_list_fini) struct name_list names = {0};
 
-	for (size_t i = 0; i < facts->n_pools && !rank_set_empty(ranks); i++) {
-		const Health__Pool *pool = facts->pools[i];
-
-		if (pool->status != NULL && health_used_among(pool->status, ranks, &used) == 0 &&
-		    rank_set_empty(&used))
-			continue;
-		if (n++ < POOL_NAMES_MAX)
-			strbuf_addf(out, "%s%s", n > 1 ? ", " : "",
-				    str_empty(pool->label) ? pool->uuid : pool->label);
-	}
-	if (n > POOL_NAMES_MAX)
-		strbuf_addf(out, " and %zu more", n - POOL_NAMES_MAX);
-	return n;
+	for (size_t i = 0; i < facts->n_pools && !rank_set_empty(ranks); i++)
+		if (may_use(facts->pools[i], ranks))
+			name_list_add(&names, health_pool_name(facts->pools[i]));
+	name_list_write(&names, NULL, out);
+	return names.n;
 }
 
 static void
@@ -251,6 +254,9 @@ announce(struct request *x)
 				  ", and I/O that needs the ranks waits; --degrade or --drain "
 				  "keeps pools open",
 				  noun, strbuf_str(&pools)));
+	if (n > NAME_LIST_SHOWN)
+		add_note_take(x, str_format("During the maintenance, " CMD_NAME(
+				     "dmg pool list") " shows the state of each pool"));
 }
 
 static void
@@ -338,17 +344,18 @@ refuse_with_reasons(struct request *x, enum health_purpose purpose)
 static void
 note_overridden(struct request *x, size_t first)
 {
-	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
-	const struct health_report          *report  = &x->out->report;
-	size_t                               similar = 0;
+	_cleanup_(strbuf_fini) struct strbuf       text    = STRBUF_INIT;
+	_cleanup_(name_list_fini) struct name_list similar = {0};
+	const struct health_report                *report  = &x->out->report;
 
 	strbuf_addf(&text, "Overridden by %s: ", x->like.force ? "--force" : "--allow-unavailable");
 	health_describe_reason(&text, &report->problems.v[first]);
 	vec_foreach (&report->problems, p)
-		if (p->similar_to == first && similar++ < POOL_NAMES_MAX)
-			strbuf_addf(&text, "%s%s", similar == 1 ? "; likewise " : ", ", p->pool);
-	if (similar > POOL_NAMES_MAX)
-		strbuf_addf(&text, " and %zu more", similar - POOL_NAMES_MAX);
+		if (p->similar_to == first)
+			name_list_add(&similar, p->pool);
+	if (similar.n > 0)
+		strbuf_add(&text, "; likewise ");
+	name_list_write(&similar, NULL, &text);
 	add_note_take(x, strbuf_take(&text));
 }
 

@@ -166,7 +166,8 @@ add_likewise(const struct printer *x, size_t first)
 			strbuf_addf(&text, "%s%s", named > 1 ? ", " : "", problems[i].pool);
 	}
 	if (n > POOLS_NAMED)
-		strbuf_add(&text, x->is_verdict ? ", ..." : ", ... (--verbose lists all)");
+		strbuf_add(&text, x->is_verdict ? ", ... (--json lists all)"
+						: ", ... (--verbose lists all)");
 	add_line(x, diag_reason, &text);
 }
 

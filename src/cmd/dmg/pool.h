@@ -95,7 +95,11 @@ int dmg_print_pool_ranks(const struct cli_call *call, const struct daosctl_pool_
 /* `"results": [...]` of the pool whose results begin at i; returns where the next pool begins. */
 size_t dmg_json_pool_ranks(struct cli_json *j, const struct daosctl_pool_results *r, size_t i);
 /* `ranks [0-1] failed on pool p`, for each pool with failures; 0 when there is none. */
-int dmg_pool_ranks_error(struct cli_error *e, const struct daosctl_pool_results *r);
+int dmg_pool_ranks_error(const struct cli_call *call, struct cli_error *e, const struct daosctl_pool_results *r);
+/* Sets the error that names these failures of `r`, and returns it. 0 if there are none. */
+struct name_list;
+int dmg_pool_failures_error(struct cli_error *e, const struct name_list *failures, const struct daosctl_pool_results *r);
+#define DMG_JSON_LISTS_ALL "--json lists all"
 
 /* `SCM`: the storage of a tier in capitals, cut to the buffer. */
 void dmg_tier_name(const struct daosctl_pool_tier *t, char buf[16]);

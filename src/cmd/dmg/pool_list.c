@@ -11,6 +11,7 @@
 #include "pool_values.h"
 
 #define NAMES_SHOWN 8 /* of the pools that share an error */
+#define ERRORS_SHOWN 4 /* different ones; many name their pool or its ranks */
 #define UNKNOWN     "-"
 
 /* The pools that are shown. */
@@ -280,7 +281,7 @@ add_failure(const struct daosctl_pool *const *pools, size_t n, struct strbuf *ou
 
 /* Reports each error of pools that gave no answer. Returns 0 when all did. */
 static int
-report_failures(const struct daosctl_pool_list *list, struct cli_error *e)
+report_failures(const struct daosctl_pool_list *list, bool verbose, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf         text   = STRBUF_INIT;
 	_cleanup_(freep) const struct daosctl_pool **failed = calloc(list->n + 1, sizeof(*failed));
@@ -292,9 +293,13 @@ report_failures(const struct daosctl_pool_list *list, struct cli_error *e)
 		if (list->v[i].error != NULL)
 			failed[n++] = &list->v[i];
 	qsort(failed, n, sizeof(*failed), by_error);
-	for (size_t first = 0, i = 1; i <= n; i++) {
+	for (size_t first = 0, shown = 0, i = 1; i <= n; i++) {
 		if (i < n && str_eq(failed[i]->error, failed[first]->error))
 			continue;
+		if (shown++ == ERRORS_SHOWN && i < n && !verbose) {
+			cli_error_add_reason(e, "Query on %zu more pools unsuccessful (--verbose lists all)", n - first);
+			break;
+		}
 		strbuf_reset(&text);
 		add_failure(&failed[first], i - first, &text);
 		if (first == 0)
@@ -310,7 +315,7 @@ static int
 print_list(struct cli_call *call, const struct daosctl_pool_list *list, const struct shown *s,
 	   bool verbose, struct cli_error *e)
 {
-	int failed = report_failures(list, e), r = 0;
+	int failed = report_failures(list, verbose, e), r = 0;
 
 	if (!s->any)
 		cli_print(call, "No pools in system\n");
@@ -318,8 +323,7 @@ print_list(struct cli_call *call, const struct daosctl_pool_list *list, const st
 		r = verbose ? print_long(call, s, e) : print_short(call, s, e);
 	else if (failed == 0)
 		cli_print(call, "No pools with rebuild activity\n");
-	for (size_t i = 0; i < s->list.n; i++)
-		dmg_warn_pool_values(s->list.v[i]);
+	dmg_warn_pool_values(s->list.v, s->list.n);
 	return r ?: failed;
 }
 

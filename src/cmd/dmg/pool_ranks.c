@@ -5,6 +5,7 @@
 
 #include "causes.h"
 #include "cli/table.h"
+#include "common/name_list.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "pool.h"
@@ -95,9 +96,23 @@ dmg_print_pool_ranks(const struct cli_call *call, const struct daosctl_pool_resu
 }
 
 int
-dmg_pool_ranks_error(struct cli_error *e, const struct daosctl_pool_results *r)
+dmg_pool_failures_error(struct cli_error *e, const struct name_list *failures,
+			const struct daosctl_pool_results *r)
 {
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	if (failures->n == 0)
+		return 0;
+	name_list_write(failures, DMG_JSON_LISTS_ALL, &text);
+	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
+	e->cause = dmg_cause_of_pools(r);
+	return -EREMOTEIO;
+}
+
+int
+dmg_pool_ranks_error(const struct cli_call *call, struct cli_error *e, const struct daosctl_pool_results *r)
+{
+	_cleanup_(name_list_fini) struct name_list failures = {.shows_all = call->json};
 
 	for (size_t i = 0, end; i < r->n; i = end) {
 		_cleanup_(rank_set_fini) struct rank_set set   = RANK_SET_INIT;
@@ -110,13 +125,9 @@ dmg_pool_ranks_error(struct cli_error *e, const struct daosctl_pool_results *r)
 		if (rank_set_empty(&set))
 			continue;
 		ranks = rank_set_ranged(&set);
-		strbuf_addf(&text, "%srank%s %s failed on pool %s", text.len > 0 ? ", " : "",
+		name_list_addf(&failures, "rank%s %s failed on pool %s",
 			    rank_set_count(&set) == 1 ? "" : "s", ranks == NULL ? "?" : ranks,
 			    r->v[i].pool);
 	}
-	if (text.len == 0)
-		return 0;
-	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
-	e->cause = dmg_cause_of_pools(r);
-	return -EREMOTEIO;
+	return dmg_pool_failures_error(e, &failures, r);
 }

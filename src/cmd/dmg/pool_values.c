@@ -3,6 +3,7 @@
  */
 #include "pool_values.h"
 #include "common/escape.h"
+#include "common/name_list.h"
 
 #define CONTAINERS_SHOWN 8
 
@@ -87,16 +88,44 @@ dmg_add_pool_values(struct strbuf *out, const struct daosctl_pool *p)
 	return true;
 }
 
-void
-dmg_warn_pool_values(const struct daosctl_pool *p)
+/* What the pool's values are at worst; NULL: readable. */
+static const char *
+worst_state(const struct daosctl_pool *p)
 {
-	const struct daosctl_pool_values    *v    = daosctl_pool_get_values(p);
-	const char                          *name = str_empty(p->label) ? p->uuid : p->label;
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	const struct daosctl_pool_values *v = daosctl_pool_get_values(p);
 
-	if (v == NULL || (str_empty(v->lost.ranks) && str_empty(v->unavailable.ranks)))
+	if (v != NULL && !str_empty(v->lost.ranks))
+		return "lost";
+	return v != NULL && !str_empty(v->unavailable.ranks) ? "unavailable" : NULL;
+}
+
+static void
+warn_of_state(const struct daosctl_pool *const *pools, size_t n, const char *state)
+{
+	_cleanup_(name_list_fini) struct name_list names = {0};
+	_cleanup_(strbuf_fini) struct strbuf       text  = STRBUF_INIT;
+	const char                                *first = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		const char *name = str_empty(pools[i]->label) ? pools[i]->uuid : pools[i]->label;
+
+		if (!str_eq(worst_state(pools[i]) ?: "", state))
+			continue;
+		first = first ?: name;
+		name_list_add(&names, name);
+	}
+	if (first == NULL)
 		return;
-	strbuf_addf(&text, "pool %s has %s values; see `" CMD("dmg pool query " ARG) "`", name,
-		    str_empty(v->lost.ranks) ? "unavailable" : "lost", name);
+	strbuf_add(&text, names.n == 1 ? "pool " : "pools ");
+	name_list_write(&names, DMG_JSON_LISTS_ALL, &text);
+	strbuf_addf(&text, " %s %s values; see `" CMD("dmg pool query " ARG) "`",
+		    names.n == 1 ? "has" : "have", state, first);
 	print_warning(strbuf_str(&text), NULL);
+}
+
+void
+dmg_warn_pool_values(const struct daosctl_pool *const *pools, size_t n)
+{
+	warn_of_state(pools, n, "lost");
+	warn_of_state(pools, n, "unavailable");
 }

@@ -9,5 +9,5 @@ void dmg_show_pool_warnings(struct daosctl *c);
 void dmg_json_pool_values(struct cli_json *j, const struct daosctl_pool *p);
 /* The health lines of `pool query`. Returns false for a pool on another engine. */
 bool dmg_add_pool_values(struct strbuf *out, const struct daosctl_pool *p);
-/* One warning if the pool has lost or unavailable values. */
-void dmg_warn_pool_values(const struct daosctl_pool *p);
+/* One warning for the pools that have lost values, and one for those with unavailable ones. */
+void dmg_warn_pool_values(const struct daosctl_pool *const *pools, size_t n);

@@ -54,5 +54,5 @@ dmg_conclude_pool_ranks(const struct cli_call *call, const struct daosctl_pool_r
 		has_failures |= results->v[i].errored;
 	if (!call->json && (waited == 0 || has_failures))
 		r = dmg_print_pool_ranks(call, results, e);
-	return r ?: waited ?: dmg_pool_ranks_error(e, results);
+	return r ?: waited ?: dmg_pool_ranks_error(call, e, results);
 }

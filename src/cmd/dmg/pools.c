@@ -8,6 +8,7 @@
 
 #include "causes.h"
 #include "common/foreign_phrases.h"
+#include "common/name_list.h"
 #include "pool.h"
 #include "pool_wait.h"
 #include "control/reintegration.h"
@@ -79,7 +80,7 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	struct daosctl_pool_results resp;
 	struct daosctl_error        error;
 	struct daosctl_rank_filter  filter = dmg_filter(a);
-	struct ctl_rebuild_wait     wait   = {.changed = &resp, .are_leaving = !reintegrate};
+	struct ctl_rebuild_wait     wait   = {.changed = &resp, .are_leaving = !reintegrate, .is_for_all_pools = true};
 	bool                        was_repeated;
 	int                         r = dmg_check_filter(a, e);
 
@@ -160,13 +161,16 @@ count_idle_beside_stopped(const struct daosctl_pool_results *r)
 static bool
 list_pools_with_reason(const struct daosctl_pool_results *r, size_t first, struct strbuf *out)
 {
+	_cleanup_(name_list_fini) struct name_list pools = {0};
+
 	for (size_t i = 0; i < r->n; i++) {
 		if (!r->v[i].errored || !str_eq(r->v[i].msg, r->v[first].msg))
 			continue;
 		if (i < first)
 			return false;
-		strbuf_addf(out, "%s%s", out->len > 0 ? ", " : "", r->v[i].pool);
+		name_list_add(&pools, r->v[i].pool);
 	}
+	name_list_write(&pools, DMG_JSON_LISTS_ALL, out);
 	return true;
 }
 
@@ -196,19 +200,17 @@ group_rebuild_errors(struct cli_error *e, const char *op, const struct daosctl_p
 }
 
 static int
-rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
+rebuild_error(const struct cli_call *call, struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
 	      bool skip_idle)
 {
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	_cleanup_(name_list_fini) struct name_list failures = {.shows_all = call->json};
 
 	for (size_t i = 0; i < r->n; i++)
 		if (r->v[i].errored && !(skip_idle && is_idle(&r->v[i])))
-			strbuf_addf(&text, "%spool-rebuild %s failed on pool %s: %s",
-				    text.len > 0 ? ", " : "", op, r->v[i].pool, r->v[i].msg);
-	if (text.len == 0)
+			name_list_addf(&failures, "pool-rebuild %s failed on pool %s: %s",
+				    op, r->v[i].pool, r->v[i].msg);
+	if (dmg_pool_failures_error(e, &failures, r) == 0)
 		return 0;
-	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
-	e->cause = dmg_cause_of_pools(r);
 	group_rebuild_errors(e, op, r, skip_idle);
 	return -EREMOTEIO;
 }
@@ -252,7 +254,7 @@ rebuild(struct cli_call *call, const struct dmg_rebuild_args *a, enum daosctl_re
 	if (r != 0)
 		return failed(e, r, &error, call->command->path);
 	n_idle = call->json ? 0 : count_idle_beside_stopped(&resp);
-	r      = rebuild_error(e, name, &resp, n_idle > 0);
+	r      = rebuild_error(call, e, name, &resp, n_idle > 0);
 	cli_print_envelope(call, write_rebuild, &resp, e);
 	print_rebuild(call, name, a->verbose, &resp, n_idle);
 	daosctl_pool_results_fini(&resp);
@@ -312,19 +314,14 @@ print_cleanup(struct cli_call *call, bool verbose, const struct daosctl_pool_res
 }
 
 static int
-cleanup_error(struct cli_error *e, const struct daosctl_pool_results *r)
+cleanup_error(const struct cli_call *call, struct cli_error *e, const struct daosctl_pool_results *r)
 {
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-	size_t                               n    = 0;
+	_cleanup_(name_list_fini) struct name_list failures = {.shows_all = call->json};
 
 	for (size_t i = 0; i < r->n; i++)
 		if (r->v[i].errored)
-			strbuf_addf(&text, "%s%s", n++ > 0 ? ", " : "", r->v[i].msg);
-	if (n == 0)
-		return 0;
-	(void)cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
-	e->cause = dmg_cause_of_pools(r);
-	return -EREMOTEIO;
+			name_list_add(&failures, r->v[i].msg);
+	return dmg_pool_failures_error(e, &failures, r);
 }
 
 /* A list, an address or a name with a port would match no handle. */
@@ -364,7 +361,7 @@ dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return failed(e, r, &error, "system cleanup");
 	note_no_handles(a->machine, &resp);
-	r = cleanup_error(e, &resp);
+	r = cleanup_error(call, e, &resp);
 	cli_print_envelope(call, write_cleanup, &resp, e);
 	if (!call->json &&
 	    (r == 0 || a->verbose)) /* what was revoked is told even if the rest failed */

@@ -209,8 +209,8 @@ add_pools(struct screen *s, const struct ctl_overview *o)
 	vec_foreach (&o->pool_conditions.list, group)
 		strbuf_addf(&s->line, "%s%zu %s", group == o->pool_conditions.list.v ? "" : ", ",
 			    group->count, group->word);
-	if (o->n_with_space < o->n_pools)
-		strbuf_addf(&s->line, "; capacity unknown for %zu", o->n_pools - o->n_with_space);
+	if (o->n_without_space > 0)
+		strbuf_addf(&s->line, "; capacity unknown for %zu", o->n_without_space);
 	end_line(s);
 }
 

@@ -291,7 +291,7 @@ a_replica_without_ranks_is_removed_without_a_reservation(void **state)
 }
 
 static void
-a_note_names_fifty_pools_and_counts_the_rest(void **state)
+a_note_names_five_pools_and_counts_the_rest(void **state)
 {
 	static Health__Pool    pools[53], *list[53];
 	static char            labels[53][16];
@@ -308,10 +308,11 @@ a_note_names_fifty_pools_and_counts_the_rest(void **state)
 	s.facts.n_pools       = ARRAY_SIZE(pools);
 	req.allow_unavailable = true;
 	assert_int_equal(admit(req, 3U << 4), 0);
-	assert_int_equal(d->n_notes, 3);
-	assert_non_null(strstr(d->notes[0], "p50 and 3 more will"));
-	assert_non_null(strstr(d->notes[1], "; likewise p02, "));
-	assert_true(str_ends(d->notes[1], "p51 and 2 more"));
+	assert_int_equal(d->n_notes, 4);
+	assert_non_null(strstr(d->notes[0], "p05 and 48 more will"));
+	assert_non_null(strstr(d->notes[1], "dmg pool list"));
+	assert_non_null(strstr(d->notes[2], "; likewise p02, "));
+	assert_true(str_ends(d->notes[2], "p06 and 47 more"));
 }
 
 static void
@@ -560,7 +561,7 @@ main(void)
 	    CASE(a_rebuild_that_keeps_failing_is_no_progress),
 	    CASE(only_maintenance_and_removals_are_admitted),
 	    CASE(a_replica_without_ranks_is_removed_without_a_reservation),
-	    CASE(a_note_names_fifty_pools_and_counts_the_rest),
+	    CASE(a_note_names_five_pools_and_counts_the_rest),
 	    CASE(a_host_keeps_its_treatment),
 	    CASE(the_leadership_goes_to_a_voter_that_is_not_reserved),
 	    CASE(a_reservation_that_has_ended_gets_no_verdict),
