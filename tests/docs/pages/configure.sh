@@ -8,6 +8,7 @@ done
 output=$(dmg system rolling-restart --dry-run)
 printed 'will not apply the edit of /etc/daos/daos_server.yml on .*1-3'
 block change-a-running-system
+# shellcheck disable=SC2034 # printed reads it
 output=$(fails dmg system health)
 printed 'ENGINE_SETTINGS_OUTDATED \(ranks 0-2'
 block change-a-running-system 2
