@@ -1,5 +1,6 @@
 /* The states in which ranks leave service: by a hold, degraded, or by a drain. */
 #include <assert.h>
+#include <stdio.h>
 
 #include "health/planned.h"
 #include "server/absence/machine_private.h"
@@ -98,6 +99,47 @@ avail_begin_drain(struct avail_step *s, struct avail_item *x)
 	}
 }
 
+static void
+forget_targets(Admin__PoolRanks *before, uint32_t rank)
+{
+	for (size_t i = before->n_in_use; i-- > 0;)
+		if (before->in_use[i]->rank == rank) {
+			admin__rank_targets__free_unpacked(before->in_use[i], NULL);
+			before->in_use[i] = before->in_use[--before->n_in_use];
+		}
+}
+
+/*
+ * A reintegration that was on its way at the admission can give a pool ranks back. The reservation
+ * then takes them out, so its return must not take them for excluded before.
+ */
+static void
+update_disabled_before(struct avail_step *s, struct avail_item *x)
+{
+	for (size_t i = 0; i < x->msg->n_disabled_before; i++) {
+		Admin__PoolRanks        *before = x->msg->disabled_before[i];
+		const struct avail_pool *p;
+		struct uuid              uuid;
+		AVAIL_RANKS(ranks);
+		AVAIL_RANKS(used);
+
+		(void)snprintf(uuid.s, sizeof(uuid.s), "%s", before->uuid);
+		p = avail_find_pool(s->a, &uuid);
+		if (p == NULL || !avail_pool_is_current(s->a, p) ||
+		    rank_set_parse(&ranks, before->ranks, NULL) < 0)
+			continue;
+		avail_intersect(s, &ranks, &p->map.used, &used);
+		for (uint64_t rank = 0; rank_set_next(&used, &rank); rank++) {
+			if (rank_set_has(&p->map.disabled, (uint32_t)rank) &&
+			    reservation_targets_before(before, (uint32_t)rank) != NULL)
+				continue;
+			forget_targets(before, (uint32_t)rank);
+			avail_check(s, rank_set_del(&ranks, (uint32_t)rank));
+			avail_set_ranks(s, x, &before->ranks, &ranks);
+		}
+	}
+}
+
 /* An exclusion from the system does not take a rank out of a pool that is draining it. */
 static bool
 uses_excluded_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
@@ -148,6 +190,7 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 	struct avail_progress   *progress = x->progress;
 	const struct avail_pool *pending = NULL, *slowest = NULL;
 
+	update_disabled_before(s, x);
 	vec_foreach (&s->a->pools, p) {
 		if (drain_obstacle(s, x, p) == NULL)
 			continue;
@@ -289,6 +332,7 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 {
 	const struct avail_pool *pending = NULL;
 
+	update_disabled_before(s, x);
 	vec_foreach (&s->a->pools, p) {
 		if (needs_ranks(s, x, p)) {
 			avail_append(s, x, &x->msg->error,

@@ -304,6 +304,23 @@ a_drain_that_fails_names_the_silent_pool(void **state)
 	assert_non_null(strstr(msg->error, "pool 0301 does not answer"));
 }
 
+static void
+a_rank_that_has_returned_since_the_admission_counts_as_drained(void **state)
+{
+	Admin__Reservation *msg    = reserve(ADMIN__RESERVATION__PHASE__DRAINING);
+	Admin__PoolRanks   *before = malloc(sizeof(*before));
+
+	msg->disabled_before = malloc(sizeof(Admin__PoolRanks *));
+	assert_non_null(before);
+	assert_non_null(msg->disabled_before);
+	admin__pool_ranks__init(before);
+	before->uuid                                   = strdup(w.stored[1].uuid.s);
+	before->ranks                                  = strdup("3");
+	msg->disabled_before[msg->n_disabled_before++] = before;
+	await_stop(msg);
+	assert_string_equal(before->ranks, "");
+}
+
 int
 main(void)
 {
@@ -314,6 +331,7 @@ main(void)
 	    TEST(a_hold_outlasts_its_time_limits_while_pools_answer),
 	    TEST(a_drain_outlasts_its_time_limit_while_pools_answer),
 	    TEST(a_drain_that_fails_names_the_silent_pool),
+	    TEST(a_rank_that_has_returned_since_the_admission_counts_as_drained),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
