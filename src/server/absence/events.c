@@ -211,9 +211,12 @@ avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, 
 
 	if (p == NULL)
 		return;
-	/* No map changes with `exclude` alone. After a failure, an earlier request may yet arrive. */
+	/*
+	 * No map changes with `exclude` alone. But after a failure an earlier request may yet arrive,
+	 * and a degraded stop needs a new map right before it excludes.
+	 */
 	if (error == NULL && p->request == AVAIL_POOL_SET_POLICY && p->change_failures == 0 &&
-	    (p->map.self_heal ^ p->sent_self_heal) == AVAIL_HEAL_EXCLUDE) {
+	    !p->degraded && (p->map.self_heal ^ p->sent_self_heal) == AVAIL_HEAL_EXCLUDE) {
 		p->map.self_heal = p->sent_self_heal;
 		p->stale         = false;
 	}
