@@ -30,6 +30,7 @@ static const struct rule rules[] = {
     {"no-quorum", .phrase = CAUSE_TEXT_NO_QUORUM},
     {"no-quorum", .phrase = CAUSE_TEXT_NO_LEADER},
     {NOT_PERMITTED, .phrase = FOREIGN_NO_PERMISSION},
+    {NOT_PERMITTED, .phrase = CAUSE_TEXT_LIMITED},
     {NOT_PERMITTED, .phrase = FOREIGN_ROLE_MISMATCH},
     {NOT_PERMITTED, .phrase = FOREIGN_TLS_OWN_REVOKED},
     {NOT_PERMITTED, .phrase = "code = PermissionDenied "},

@@ -13,6 +13,7 @@
 #define CAUSE_TEXT_NO_LEADER       "management service has no leader"
 #define CAUSE_TEXT_NO_ENGINE       "no replica of the management service has a running engine"
 #define CAUSE_TEXT_HELD            ", so the pool cannot be destroyed"
+#define CAUSE_TEXT_LIMITED         "this certificate is limited to pools whose labels begin with "
 #define CAUSE_TEXT_NO_SCM          "Not enough SCM storage available"
 #define CAUSE_TEXT_QUEUE_FULL      " pool creations are waiting already"
 #define CAUSE_TEXT_TIMED_OUT       "Req request timed out: "

@@ -68,6 +68,13 @@ explain_wrong_role(struct daosctl_error *e, const char *message)
 		return;
 	(void)snprintf(e->brief, sizeof(e->brief),
 		       "wrong certificate: it has the role %s, but %s is needed", found, needed);
+	if (str_eq(found, "undefined") && str_eq(needed, "admin")) {
+		(void)marks_snprintf(e->resolution, ADVICE_OFFSET,
+				     "the server's release does not know the role of this certificate; "
+				     MARK_FIX "check its last CN, upgrade the server, or set cert and "
+				     "key in transport_config to admin.crt and admin.key");
+		return;
+	}
 	(void)marks_snprintf(e->resolution, sizeof(e->resolution),
 			     "wrong certificate: it has the role %s; " MARK_FIX
 			     "set cert and key in transport_config "

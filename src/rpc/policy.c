@@ -33,3 +33,10 @@ rpc_policy_has(const struct rpc_policy *p, enum rpc_policy_flag flag)
 {
 	return p != NULL && (p->flags & flag) != 0;
 }
+
+bool
+rpc_policy_needs_scope(const struct rpc_policy *p, enum sec_component caller)
+{
+	return caller == SEC_COMPONENT_POOLS && rpc_policy_allows(p, caller) &&
+	       !rpc_policy_allows(p, SEC_COMPONENT_VIEWER);
+}

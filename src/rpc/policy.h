@@ -108,3 +108,5 @@ const struct rpc_policy *rpc_policy_by_path(const char *path);
 /* Both are false for a NULL row. */
 bool rpc_policy_allows(const struct rpc_policy *p, enum sec_component caller);
 bool rpc_policy_has(const struct rpc_policy *p, enum rpc_policy_flag flag);
+/* Whether the caller may use the method only on the pools of its certificate's prefix. */
+bool rpc_policy_needs_scope(const struct rpc_policy *p, enum sec_component caller);

@@ -9,8 +9,10 @@
 #define SERVER (1U << SEC_COMPONENT_SERVER)
 #define ADMIN  (1U << SEC_COMPONENT_ADMIN)
 #define AGENT  (1U << SEC_COMPONENT_AGENT)
-/* Administrators and viewers. Only for a method that changes nothing and reveals no secret. */
-#define READER (ADMIN | 1U << SEC_COMPONENT_VIEWER)
+/* Only for a method that changes one pool and moves no data: see rpc_policy_needs_scope(). */
+#define OWNER  (ADMIN | 1U << SEC_COMPONENT_POOLS)
+/* All roles of dmg. Only for a method that changes nothing and reveals no secret. */
+#define READER (OWNER | 1U << SEC_COMPONENT_VIEWER)
 
 #define NO_AUDIT                    (RPC_AUDIT_NONE)
 #define AUDIT(id)                   (RPC_AUDIT_LEADER, id)
@@ -43,7 +45,7 @@
 const struct rpc_policy rpc_policies[] = {
 	/* method                       roles           admit    checker  retry     flags, audit */
 	MGMT(ClusterEvent,              SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_PERSISTENT, NO_AUDIT),
-	MGMT(ContSetOwner,              ADMIN,          REPLICA, REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, AUDIT_REPLICAS("container_set_owner")),
+	MGMT(ContSetOwner,              OWNER,          REPLICA, REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, AUDIT_REPLICAS("container_set_owner")),
 	/* These three have no handler, which is the answer in any state of the system. */
 	MGMT(FaultInjectMgmtPoolFault,  ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	MGMT(FaultInjectPoolFault,      ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
@@ -54,24 +56,24 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(LeaderQuery,               READER,         SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_BARRIER, NO_AUDIT),
 	MGMT(ListContainers,            READER,         REPLICA, REFUSED, PARALLEL, RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	MGMT(ListPools,                 READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
-	MGMT(PoolCreate,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS | RPC_POLICY_EFFECT_IN_DB, AUDIT("pool_create")),
-	MGMT(PoolDeleteACL,             ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_delete_acl")),
-	MGMT(PoolDestroy,               ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS | RPC_POLICY_EFFECT_IN_DB, AUDIT("pool_destroy")),
+	MGMT(PoolCreate,                OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS | RPC_POLICY_EFFECT_IN_DB, AUDIT("pool_create")),
+	MGMT(PoolDeleteACL,             OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_delete_acl")),
+	MGMT(PoolDestroy,               OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS | RPC_POLICY_EFFECT_IN_DB, AUDIT("pool_destroy")),
 	MGMT(PoolDrain,                 ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_drain")),
-	MGMT(PoolEvict,                 ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_evict")),
+	MGMT(PoolEvict,                 OWNER | AGENT,  LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_evict")),
 	MGMT(PoolExclude,               ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_exclude")),
 	MGMT(PoolExtend,                ADMIN,          LEADER,  REFUSED, ONCE,     RPC_POLICY_CALLS_RANKS, AUDIT("pool_extend")),
 	MGMT(PoolGetACL,                READER,         REPLICA, REFUSED, PARALLEL, RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	MGMT(PoolGetProp,               READER,         REPLICA, REFUSED, PARALLEL, RPC_POLICY_CALLS_RANKS, NO_AUDIT),
-	MGMT(PoolOverwriteACL,          ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_overwrite_acl")),
+	MGMT(PoolOverwriteACL,          OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_overwrite_acl")),
 	MGMT(PoolQuery,                 READER,         REPLICA, REFUSED, PARALLEL, RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	MGMT(PoolQueryTarget,           READER,         REPLICA, REFUSED, PARALLEL, RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	MGMT(PoolRebuildStart,          ADMIN | SERVER, LEADER,  REFUSED, ONCE,     RPC_POLICY_CALLS_RANKS, AUDIT("pool_rebuild_start")),
 	MGMT(PoolRebuildStop,           ADMIN | SERVER, LEADER,  REFUSED, ONCE,     RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_rebuild_stop")),
 	MGMT(PoolReintegrate,           ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_reintegrate")),
 	MGMT(PoolSelfHealEval,          ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_self_heal_eval")),
-	MGMT(PoolSetProp,               ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, AUDIT("pool_set_prop")),
-	MGMT(PoolUpdateACL,             ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, AUDIT("pool_update_acl")),
+	MGMT(PoolSetProp,               OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, AUDIT("pool_set_prop")),
+	MGMT(PoolUpdateACL,             OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, AUDIT("pool_update_acl")),
 	MGMT(PoolUpgrade,               ADMIN,          LEADER,  REFUSED, ONCE,     RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("pool_upgrade")),
 	MGMT(SystemCheckDisable,        ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_CALLS_SERVERS | RPC_POLICY_EFFECT_IN_DB, AUDIT("check_disable")),
 	MGMT(SystemCheckEnable,         ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_SERVERS | RPC_POLICY_EFFECT_IN_DB, AUDIT("check_enable")),

@@ -415,6 +415,20 @@ sec_authority_renew(const struct sec_authority_opts *opts, struct fault *f)
 /* ---- a certificate for one holder ---- */
 
 static int
+check_prefix(enum sec_component role, const char *prefix, struct fault *f)
+{
+	if (role != SEC_COMPONENT_POOLS && prefix != NULL)
+		return fault_plain(f, -EINVAL, "the role %s cannot be limited to a prefix; " MARK_FIX
+				   "use --role pools", sec_component_name(role));
+	if (role == SEC_COMPONENT_POOLS && !sec_pool_prefix_is_valid(prefix))
+		return fault_plain(f, -EINVAL,
+				   "the role pools needs a --pool-prefix of 1 to %d letters, digits "
+				   "and the characters . _ : -, which does not begin with a UUID",
+				   SEC_PREFIX_MAX);
+	return 0;
+}
+
+static int
 check_holder(const struct sec_issue_opts *holder, struct fault *f)
 {
 	enum sec_component role = sec_component_parse(holder->role);
@@ -422,7 +436,7 @@ check_holder(const struct sec_issue_opts *holder, struct fault *f)
 
 	if (role == SEC_COMPONENT_UNDEFINED || role == SEC_COMPONENT_CLIENT)
 		return fault_plain(f, -EINVAL,
-				   "unknown role \"%.60s\": use admin, viewer, agent or server",
+				   "unknown role \"%.60s\": use admin, viewer, pools, agent or server",
 				   holder->role);
 	if (str_empty(name) || strlen(name) >= SEC_NAME_SIZE || strchr(".-", name[0]) != NULL ||
 	    name[strspn(name, NAME_CHARS)] != '\0')
@@ -435,7 +449,7 @@ check_holder(const struct sec_issue_opts *holder, struct fault *f)
 		if (str_eq(name, profiles[i].file))
 			return fault_plain(f, -EINVAL, "the name %s is reserved for cert create",
 					   name);
-	return 0;
+	return check_prefix(role, holder->pool_prefix, f);
 }
 
 static int
@@ -462,8 +476,14 @@ sign_holder(const struct authority *a, const struct sec_issue_opts *holder, stru
 	const ASN1_TIME    *ca_end = X509_get0_notAfter(ca->cert);
 	const char         *usage =
 	    profiles[str_eq(holder->role, "server") ? SERVER : ADMIN].extended_usage;
-	int r = sec_issue_new(holder->role, usage, e->key, ca->cert, &e->cert, f);
+	char cn[SEC_NAME_SIZE];
+	int  r;
 
+	if (holder->pool_prefix != NULL)
+		(void)snprintf(cn, sizeof(cn), SEC_POOLS_CN "%s", holder->pool_prefix);
+	else
+		(void)snprintf(cn, sizeof(cn), "%s", holder->role);
+	r = sec_issue_new(cn, usage, e->key, ca->cert, &e->cert, f);
 	if (r < 0)
 		return r;
 	e->certs = sk_X509_new_null();

@@ -267,8 +267,8 @@ check_name(X509 *leaf, enum sec_role role, struct fault *why)
 				  "its common name is \"%s\", a server needs \"server\"", cn);
 	else
 		return 0;
-	fault_resolve(why, "have it issued with the role (server, admin, viewer or agent) as the last "
-			   "CN; host names and subject alternative names are not used");
+	fault_resolve(why, "have it issued with the role (server, admin, viewer, pools:PREFIX or "
+			   "agent) as the last CN; host names and subject alternative names are not used");
 	return -EINVAL;
 }
 

@@ -13,6 +13,7 @@ static const char *const component_names[_SEC_COMPONENT_MAX] = {
     [SEC_COMPONENT_UNDEFINED] = "undefined", [SEC_COMPONENT_SERVER] = "server",
     [SEC_COMPONENT_ADMIN] = "admin",         [SEC_COMPONENT_AGENT] = "agent",
     [SEC_COMPONENT_CLIENT] = "client",       [SEC_COMPONENT_VIEWER] = "viewer",
+    [SEC_COMPONENT_POOLS] = "pools",
 };
 
 const char *
@@ -30,6 +31,18 @@ sec_component_parse(const char *name)
 		if (str_eq(name, component_names[c]))
 			return c;
 	return SEC_COMPONENT_UNDEFINED;
+}
+
+bool
+sec_component_is_limited(enum sec_component c)
+{
+	return c == SEC_COMPONENT_VIEWER || c == SEC_COMPONENT_POOLS;
+}
+
+bool
+sec_component_is_for_dmg(enum sec_component c)
+{
+	return c == SEC_COMPONENT_ADMIN || sec_component_is_limited(c);
 }
 
 /* Reads decimal digits at *p up to `stop`, which is consumed unless it is the end of the text. */

@@ -11,6 +11,7 @@
 #include "certificate_private.h"
 #include "common/fs.h"
 #include "common/marks.h"
+#include "common/names.h"
 #include "common/str.h"
 #include "common/user_file.h"
 
@@ -89,6 +90,32 @@ copy_serial(const ASN1_INTEGER *number, char serial[SEC_SERIAL_SIZE])
 	(void)sec_serial_parse(n > 0 ? digits : "0", serial); /* these are digits */
 }
 
+bool
+sec_pool_prefix_is_valid(const char *prefix)
+{
+	return prefix != NULL && strlen(prefix) <= SEC_PREFIX_MAX && label_is_valid(prefix);
+}
+
+/* Writes the prefix only for the role POOLS. */
+static enum sec_component
+read_role(X509 *cert, char prefix[SEC_PREFIX_MAX + 1])
+{
+	char               cn[SEC_NAME_SIZE];
+	const char        *rest = cn + strlen(SEC_POOLS_CN);
+	enum sec_component role;
+
+	if (sec_common_name(cert, cn, sizeof(cn)) < 0)
+		return SEC_COMPONENT_UNDEFINED;
+	if (str_starts(cn, SEC_POOLS_CN) && sec_pool_prefix_is_valid(rest)) {
+		memcpy(prefix, rest, strlen(rest) + 1);
+		return SEC_COMPONENT_POOLS;
+	}
+	/* "client" is for headers only, and "pools" alone lacks the limit. */
+	role = sec_component_parse(cn);
+	return role == SEC_COMPONENT_CLIENT || role == SEC_COMPONENT_POOLS ? SEC_COMPONENT_UNDEFINED
+									   : role;
+}
+
 int
 sec_identity_of_cert(X509 *cert, struct sec_identity *ret)
 {
@@ -96,7 +123,8 @@ sec_identity_of_cert(X509 *cert, struct sec_identity *ret)
 
 	if (X509_pubkey_digest(cert, EVP_sha256(), digest, NULL) != 1)
 		return -ENOMEM;
-	*ret = (struct sec_identity){.role = sec_role_of_cert(cert)};
+	*ret      = (struct sec_identity){0};
+	ret->role = read_role(cert, ret->pool_prefix);
 	format_hex(digest, KEY_ID_BYTES, ret->key_id);
 	copy_name(X509_get_subject_name(cert), ret->name);
 	copy_serial(X509_get0_serialNumber(cert), ret->serial);
@@ -106,12 +134,9 @@ sec_identity_of_cert(X509 *cert, struct sec_identity *ret)
 enum sec_component
 sec_role_of_cert(X509 *cert)
 {
-	char cn[SEC_NAME_SIZE];
+	char prefix[SEC_PREFIX_MAX + 1];
 
-	if (sec_common_name(cert, cn, sizeof(cn)) < 0 ||
-	    sec_component_parse(cn) == SEC_COMPONENT_CLIENT) /* no certificate names that */
-		return SEC_COMPONENT_UNDEFINED;
-	return sec_component_parse(cn);
+	return read_role(cert, prefix);
 }
 
 int

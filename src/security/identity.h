@@ -7,6 +7,13 @@
 #define SEC_SERIAL_SIZE 41
 #define SEC_KEY_ID_SIZE 33
 
+/*
+ * The role POOLS has its prefix in the CN, as in "pools:job-". A program that cannot enforce the
+ * limit then knows no role of that name, whereas it would ignore another field or an extension.
+ */
+#define SEC_POOLS_CN   "pools:"
+#define SEC_PREFIX_MAX 58 /* a CN has at most 64 characters */
+
 struct sec_identity {
 	enum sec_component role;
 	/* The CN before the last one, else the UID, the e-mail address, the last OU or the role. */
@@ -15,7 +22,12 @@ struct sec_identity {
 	char serial[SEC_SERIAL_SIZE];
 	/* The start of the SHA-256 digest of the public key. A renewal keeps it. */
 	char key_id[SEC_KEY_ID_SIZE];
+	/* Of the labels of the pools that it may change. Empty unless the role is POOLS. */
+	char pool_prefix[SEC_PREFIX_MAX + 1];
 };
+
+/* Whether a certificate can carry it, and some label begins with it. */
+bool sec_pool_prefix_is_valid(const char *prefix);
 
 /* Of the one certificate in a file that is no CA's. Nothing is verified. The fault is plain. */
 int sec_identity_of_file(const char *path, struct sec_identity *ret, struct fault *f);

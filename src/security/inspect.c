@@ -69,6 +69,7 @@ sec_inspect_cert(X509 *cert, struct sec_cert_info *ret)
 	memcpy(ret->name, id.name, sizeof(ret->name));
 	memcpy(ret->serial, id.serial, sizeof(ret->serial));
 	memcpy(ret->key_id, id.key_id, sizeof(ret->key_id));
+	memcpy(ret->pool_prefix, id.pool_prefix, sizeof(ret->pool_prefix));
 	X509_NAME_oneline(X509_get_subject_name(cert), ret->subject, sizeof(ret->subject));
 	X509_NAME_oneline(X509_get_issuer_name(cert), ret->issuer, sizeof(ret->issuer));
 	format_key_type(X509_get0_pubkey(cert), ret->key_type, sizeof(ret->key_type));

@@ -20,6 +20,7 @@ struct sec_cert_info {
 	char              name[SEC_NAME_SIZE];
 	char              serial[SEC_SERIAL_SIZE];
 	char              key_id[SEC_KEY_ID_SIZE];
+	char              pool_prefix[SEC_PREFIX_MAX + 1];
 	char              key_type[64];   /* "rsa:3072", "ec:P-256" */
 	char              sha256[65];     /* fingerprint in hex */
 	char              not_before[32]; /* RFC 3339, UTC */

@@ -14,12 +14,17 @@ enum sec_component {
 	SEC_COMPONENT_AGENT,
 	SEC_COMPONENT_CLIENT, /* in headers only */
 	SEC_COMPONENT_VIEWER, /* an administrator who may only read; unknown to DAOS 2.8 */
+	SEC_COMPONENT_POOLS,  /* a viewer who may also change the pools of a label prefix */
 	_SEC_COMPONENT_MAX
 };
 
 const char *sec_component_name(enum sec_component c);
 /* Exact lower-case match; anything else is UNDEFINED. */
 enum sec_component sec_component_parse(const char *name);
+/* Whether it is one of the roles that dmg works with. */
+bool sec_component_is_for_dmg(enum sec_component c);
+/* Whether it may do less than an administrator. Such a key never signs a user's credentials. */
+bool sec_component_is_limited(enum sec_component c);
 
 /* ---- versions ---- */
 struct sec_version {

@@ -226,7 +226,7 @@ on_new_session(SSL *ssl, SSL_SESSION *session)
 		   : peer.component != SEC_COMPONENT_SERVER)
 		return 0;
 	until = peer.expires;
-	if (peer.component == SEC_COMPONENT_ADMIN || peer.component == SEC_COMPONENT_VIEWER)
+	if (sec_component_is_for_dmg((enum sec_component)peer.component))
 		until = MIN(until, time(NULL) + SEC_ADMIN_SESSION_LIFETIME_S);
 	if (SSL_SESSION_set1_ticket_appdata(session, &peer,
 					    saved_size(data_of(SSL_get_SSL_CTX(ssl)))) != 1)

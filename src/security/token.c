@@ -85,7 +85,7 @@ is_decided(const struct trial *t)
 	return t->result == 0 || t->result == -ENOMEM;
 }
 
-/* Whoever signs credentials can be any user, which a viewer's key must never allow. */
+/* Whoever signs credentials can be any user, which a limited key must never allow. */
 static void
 try_certificate(struct trial *t, X509 *cert, bool agents_only)
 {
@@ -97,7 +97,7 @@ try_certificate(struct trial *t, X509 *cert, bool agents_only)
 	}
 	if (agents_only && id.role != SEC_COMPONENT_AGENT)
 		return;
-	t->result = id.role == SEC_COMPONENT_VIEWER
+	t->result = sec_component_is_limited(id.role)
 			? -EACCES
 			: verify_signature(X509_get0_pubkey(cert), t->token, t->len, t->verifier,
 					   t->verifier_len);

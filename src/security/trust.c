@@ -107,7 +107,7 @@ sec_agents_of_file(const char *path, struct sec_identities *agents, struct fault
 
 		r = sec_identity_of_cert(sk_X509_value(certs, i), &id);
 		if (r == 0 &&
-		    (any_role ? id.role != SEC_COMPONENT_VIEWER : id.role == SEC_COMPONENT_AGENT))
+		    (any_role ? !sec_component_is_limited(id.role) : id.role == SEC_COMPONENT_AGENT))
 			r = vec_push(&agents->list, id);
 	}
 	sk_X509_pop_free(certs, X509_free);
@@ -265,7 +265,7 @@ add_signers_of_file(struct sec_trust *t, const char *dir, const char *name, stru
 	for (int i = 0; r == 0 && i < sk_X509_num(signers); i++) {
 		X509 *cert = sk_X509_value(signers, i);
 
-		if (sec_role_of_cert(cert) != SEC_COMPONENT_VIEWER)
+		if (!sec_component_is_limited(sec_role_of_cert(cert)))
 			r = add_trusted(t, SEC_TRUST_SIGNER, name, cert,
 					find_anchor(t->cas, cert, all));
 	}

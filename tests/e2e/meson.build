@@ -3,6 +3,12 @@ bats = find_program('bats', required: false)
 isolated = find_program('isolated')
 api_example = executable('api_example', '../../docs/examples/example.c', include_directories: public_include,
   link_with: [libdaos_control, libdaos_embedded])
+every_rpc_deps = [ext['protobuf-c']]
+foreach room : ['proto', 'common', 'config', 'loop', 'security', 'rpc']
+  every_rpc_deps += [room_headers[room], room_link[room]]
+endforeach
+every_rpc = executable('every_rpc', 'every_rpc.c', descriptors, dependencies: every_rpc_deps,
+  include_directories: include_directories('../compat'))
 if bats.found()
   # Every .bats file of this directory, so that none can be forgotten. A new file needs `meson setup --reconfigure`.
   foreach file : run_command('sh', '-c', 'cd "$1" && ls *.bats', 'sh', meson.current_source_dir(), check: true).stdout().split()
@@ -12,7 +18,7 @@ if bats.found()
     endif
     test('e2e/' + t, isolated, args: [bats.full_path(), '--tap', files(t + '.bats')], suite: 'e2e', protocol: 'tap', timeout: 900,
       priority: t == 'previous_release' ? 9 : 1, # the longest first; the unit tests fill the end of the run
-      depends: bin_targets + stand_in + reference_host + [api_example, storm, steady_load, crash_injector, disk_steps],
+      depends: bin_targets + stand_in + reference_host + [api_example, every_rpc, storm, steady_load, crash_injector, disk_steps],
       env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
   endforeach
   # The one case of previous_release.bats that the gate has.

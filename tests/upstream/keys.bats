@@ -37,3 +37,23 @@ refused() {
 	refused revoked "$UPSTREAM_BIN/dmg" alice storage scan
 	stop_site
 }
+
+@test "upstream's server refuses a certificate that is limited to pools, and its dmg can use one" {
+	new_site 1 embedded
+	daos_server cert issue "$H/certs" --role pools --pool-prefix job- --name slurm --key rsa:2048
+	start_site upstream
+	for program in "$UPSTREAM_BIN/dmg" "$BIN/dmg"; do
+		refused PermissionDenied "$program" slurm -j pool create --scm-size 64M job-1
+		refused PermissionDenied "$program" slurm -j system query
+	done
+	"$BUILD_DIR/tests/e2e/every_rpc" "$H/conf/slurm.yml" "$NET.1" job-1 job-1 >"$H/answers"
+	[ "$(grep -c ' denied ' "$H/answers")" -gt 60 ]
+	[ "$(grep -cvE '^\w+ (denied|unimplemented) ' "$H/answers")" = 0 ]
+	stop_site
+
+	start_site ours
+	as "$UPSTREAM_BIN/dmg" slurm pool create --scm-size 64M job-1
+	refused 'begin with "job-"' "$UPSTREAM_BIN/dmg" slurm pool create --scm-size 64M tank
+	as "$UPSTREAM_BIN/dmg" slurm pool destroy job-1
+	stop_site
+}

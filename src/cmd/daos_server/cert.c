@@ -51,7 +51,7 @@ const struct cli_option ds_cert_issue_options[]  = {
       .type       = CLI_STRING,
       .offset     = offsetof(struct ds_cert_args, role),
       .required   = true,
-      .help       = "One of admin, viewer, agent and server",
+      .help       = "One of admin, viewer, pools, agent and server",
       .value_name = "ROLE"},
     {.long_name  = "name",
       .type       = CLI_STRING,
@@ -59,6 +59,11 @@ const struct cli_option ds_cert_issue_options[]  = {
       .required   = true,
       .help       = "Name of the holder, and of the files NAME.crt and NAME.key",
       .value_name = "NAME"},
+    {.long_name  = "pool-prefix",
+      .type       = CLI_STRING,
+      .offset     = offsetof(struct ds_cert_args, pool_prefix),
+      .help       = "For the role pools: how the labels of the holder's pools begin",
+      .value_name = "PREFIX"},
     {.long_name  = "request",
       .type       = CLI_STRING,
       .offset     = offsetof(struct ds_cert_args, request),
@@ -252,6 +257,8 @@ write_json(struct cli_json *j, const void *data)
 		cli_json_set_string(j, "name", row->info.name);
 		cli_json_set_string(j, "serial", row->info.serial);
 		cli_json_set_string(j, "key_id", row->info.key_id);
+		if (!str_empty(row->info.pool_prefix))
+			cli_json_set_string(j, "pool_prefix", row->info.pool_prefix);
 		cli_json_set_bool(j, "is_ca", row->info.is_ca);
 		cli_json_set_string(j, "key_type", row->info.key_type);
 		cli_json_set_string(j, "sha256", row->info.sha256);
@@ -334,7 +341,7 @@ ds_cert_issue(struct cli_call *call, void *args, struct cli_error *e)
 	const struct ds_cert_args             *a      = args;
 	_cleanup_(listing_fini) struct listing l      = {.error = e};
 	struct sec_authority_opts              opts   = authority_opts(a, &l);
-	struct sec_issue_opts                  holder = {a->role, a->name, a->request};
+	struct sec_issue_opts                  holder = {a->role, a->name, a->request, a->pool_prefix};
 	struct fault                           f      = FAULT_INIT;
 	char                                   line[SEC_SERIAL_SIZE + 16];
 	int                                    r;

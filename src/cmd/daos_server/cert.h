@@ -11,6 +11,7 @@ struct ds_cert_args {
 	const char           *role;
 	const char           *name;
 	const char           *request;
+	const char           *pool_prefix;
 };
 
 extern const struct cli_option ds_cert_create_options[], ds_cert_issue_options[],

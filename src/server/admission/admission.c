@@ -1,11 +1,12 @@
 /*
  * Runs before every handler: the checks of request/gate.h, then the size limits, then the waits of
- * hold.c, then the pause of pool changes.
+ * hold.c, then the prefix of a limited certificate, then the pause of pool changes.
  */
 #include <string.h>
 
 #include "common/log.h"
 #include "replicas/replicas.pb-c.h"
+#include "rpc/caller.h"
 #include "rpc/deferred.h"
 #include "rpc/error_filter.h"
 #include "rpc/policy.h"
@@ -14,6 +15,7 @@
 #include "server/db/pause.h"
 #include "server/discovery/discovery.h"
 #include "server/request/error_advice.h"
+#include "server/request/pool_scope.h"
 #include "server/request/request_limits.h"
 #include "server/revocation/revocation.h"
 
@@ -38,6 +40,20 @@ asks_for_standing(const ProtobufCMessage *req)
 	       !((const Replicas__ReplicaStatusReq *)req)->routine;
 }
 
+/* No wait may follow, because a rename could overtake the result. */
+static bool
+is_in_scope(const struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage *req)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
+	const char                                  *prefix = srv_scope_of(call);
+
+	if (prefix == NULL ||
+	    srv_scope_check_request(srv_db_get(s->database), prefix, req, &status) == 0)
+		return true;
+	rpc_call_fail(call, &status);
+	return false;
+}
+
 bool
 srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage *req)
 {
@@ -48,6 +64,7 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 		 .type_name        = req->descriptor->name,
 		 .secure           = rpc_call_is_secure(call),
 		 .cert             = rpc_call_cert_component(call),
+		 .pool_prefix      = rpc_call_identity(call)->pool_prefix,
 		 .header_component = rpc_call_header(call, "x-daos-component"),
 		 .header_version   = rpc_call_header(call, "x-daos-version"),
         };
@@ -61,7 +78,7 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 	q.database       = rpc_call_system_id(call).database;
 	q.has_sys        = get_text(req, "sys", &q.sys);
 	/* dmg gives a host only seconds to say which system it belongs to. */
-	if (q.secure && (q.cert == SEC_COMPONENT_ADMIN || q.cert == SEC_COMPONENT_VIEWER) &&
+	if (q.secure && sec_component_is_for_dmg(q.cert) &&
 	    !rpc_policy_has(rpc_policy_by_path(q.path), RPC_POLICY_NO_WARMUP) &&
 	    srv_revocation_hold_for_first_poll(s->revocation, call)) {
 		rpc_call_postpone(call);
@@ -88,8 +105,9 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 		(void)get_text(req, "hosts", &hosts); /* most have none */
 		/* What a leader says of itself counts, so it must be one. */
 		if (srv_hold(s, call, hosts,
-			     srv_gate_needs_leader(q.path) ||
-				 (srv_db_is_leading(s->database) && asks_for_standing(req))))
+			     srv_gate_needs_leader(q.path) || srv_scope_of(call) != NULL ||
+				 (srv_db_is_leading(s->database) && asks_for_standing(req))) ||
+		    !is_in_scope(s, call, req))
 			return false;
 		return !srv_gate_changes_pools(q.path) || srv_pause_admit(s->database, call);
 	}

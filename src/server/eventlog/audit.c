@@ -88,7 +88,8 @@ note_change(const struct srv_eventlog *s, const struct rpc_call *call, const str
 	e.name   = srv_record_text(rpc_call_identity(call)->name);
 	e.serial = srv_record_text(rpc_call_identity(call)->serial);
 	/* Agents evict handles whenever a client process dies. */
-	e.is_protected = component_of(call) == SEC_COMPONENT_ADMIN;
+	e.is_protected =
+	    component_of(call) == SEC_COMPONENT_ADMIN || component_of(call) == SEC_COMPONENT_POOLS;
 	name_pool(s, c, &e);
 	return note_new_take(srv_record_new(&e), c->scope);
 }

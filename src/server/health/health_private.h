@@ -385,6 +385,8 @@ void srv_pool_location_fini(struct srv_pool_location *location);
 int srv_inventory_ask(const struct uuid *pool,
 		      void (*cb)(const struct srv_pool_location *found, void *arg), void *cb_arg,
 		      void *arg);
+/* A srv_pool_strays_fn. */
+int srv_inventory_find_strays(const struct uuid *pool, const struct rank_set *ranks, void *arg);
 
 /* ---- relist.c ---- */
 

@@ -74,6 +74,7 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	*ret = s;
 
 	srv_pools_set_locator(deps->pools, srv_inventory_ask, s);
+	srv_pools_set_stray_finder(deps->pools, srv_inventory_find_strays, s);
 	r = srv_schedule_init(s) ?: srv_relist_init(s) ?: srv_disks_new(&s->deps, &s->disks);
 	if (r == 0)
 		r = srv_storage_watch_new(deps->host->cfg, deps->storage, &s->storage_watch);

@@ -284,6 +284,30 @@ srv_unlisted_pools_fini(struct srv_unlisted_pools *pools)
 	free(pools->v);
 }
 
+int
+srv_inventory_find_strays(const struct uuid *pool, const struct rank_set *ranks, void *arg)
+{
+	struct srv_health                       *s        = arg;
+	_cleanup_(rank_set_fini) struct rank_set reported = RANK_SET_INIT;
+	uint8_t                                  uuid[UUID_BYTES];
+
+	srv_inventory_watch(s);
+	uuid_to_bytes(pool, uuid);
+	vec_foreach (&s->hosts, host)
+		for (size_t i = 0; (*host)->in_use && i < (*host)->inventory.n_engines; i++) {
+			const Health__EnginePools *engine = (*host)->inventory.engines[i];
+
+			if (srv_uuids_have(&engine->uuids, uuid) &&
+			    is_stray(s, pool, (*host)->inventory.asked_ms))
+				return -EEXIST;
+			if (srv_refresh_is_current(s, &(*host)->check) &&
+			    rank_set_has(ranks, engine->rank) &&
+			    rank_set_add(&reported, engine->rank) < 0)
+				return -ENOMEM;
+		}
+	return rank_set_count(&reported) == rank_set_count(ranks) ? 0 : -EAGAIN;
+}
+
 /* ---- where a pool is ---- */
 
 void

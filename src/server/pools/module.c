@@ -116,6 +116,13 @@ srv_pools_set_locator(struct srv_pools *s, srv_pool_locate_fn fn, void *arg)
 	s->locate_arg = arg;
 }
 
+void
+srv_pools_set_stray_finder(struct srv_pools *s, srv_pool_strays_fn fn, void *arg)
+{
+	s->find_strays     = fn;
+	s->find_strays_arg = arg;
+}
+
 int
 srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_server *drpc)
 {

@@ -183,7 +183,7 @@ struct srv_pool_request {
 	const struct method       *m;
 	ProtobufCMessage          *req;
 	struct uuid                pool;
-	bool                       has_lock;
+	bool                       locks, has_lock;
 	srv_pool_cb                cb;
 	void                      *arg;
 	struct rpc_call           *caller;
@@ -348,7 +348,7 @@ prepare(struct srv_pool_request *c, struct rpc_status *ret)
 		rpc_status_from_daos(ret, -DER_AGAIN);
 		return -EAGAIN;
 	}
-	if (c->m->locks) {
+	if (c->m->locks || c->locks) {
 		r           = srv_pool_lock(c->s, &c->pool, &f);
 		c->has_lock = r == 0;
 	}
@@ -457,6 +457,7 @@ srv_pool_prepare(struct srv_pools *s, const struct srv_pool_opts *o, struct srv_
 		*c = (struct srv_pool_request){.s      = s,
 					.m      = find_method(o->method),
 					.req    = rpc_message_copy(o->req),
+					.locks  = o->locks,
 					.cb     = o->cb,
 					.arg    = o->arg,
 					.caller = o->caller};
@@ -630,6 +631,7 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .req     = req,
 				       .time_ms = srv_call_time_ms(call),
 				       .caller  = call,
+				       .locks   = srv_scope_of(call) != NULL, /* against a rename */
 				       .cb      = must_wait(arg, req) ? reply_waiting : reply,
 				       .arg     = call};
 

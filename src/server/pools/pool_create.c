@@ -36,6 +36,7 @@ struct srv_create {
 	struct srv_op         op;
 	struct srv_pools     *s;
 	Mgmt__PoolCreateReq  *req;
+	const char           *prefix; /* of a limited caller, or NULL; it lives as long as the call */
 	struct uuid           pool;
 	struct srv_queue_entry turn;
 	bool                  has_lock;
@@ -324,6 +325,10 @@ create_lock(void *arg)
 	r = parse_uuid(c->req->uuid, &c->pool, &c->op.fault);
 	if (r < 0)
 		return r;
+	/* The records may have changed while the request waited. */
+	r = srv_scope_check_record(sys_db_pool(c->op.db, &c->pool), c->prefix, &c->op.status);
+	if (r < 0)
+		return r;
 	r = srv_pool_lock(c->s, &c->pool, &c->op.fault);
 	if (r < 0)
 		return r;
@@ -435,6 +440,48 @@ create_destroy_leftover_done(void *arg, const struct srv_outcome *outcome)
 		log_notice("what is left of pool %s was not removed: %s", name_of(c).s,
 			   rpc_status_format(outcome->failed, text, sizeof(text)));
 	return srv_op_fail_daos(&c->op, -DER_AGAIN, NULL);
+}
+
+/* ---- the steps: a limited caller must not name a pool that has no record ---- */
+
+static bool
+is_limited(const void *arg)
+{
+	const struct srv_create *c = arg;
+
+	return c->prefix != NULL;
+}
+
+static int
+find_strays(const struct srv_create *c)
+{
+	return srv_pool_find_strays(c->s, &c->pool, c->req->ranks, c->req->n_ranks);
+}
+
+static int
+create_refresh_reports(void *arg)
+{
+	struct srv_create *c = arg;
+
+	if (find_strays(c) != -EAGAIN)
+		return SRV_STEP_NEXT;
+	return srv_pool_step_locate(c->s, &c->op, &c->pool);
+}
+
+static int
+create_check_strays(void *arg)
+{
+	struct srv_create *c = arg;
+	int                r = find_strays(c);
+
+	if (r == -EEXIST || sys_db_pool(c->op.db, &c->pool) != NULL)
+		return srv_scope_refuse(c->prefix, &c->op.status, "another pool has the UUID %s",
+					c->pool.s);
+	if (r == -EAGAIN)
+		return srv_op_fail_daos(&c->op, -DER_AGAIN,
+					"a host has not reported its pools; see " CMD_NAME(
+					    "dmg system health"));
+	return r;
 }
 
 /* ---- the steps: a new pool ---- */
@@ -604,6 +651,11 @@ static const struct srv_step create_steps[] = {
     {"destroy the leftover", SRV_NEEDS_LEADER, .start = create_destroy_leftover,
      .done = create_destroy_leftover_done, .only_if = is_left_over},
 
+    /* A caller that has gone may have tried to destroy the pool already. */
+    {"ask the hosts", SRV_NEEDS_LEADER, .start = create_refresh_reports, .only_if = is_limited},
+    {"check the UUID", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_check_strays,
+     .only_if = is_limited},
+
     /* The record names the engine, and the next leader waits for it, so it is always asked. */
     {"add the record", SRV_NEEDS_LEADER, .start = create_add_record},
     {"create the storage", SRV_NEEDS_NOTHING, .start = create_call_engine,
@@ -703,7 +755,8 @@ srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void
 	c = srv_op_for_call(s->runner, &create_type, call);
 	if (c == NULL)
 		return;
-	c->s   = s;
-	c->req = rpc_message_copy(msg);
+	c->s      = s;
+	c->req    = rpc_message_copy(msg);
+	c->prefix = srv_scope_of(call);
 	srv_op_start(&c->op);
 }

@@ -77,6 +77,13 @@ name_service(const struct destroy *d, uint32_t **ranks, size_t *n)
 	*n     = p != NULL ? p->n_replicas : 0;
 }
 
+/* The lock keeps only this leader from renaming the pool, and another may have led meanwhile. */
+static int
+check_prefix(struct destroy *d)
+{
+	return srv_scope_check_record(sys_db_pool(d->op.db, &d->o.pool), d->o.prefix, &d->op.status);
+}
+
 /* ---- the steps ---- */
 
 static int
@@ -186,8 +193,10 @@ destroy_evict(void *arg)
 {
 	struct destroy    *d   = arg;
 	Mgmt__PoolEvictReq req = MGMT__POOL_EVICT_REQ__INIT;
-	int                r;
+	int                r   = check_prefix(d);
 
+	if (r < 0)
+		return r;
 	req.sys           = d->sys;
 	req.id            = d->o.pool.s;
 	req.destroy       = true;
@@ -236,6 +245,9 @@ destroy_mark(void *arg)
 
 	if (d->record == RECORD_MARKED)
 		return SRV_STEP_NEXT;
+	r = check_prefix(d);
+	if (r < 0)
+		return r;
 	r = sys_db_pool_update(d->op.db, &d->o.pool, &change, srv_op_on_commit, d);
 	return srv_op_wait_for_commit(&d->op, r);
 }
@@ -487,9 +499,10 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 	struct srv_pools           *s      = arg;
 	struct rpc_status           failed = RPC_STATUS_INIT;
 	struct srv_destroy_opts     o      = {.sys       = req->sys,
+					      .prefix    = srv_scope_of(call),
 					      .force     = req->force,
 					      .recursive = req->recursive,
-					      .unlisted  = req->force && req->recursive,
+					      .unlisted  = req->force && req->recursive && srv_scope_of(call) == NULL,
 					      .time_ms   = srv_call_time_ms(call),
 					      .caller    = call,
 					      .cb        = reply,

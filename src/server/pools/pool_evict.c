@@ -166,7 +166,8 @@ srv_pool_evict(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	Mgmt__PoolEvictReq       *copy;
 	struct fault              f = FAULT_INIT;
 
-	if (req->n_handles == 0) {
+	/* The check of a limited certificate would not outlast the collection. */
+	if (req->n_handles == 0 || srv_scope_of(call) != NULL) {
 		srv_pool_forward(call, msg, arg);
 		return;
 	}

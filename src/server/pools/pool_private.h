@@ -18,6 +18,7 @@
 #include "server/request/call.h"
 #include "server/request/create_queue.h"
 #include "server/request/message.h"
+#include "server/request/pool_scope.h"
 
 /* Of one dRPC that pool services are given, and of what the leader starts by itself. */
 #define SRV_POOL_TIME_MS   (5 * 60 * 1000ULL)
@@ -78,6 +79,8 @@ struct srv_pools {
 	void               *admit_arg;
 	srv_pool_locate_fn  locate;
 	void               *locate_arg;
+	srv_pool_strays_fn  find_strays;
+	void               *find_strays_arg;
 	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents; /* by UUID */
 	srv_label_released_fn on_label_released;
@@ -144,6 +147,7 @@ struct srv_pool_opts {
 	struct rpc_call *caller; /* that cb answers: gone, it ends what only reads. May be NULL */
 	srv_pool_cb      cb;
 	void            *arg;
+	bool             locks; /* the pool, also if the method does not need that */
 };
 /*
  * Resolves the pool, fills the request in and has it answered by the pool's service. If this fails
@@ -189,6 +193,9 @@ int srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome);
  */
 int srv_pool_step_fail_call(struct srv_pools *s, struct srv_op *op,
 			    const struct srv_outcome *outcome);
+/* A srv_pool_strays_fn for those of these ranks that are up, or for all that are up if n is 0. */
+int srv_pool_find_strays(const struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
+			 size_t n);
 /* Waits for srv_pool_note_left(), if that writes anything. */
 int srv_pool_step_note_left(struct srv_pools *s, struct srv_op *op, const struct uuid *pool,
 			    const char *ranks);
@@ -228,6 +235,7 @@ void srv_pool_end_drain(struct srv_pools *s, const struct uuid *pool, uint32_t r
 struct srv_destroy_opts {
 	struct uuid pool;
 	const char *sys; /* as the request has it, copied; NULL: the system's name */
+	const char *prefix; /* that the pool's label must have, borrowed until cb; NULL: any */
 	bool        force;
 	bool        recursive;
 	bool        unlisted; /* also if it has no record, provided that a host has its files */

@@ -189,3 +189,20 @@ srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms, struc
 	health_pool_probe_ranks_run(q->probe, rank_runs, s);
 	return srv_op_post(&q->op);
 }
+
+int
+srv_pool_find_strays(const struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
+		     size_t n)
+{
+	_cleanup_(rank_set_fini) struct rank_set up      = RANK_SET_INIT;
+	struct sys_members                       members = sys_db_members(srv_db_get(s->database));
+
+	for (size_t i = 0; i < members.n; i++) {
+		const struct sys_member *m = members.v[i];
+
+		if ((m->state & SYS_MEMBERS_AVAILABLE) != 0 &&
+		    (n == 0 || rank_is_among(m->rank, ranks, n)) && rank_set_add(&up, m->rank) < 0)
+			return -ENOMEM;
+	}
+	return s->find_strays(pool, &up, s->find_strays_arg);
+}

@@ -107,6 +107,13 @@ typedef int (*srv_pool_locate_fn)(const struct uuid *pool, srv_pool_located_cb c
 /* server/health does that. Call it before a request can arrive. */
 void srv_pools_set_locator(struct srv_pools *s, srv_pool_locate_fn fn, void *arg);
 /*
+ * From what the hosts have last reported. -EEXIST: one has a shard of the pool, which the database
+ * does not account for; -EAGAIN: one of `ranks` has no recent report; 0: neither.
+ */
+typedef int (*srv_pool_strays_fn)(const struct uuid *pool, const struct rank_set *ranks, void *arg);
+/* server/health answers that too. */
+void srv_pools_set_stray_finder(struct srv_pools *s, srv_pool_strays_fn fn, void *arg);
+/*
  * On the leader: imports a pool under its own label. While one of its ranks is missing, the record gets
  * no sizes; a later call adds them. failed is NULL on success. If this fails cb never runs.
  */

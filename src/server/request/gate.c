@@ -14,6 +14,7 @@
 #include "rpc/policy.h"
 #include "server/request/call.h"
 #include "server/request/join_refusal.h"
+#include "server/request/pool_scope.h"
 #include "system/generation.h"
 
 /* ---- version ---- */
@@ -56,8 +57,8 @@ check_version(const struct srv_gate_request *q, struct rpc_status *ret)
 		if (sec_version_parse(q->header_version, &version) < 0)
 			return refuse_version(ret, q, "version format", q->header_version);
 		/* dmg calls itself admin, whatever its certificate says. */
-		if (named == SEC_COMPONENT_ADMIN && peer == SEC_COMPONENT_VIEWER)
-			named = SEC_COMPONENT_VIEWER;
+		if (named == SEC_COMPONENT_ADMIN && sec_component_is_for_dmg(peer))
+			named = peer;
 		if (q->secure && named != q->cert) {
 			rpc_status_set(ret, RPC_PERMISSION_DENIED,
 				       "version check failed for *%s: rpc error: code = "
@@ -97,6 +98,10 @@ check_permission(const struct srv_gate_request *q, const struct rpc_policy *p,
 {
 	if (!q->secure || rpc_policy_allows(p, q->cert))
 		return true;
+	if (q->cert == SEC_COMPONENT_POOLS) {
+		(void)srv_scope_refuse(q->pool_prefix, ret, "this request is not allowed");
+		return false;
+	}
 	rpc_status_set(ret, RPC_PERMISSION_DENIED,
 		       "access denied for *%s: rpc error: code = PermissionDenied desc = "
 		       "%s does not have permission to call %s",
@@ -383,7 +388,9 @@ static bool
 check_admission(const struct srv_gate_request *q, const struct rpc_policy *p,
 		const struct srv_gate_self *self, struct rpc_status *ret)
 {
-	enum rpc_admission access = p->admission;
+	/* Only the leader has the current labels and the locks. */
+	enum rpc_admission access =
+	    q->secure && rpc_policy_needs_scope(p, q->cert) ? RPC_ADMIT_LEADER : p->admission;
 
 	if (self->checker_enabled && p->checker == RPC_CHECKER_REFUSED) {
 		struct fault f = FAULT_INIT;

@@ -21,6 +21,7 @@ struct srv_gate_request {
 	const char        *type_name; /* full name of the request message, "mgmt.JoinReq" */
 	bool               secure;
 	enum sec_component cert;             /* secure only */
+	const char        *pool_prefix;      /* of a certificate with the role POOLS */
 	const char        *header_component; /* NULL when absent */
 	const char        *header_version;
 	bool               has_sys; /* the message has a field `sys` */

@@ -25,6 +25,11 @@ rm ~/.daos_control.yml
 eventually holds '.events[0].name == "bob"' system events --id system_set_attr
 as alice system set-attr by:alice
 as monitoring system query
+block limit-a-certificate-to-some-pools
+as lab-operator pool create --scm-size 32MB lab-1
+as lab-operator pool destroy lab-1
+output=$(fails as lab-operator pool destroy tank 2>&1)
+printed 'pool tank may not be changed: this certificate is limited to pools whose labels begin with "lab-"'
 block revoke-a-certificate
 shown certificates ^Revoked
 dmg system revoke --list | grep -E ' bob +key '

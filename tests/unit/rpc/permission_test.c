@@ -62,7 +62,7 @@ check_method(const char *service, const char *method, const char *path)
 	unsigned expected = expected_callers(service, method);
 
 	for (int c = 0; c < _SEC_COMPONENT_MAX; c++)
-		if (c != SEC_COMPONENT_VIEWER && /* not in the contract; see policy_test.c */
+		if (!sec_component_is_limited(c) && /* not in the contract; see policy_test.c */
 		    may_call(c, path) != ((expected >> c & 1) != 0))
 			fail_msg("%s called by %s", path, sec_component_name(c));
 }

@@ -125,6 +125,36 @@ test_a_viewer_may_read_what_is_no_secret_and_nothing_else(void **state)
 	}
 }
 
+static bool
+manages_one_pool(const char *name)
+{
+	static const char *const names[] = {"ContSetOwner", "PoolCreate",   "PoolDeleteACL",
+					    "PoolDestroy",  "PoolEvict",    "PoolOverwriteACL",
+					    "PoolSetProp",  "PoolUpdateACL"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		if (str_eq(name, names[i]))
+			return true;
+	return false;
+}
+
+static void
+test_the_role_pools_is_a_viewer_that_manages_its_pools(void **state)
+{
+	for (const struct rpc_policy *p = rpc_policies; p < rpc_policies + rpc_policy_count; p++) {
+		bool manages = manages_one_pool(p->name);
+
+		require(p,
+			rpc_policy_allows(p, SEC_COMPONENT_POOLS) ==
+			    (manages || rpc_policy_allows(p, SEC_COMPONENT_VIEWER)),
+			"the role pools gets the methods of a viewer and those for one pool");
+		for (int c = 0; c < _SEC_COMPONENT_MAX; c++)
+			require(p,
+				rpc_policy_needs_scope(p, c) == (manages && c == SEC_COMPONENT_POOLS),
+				"exactly the changes by the role pools are checked against a prefix");
+	}
+}
+
 static void
 test_the_columns_of_a_row_agree(void **state)
 {
@@ -185,6 +215,7 @@ main(void)
 	    cmocka_unit_test(test_a_method_without_a_row_is_not_registered),
 	    cmocka_unit_test(test_every_change_by_an_administrator_is_audited),
 	    cmocka_unit_test(test_a_viewer_may_read_what_is_no_secret_and_nothing_else),
+	    cmocka_unit_test(test_the_role_pools_is_a_viewer_that_manages_its_pools),
 	    cmocka_unit_test(test_the_columns_of_a_row_agree),
 	    cmocka_unit_test(test_a_change_is_disruptive_unless_it_is_known_to_be_harmless),
 	};

@@ -255,6 +255,7 @@ test_another_role_does_not_pass_for_an_agent(void **state)
 {
 	assert_int_equal(verify_credential("admin", "admin", "agent", false), -ENOENT);
 	assert_int_equal(verify_credential("viewer", "eve", "eve", false), -EACCES);
+	assert_int_equal(verify_credential("pools:job-", "slurm", "slurm", false), -EACCES);
 }
 
 int

@@ -39,6 +39,7 @@ static struct {
 	bool               resumed, key_exchange;
 	enum sec_component client_is, server_is;
 	uint32_t           early_data;
+	struct sec_identity client;
 } seen;
 
 static struct cfg_transport
@@ -113,6 +114,7 @@ handshake_of(SSL *client)
 	ok              = SSL_is_init_finished(client) && SSL_is_init_finished(server);
 	seen.resumed    = ok && SSL_session_reused(server);
 	seen.client_is  = ok ? sec_tls_peer_component(server) : SEC_COMPONENT_UNDEFINED;
+	seen.client     = ok ? sec_tls_peer_identity(server) : (struct sec_identity){0};
 	seen.server_is  = ok ? sec_tls_peer_component(client) : SEC_COMPONENT_UNDEFINED;
 	seen.early_data = ok ? SSL_SESSION_get_max_early_data(SSL_get_session(client)) : 0;
 	SSL_free(server);
@@ -206,6 +208,25 @@ test_resumption_keeps_roles_and_forward_secrecy(void **state)
 		assert_int_equal(seen.client_is, sec_component_parse(roles[i]));
 		assert_int_equal(seen.server_is, SEC_COMPONENT_SERVER);
 	}
+}
+
+static void
+test_a_session_keeps_the_prefix_of_its_own_certificate(void **state)
+{
+	const char *const names[] = {"pools:job-", "pools:lab."};
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		issue(names[i], &world.ca, 1 << 24);
+		for (int run = 0; run < 2; run++) {
+			assert_int_equal(start_client(names[i], "cache"), 0);
+			assert_int_equal(resumes(), run > 0);
+			assert_int_equal(seen.client.role, SEC_COMPONENT_POOLS);
+			assert_string_equal(seen.client.pool_prefix, names[i] + strlen(SEC_POOLS_CN));
+			sec_tls_save(world.client);
+		}
+	}
+	clock_offset_s = SEC_ADMIN_SESSION_LIFETIME_S + 1;
+	assert_false(resumes());
 }
 
 static void
@@ -496,6 +517,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 	    CASE(test_resumption_keeps_roles_and_forward_secrecy),
+	    CASE(test_a_session_keeps_the_prefix_of_its_own_certificate),
 	    CASE(test_the_host_configuration_cannot_weaken_resumption),
 	    CASE(test_tls_1_2_is_never_resumed),
 	    CASE(test_the_server_enforces_lifetime_and_expiry),

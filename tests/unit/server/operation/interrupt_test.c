@@ -78,6 +78,49 @@ create_pool(void)
 }
 
 static void
+create_limited(bool has_storage)
+{
+	cluster_begin();
+	cluster.prefix      = "ta";
+	cluster.is_listed   = false;
+	cluster.has_storage = has_storage;
+	request_create(&world.call);
+}
+
+static void
+create_pool_with_a_prefix(void)
+{
+	create_limited(false);
+}
+
+static void
+create_unlisted_pool_with_a_prefix(void)
+{
+	create_limited(true);
+}
+
+/* Both were admitted, and the pool has got its label since. */
+static void
+create_renamed_pool_with_a_prefix(void)
+{
+	static struct rpc_call earlier;
+
+	earlier = (struct rpc_call){0};
+	cluster_begin();
+	request_create(&earlier);
+	cluster.prefix = "job-";
+	request_create(&world.call);
+}
+
+static void
+destroy_renamed_pool_with_a_prefix(void)
+{
+	cluster_begin();
+	cluster.prefix = "job-";
+	request_destroy(false);
+}
+
+static void
 create_refused_pool(void)
 {
 	create_pool();
@@ -337,6 +380,10 @@ static struct scenario scenarios[] = {
     {CASE(destroy_unlisted_pool), .effects = "destroy attrs"},
     {CASE(clean_returned_rank), .effects = "destroy attrs", .has_no_reply = true},
     {CASE(create_pool), .effects = "Creating create Ready"},
+    {CASE(create_pool_with_a_prefix), .effects = "Creating create Ready"},
+    {CASE(create_unlisted_pool_with_a_prefix), .effects = "", .error = "another pool has the UUID"},
+    {CASE(create_renamed_pool_with_a_prefix), .effects = "", .error = "may not be changed"},
+    {CASE(destroy_renamed_pool_with_a_prefix), .effects = "", .error = "may not be changed"},
     {CASE(create_refused_pool), .effects = "Creating attrs unlist", .error = "DER_NOSPACE"},
     {CASE(create_pool_without_engine), .effects = "Creating unlist", .error = "not started"},
     /* The absent rank 3 is none of this pool, so nothing is noted for its return. */

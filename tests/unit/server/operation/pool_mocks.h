@@ -34,6 +34,8 @@ static struct cluster {
 	int32_t            engine_status; /* of each answer */
 	int                create_error;  /* instead of an answer */
 	unsigned           n_host_polls;
+	const char        *prefix;      /* of the caller's certificate */
+	bool               has_reports; /* of the hosts' pools */
 	unsigned           n_intents; /* that have not ended */
 } cluster;
 
@@ -476,7 +478,21 @@ hosts_report_files(void *arg)
 	struct rank_range                      first = {0, 0};
 	struct rank_set ranks = {&first, cluster.has_storage && !mock.is_not_leading, 1};
 
+	cluster.has_reports = !mock.is_not_leading;
 	p->cb(&(struct srv_pool_location){ranks, ranks}, p->arg);
+}
+
+static int
+find_strays(const struct uuid *pool, const struct rank_set *ranks, void *arg)
+{
+	if (!cluster.has_reports)
+		return -EAGAIN;
+	return cluster.has_storage ? -EEXIST : 0;
+}
+
+MOCK(const char *, srv_scope_of, const struct rpc_call *call)
+{
+	return cluster.prefix;
 }
 
 static int
@@ -550,6 +566,7 @@ cluster_begin(void)
 			       .host        = &world.host,
 			       .runner      = &world.runner,
 			       .locate      = locate_pool,
+			       .find_strays = find_strays,
 			       .poll_writes = poll_writes,
 			       .recorder    = {begin_intent, end_intent},
 			       .admit       = admit_all},

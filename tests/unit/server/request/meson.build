@@ -3,5 +3,7 @@ unit_tests = [
   'error_advice',
   'gate',
   'names',
+  'pool_scope',
   'resolve',
 ]
+unit_wraps += {'pool_scope': ['sys_db_pool']}
