@@ -63,6 +63,7 @@ fails() {
 		--rank-hosts "$new" --pools a,b --wait=5m
 	[[ $(n_ranks a) == 3 && $(n_ranks b) == 3 && $(n_ranks c) == 1 ]]
 	extends 0 'all(.pools[]; .status == "unchanged") and .warnings == []' --rank-hosts "$new" --pools a,b --wait
+	dmg system extend --rank-hosts "$new" --pools a,b | grep -F 'Extended 0 of 2 pools (2 had the ranks already).'
 
 	dmg pool drain a --ranks "$second"
 	fails 'need a reintegration' --ranks "$second"

@@ -213,9 +213,15 @@ add_summary(const struct outcome *o, bool has_failures, struct strbuf *out)
 	const struct daosctl_extension *x = &o->x;
 	size_t                          n =
 	    count_status(x, o->args->dry_run ? DAOSCTL_EXTEND_PLANNED : DAOSCTL_EXTEND_ACCEPTED);
+	size_t n_unchanged = 0;
 
+	for (size_t i = 0; i < x->n_pools; i++)
+		n_unchanged +=
+		    x->pools[i].status == DAOSCTL_EXTEND_UNCHANGED && !x->pools[i].errored;
 	strbuf_addf(out, "%s %zu of ", o->args->dry_run ? "Would extend" : "Extended", n);
 	dmg_add_count(out, x->n_pools, "pool");
+	if (n_unchanged > 0)
+		strbuf_addf(out, " (%zu had the ranks already)", n_unchanged);
 	if (o->args->dry_run)
 		strbuf_add(out, "; nothing was changed");
 	else if (o->args->rebuild.is_wanted && !has_failures)
