@@ -765,6 +765,24 @@ test_a_call_that_is_not_answered_times_out(void **state)
 }
 
 static void
+test_only_a_query_can_be_repeated_if_its_connection_ends(void **state)
+{
+	static const enum drpc_mgmt_method asked[] = {DRPC_MGMT_POOL_QUERY, DRPC_MGMT_POOL_EXTEND};
+
+	for (size_t k = 0; k < ARRAY_SIZE(asked); k++) {
+		struct fixture fx;
+
+		set_up(&fx, fake_engine(), "listen; notify; serve 2; drop", 0, 0);
+		har_harness_start(fx.h);
+		run_until_count(&fx, &fx.n_ready, 1);
+		assert_int_equal(har_harness_call(fx.h, asked[k], NULL, 0, on_reply, &fx, NULL), 0);
+		run_until(&fx, &fx.replied);
+		assert_int_equal(fx.reply_err, k == 0 ? -EAGAIN : -ECONNRESET);
+		tear_down(&fx);
+	}
+}
+
+static void
 test_calls_do_not_wait_for_an_engine_taken_for_dead(void **state)
 {
 	struct fixture       fx;
@@ -954,6 +972,7 @@ main(void)
 	    cmocka_unit_test(test_rank_is_known_when_the_storage_is_refused),
 	    cmocka_unit_test(test_calls_say_why_they_cannot_be_made),
 	    cmocka_unit_test(test_a_call_that_is_not_answered_times_out),
+	    cmocka_unit_test(test_only_a_query_can_be_repeated_if_its_connection_ends),
 	    cmocka_unit_test(test_calls_do_not_wait_for_an_engine_taken_for_dead),
 	    cmocka_unit_test(test_calls_that_are_given_up_leave_their_places),
 	    cmocka_unit_test(test_an_abandoned_drive_request_keeps_its_turn),
