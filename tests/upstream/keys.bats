@@ -46,6 +46,7 @@ refused() {
 		refused PermissionDenied "$program" slurm -j pool create --scm-size 64M job-1
 		refused PermissionDenied "$program" slurm -j system query
 	done
+	sed -i 's/^port: .*/port: 10001/' "$H/conf/slurm.yml"
 	"$BUILD_DIR/tests/e2e/every_rpc" "$H/conf/slurm.yml" "$NET.1" job-1 job-1 >"$H/answers"
 	[ "$(grep -c ' denied ' "$H/answers")" -gt 60 ]
 	[ "$(grep -cvE '^\w+ (denied|unimplemented) ' "$H/answers")" = 0 ]
@@ -56,4 +57,25 @@ refused() {
 	refused 'begin with "job-"' "$UPSTREAM_BIN/dmg" slurm pool create --scm-size 64M tank
 	as "$UPSTREAM_BIN/dmg" slurm pool destroy job-1
 	stop_site
+}
+
+@test "a limited certificate manages its pools with upstream's engine, and cannot take one without a record" {
+	local uuid
+	new_site 1 upstream
+	daos_server cert issue "$H/certs" --role pools --pool-prefix job- --name slurm --key rsa:2048
+	start_site ours
+	dmg system backup "$H/backup"
+	as "$BIN/dmg" slurm pool create -P rd_fac:0 --meta-size 256M --data-size 2560MiB job-1
+	as "$BIN/dmg" slurm pool update-acl job-1 --entry A::bob@:r
+	as "$BIN/dmg" slurm pool evict job-1
+	as "$BIN/dmg" slurm pool set-prop job-1 label:job-2
+	uuid=$(dmg_json pool query job-2 | jq -r .response.uuid)
+	stop_site
+	nsenter --target "${NAMESPACES[1]}" --net --mount "$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" -f -p "$H/backup"
+	start_site ours
+	run "$LIB/mgmt_call" "$H/conf/slurm.yml" PoolCreate "{\"sys\": \"daos_server-2.8.0\", \"uuid\": \"$uuid\",
+		\"tier_bytes\": [268435456, 2684354560], \"properties\": [{\"number\": 1, \"strval\": \"job-3\"}]}"
+	[[ $status != 0 && $output == *'another pool has the UUID'* ]]
+	dmg pool import "$uuid"
+	as "$BIN/dmg" slurm pool destroy "$uuid"
 }

@@ -1,12 +1,25 @@
 # shellcheck shell=bash
 new_system 3
-export job=17 size=256MB user=root group=root
+echo slurm:x:902:902::/:/bin/false >>/etc/passwd
+echo slurm:x:902: >>/etc/group
 block a-pool-for-each-job
-kv cont create job-17 box
+block a-pool-for-each-job 2
+block a-pool-for-each-job 3
+rm /etc/daos/certs/admin.key
+export DAOS_CONTROL_CONFIG=/etc/slurm/daos/control.yml
+
+# run_script NAME JOB: as slurmctld does.
+run_script() {
+	runuser -u slurm -- env -i SLURM_JOB_ID="$2" SLURM_JOB_USER=root SLURM_JOB_GROUP=root "/etc/slurm/daos/$1"
+}
+run_script prolog 1017
+kv cont create job-1017 box
 
 # Only a missing pool counts as success.
-DAOS_CONTROL_CONFIG=/missing.yml fails block a-pool-for-each-job 2
+mv /etc/slurm/daos/slurm.key{,.away}
+fails run_script epilog 1017
+mv /etc/slurm/daos/slurm.key{.away,}
 holds '.pools | length == 1' pool list
-block a-pool-for-each-job 2
+run_script epilog 1017
 holds '.pools | length == 0' pool list
-block a-pool-for-each-job 2
+run_script epilog 1017
