@@ -64,9 +64,9 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 	    host != NULL ? FIX(RENEW_CERTIFICATES,
 			       "where the CA is kept: " RUN_CERT_RENEW
 			       "; install the new file; then on these hosts: " RUN_SYSTEMCTL_RELOAD)
-			 : FIX(RENEW_CERTIFICATES, "where the CA is kept: " RUN_CERT_RENEW
-						   ", or " NAME_CERT_ISSUE
-						   " for a certificate of that command; install the new file here");
+			 : FIX(RENEW_CERTIFICATES,
+			       "where the CA is kept: " RUN_CERT_RENEW ", or " NAME_CERT_ISSUE
+			       " for a certificate of that command; install the new file here");
 	health_add(run, expired ? HEALTH_CERT_EXPIRED : HEALTH_CERT_EXPIRING, finding);
 }
 

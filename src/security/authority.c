@@ -418,13 +418,16 @@ static int
 check_prefix(enum sec_component role, const char *prefix, struct fault *f)
 {
 	if (role != SEC_COMPONENT_POOLS && prefix != NULL)
-		return fault_plain(f, -EINVAL, "the role %s cannot be limited to a prefix; " MARK_FIX
-				   "use --role pools", sec_component_name(role));
-	if (role == SEC_COMPONENT_POOLS && !sec_pool_prefix_is_valid(prefix))
 		return fault_plain(f, -EINVAL,
-				   "the role pools needs a --pool-prefix of 1 to %d letters, digits "
-				   "and the characters . _ : -, which does not begin with a UUID",
-				   SEC_PREFIX_MAX);
+				   "the role %s cannot be limited to a prefix; " MARK_FIX
+				   "use --role pools",
+				   sec_component_name(role));
+	if (role == SEC_COMPONENT_POOLS && !sec_pool_prefix_is_valid(prefix))
+		return fault_plain(
+		    f, -EINVAL,
+		    "the role pools needs a --pool-prefix of 1 to %d letters, digits "
+		    "and the characters . _ : -, which does not begin with a UUID",
+		    SEC_PREFIX_MAX);
 	return 0;
 }
 
@@ -435,9 +438,9 @@ check_holder(const struct sec_issue_opts *holder, struct fault *f)
 	const char        *name = holder->name;
 
 	if (role == SEC_COMPONENT_UNDEFINED || role == SEC_COMPONENT_CLIENT)
-		return fault_plain(f, -EINVAL,
-				   "unknown role \"%.60s\": use admin, viewer, pools, agent or server",
-				   holder->role);
+		return fault_plain(
+		    f, -EINVAL, "unknown role \"%.60s\": use admin, viewer, pools, agent or server",
+		    holder->role);
 	if (str_empty(name) || strlen(name) >= SEC_NAME_SIZE || strchr(".-", name[0]) != NULL ||
 	    name[strspn(name, NAME_CHARS)] != '\0')
 		return fault_plain(f, -EINVAL,

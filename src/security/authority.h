@@ -27,9 +27,9 @@ int sec_authority_create(const struct sec_authority_opts *opts, struct fault *f)
 int sec_authority_renew(const struct sec_authority_opts *opts, struct fault *f);
 
 struct sec_issue_opts {
-	const char *role;    /* "admin", "viewer", "pools", "agent" or "server" */
-	const char *name;    /* of the holder, and of the files */
-	const char *request; /* path of a signing request; NULL: a key is generated */
+	const char *role;        /* "admin", "viewer", "pools", "agent" or "server" */
+	const char *name;        /* of the holder, and of the files */
+	const char *request;     /* path of a signing request; NULL: a key is generated */
 	const char *pool_prefix; /* for the role "pools", and NULL for all others */
 };
 

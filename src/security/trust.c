@@ -106,8 +106,8 @@ sec_agents_of_file(const char *path, struct sec_identities *agents, struct fault
 		struct sec_identity id;
 
 		r = sec_identity_of_cert(sk_X509_value(certs, i), &id);
-		if (r == 0 &&
-		    (any_role ? !sec_component_is_limited(id.role) : id.role == SEC_COMPONENT_AGENT))
+		if (r == 0 && (any_role ? !sec_component_is_limited(id.role)
+					: id.role == SEC_COMPONENT_AGENT))
 			r = vec_push(&agents->list, id);
 	}
 	sk_X509_pop_free(certs, X509_free);

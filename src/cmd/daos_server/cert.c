@@ -338,13 +338,13 @@ ds_cert_create(struct cli_call *call, void *args, struct cli_error *e)
 int
 ds_cert_issue(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct ds_cert_args             *a      = args;
-	_cleanup_(listing_fini) struct listing l      = {.error = e};
-	struct sec_authority_opts              opts   = authority_opts(a, &l);
-	struct sec_issue_opts                  holder = {a->role, a->name, a->request, a->pool_prefix};
-	struct fault                           f      = FAULT_INIT;
-	char                                   line[SEC_SERIAL_SIZE + 16];
-	int                                    r;
+	const struct ds_cert_args             *a    = args;
+	_cleanup_(listing_fini) struct listing l    = {.error = e};
+	struct sec_authority_opts              opts = authority_opts(a, &l);
+	struct sec_issue_opts holder = {a->role, a->name, a->request, a->pool_prefix};
+	struct fault          f      = FAULT_INIT;
+	char                  line[SEC_SERIAL_SIZE + 16];
+	int                   r;
 
 	if (a->request != NULL && a->key_type != NULL)
 		return cli_error_set(e, -EINVAL, "--key cannot be combined with --request");

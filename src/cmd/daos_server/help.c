@@ -104,9 +104,10 @@ static const struct cli_page pages[] = {
 	 "A viewer can only read. The role pools can also create, change and destroy the pools "
 	 "whose labels begin with PREFIX, including those that exist already. Servers of "
 	 "release 0.8.0 or earlier, and upstream's, refuse that role.",
-     .examples = "daos_server cert issue /var/lib/daos-ca --role admin --name alice\n"
-		 "# For a scheduler\n"
-		 "daos_server cert issue /var/lib/daos-ca --role pools --pool-prefix job- --name slurm"},
+     .examples =
+	 "daos_server cert issue /var/lib/daos-ca --role admin --name alice\n"
+	 "# For a scheduler\n"
+	 "daos_server cert issue /var/lib/daos-ca --role pools --pool-prefix job- --name slurm"},
     {.path = "cert renew",
      .description =
 	 "Replaces the server, admin and agent certificates in DIR, and the CA's if that "

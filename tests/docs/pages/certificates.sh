@@ -28,8 +28,8 @@ as monitoring system query
 block limit-a-certificate-to-some-pools
 as lab-operator pool create --scm-size 32MB lab-1
 as lab-operator pool destroy lab-1
-output=$(fails as lab-operator pool destroy tank 2>&1)
-printed 'pool tank may not be changed: this certificate is limited to pools whose labels begin with "lab-"'
+fails as lab-operator pool destroy tank 2>&1 |
+	grep -F 'pool tank may not be changed: this certificate is limited to pools whose labels begin with "lab-"'
 block revoke-a-certificate
 shown certificates ^Revoked
 dmg system revoke --list | grep -E ' bob +key '

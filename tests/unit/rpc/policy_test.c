@@ -149,9 +149,10 @@ test_the_role_pools_is_a_viewer_that_manages_its_pools(void **state)
 			    (manages || rpc_policy_allows(p, SEC_COMPONENT_VIEWER)),
 			"the role pools gets the methods of a viewer and those for one pool");
 		for (int c = 0; c < _SEC_COMPONENT_MAX; c++)
-			require(p,
-				rpc_policy_needs_scope(p, c) == (manages && c == SEC_COMPONENT_POOLS),
-				"exactly the changes by the role pools are checked against a prefix");
+			require(
+			    p,
+			    rpc_policy_needs_scope(p, c) == (manages && c == SEC_COMPONENT_POOLS),
+			    "exactly the changes by the role pools are checked against a prefix");
 	}
 }
 

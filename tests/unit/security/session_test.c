@@ -36,9 +36,9 @@ static struct {
 
 /* What the last handshake showed. */
 static struct {
-	bool               resumed, key_exchange;
-	enum sec_component client_is, server_is;
-	uint32_t           early_data;
+	bool                resumed, key_exchange;
+	enum sec_component  client_is, server_is;
+	uint32_t            early_data;
 	struct sec_identity client;
 } seen;
 
@@ -221,7 +221,8 @@ test_a_session_keeps_the_prefix_of_its_own_certificate(void **state)
 			assert_int_equal(start_client(names[i], "cache"), 0);
 			assert_int_equal(resumes(), run > 0);
 			assert_int_equal(seen.client.role, SEC_COMPONENT_POOLS);
-			assert_string_equal(seen.client.pool_prefix, names[i] + strlen(SEC_POOLS_CN));
+			assert_string_equal(seen.client.pool_prefix,
+					    names[i] + strlen(SEC_POOLS_CN));
 			sec_tls_save(world.client);
 		}
 	}

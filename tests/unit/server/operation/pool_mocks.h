@@ -36,7 +36,7 @@ static struct cluster {
 	unsigned           n_host_polls;
 	const char        *prefix;      /* of the caller's certificate */
 	bool               has_reports; /* of the hosts' pools */
-	unsigned           n_intents; /* that have not ended */
+	unsigned           n_intents;   /* that have not ended */
 } cluster;
 
 /* ---- the database ---- */
