@@ -6,14 +6,14 @@
 #include "common/sysprop.h"
 #include "config/config.h"
 #include "config/defaults.h"
-#include "health/planned.h"
 #include "server/availability/availability_private.h"
 #include "server/availability/engine_times.h"
 #include "server/eventlog/eventlog.h"
 #include "server/poolquery/poolquery.h"
 #include "system/attr_message.h"
 
-#define RETRY_MS 1000
+#define RETRY_MS     1000
+#define ADMISSION_MS 600000 /* an admission leaves out the pools that become ready while it runs */
 
 /* ---- the input ---- */
 
@@ -63,7 +63,7 @@ add_pool(struct snapshot *x, const struct sys_pool *pool)
 				      .extent          = srv_pool_extent(x->module, &pool->uuid),
 				      .created_ms = srv_pool_created_ms(x->module, &pool->uuid),
 				      .new_until_wall_ms =
-					  pool->last_update_ns / 1000000 + HEALTH_NEW_POOL_MS};
+					  pool->last_update_ns / 1000000 + ADMISSION_MS};
 	char                     key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->uuid.s)];
 	const char              *text;
 

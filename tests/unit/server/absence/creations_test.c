@@ -21,7 +21,7 @@ static struct world {
 	struct avail            *machine;
 	Admin__Reservation      *msg;
 	enum avail_verdict       verdict;
-	unsigned                 n_questions;
+	unsigned                 n_questions, n_drains;
 } w;
 
 static struct rank_range     ranges[]      = {{0, 0}, {1, 1}};
@@ -59,6 +59,15 @@ teardown(void **state)
 	return 0;
 }
 
+static void
+answer_query(const struct uuid *pool)
+{
+	struct avail_pool_map map = {0};
+
+	assert_int_equal(rank_set_add_range(&map.used, 0, 1), 0);
+	avail_pool_queried(w.machine, pool, &map, w.in.now_ms);
+}
+
 /* Returns whether the reservation has left its state, or has failed, within that time. */
 static bool
 moves_within(uint64_t ms)
@@ -72,7 +81,10 @@ moves_within(uint64_t ms)
 		w.in.exclusion = actions.exclusion;
 		vec_foreach (&actions.requests, request) {
 			w.n_questions += request->kind == AVAIL_JUDGE;
-			if (request->kind == AVAIL_JUDGE)
+			w.n_drains += request->kind == AVAIL_POOL_DRAIN;
+			if (request->kind == AVAIL_POOL_QUERY)
+				answer_query(&request->pool);
+			else if (request->kind == AVAIL_JUDGE)
 				avail_judged(w.machine, request->id, w.verdict, "a reason",
 					     w.in.now_ms);
 			else if (request->kind <= AVAIL_POLL_MAP)
@@ -124,6 +136,30 @@ a_drain_does_not_begin_if_a_new_pool_cannot_be_drained(void **state)
 	assert_string_equal(w.msg->error, "the drain has not begun: a reason");
 }
 
+/* Not a creation, but the same race: the admission has seen an older map. */
+static void
+a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain(void **state)
+{
+	Admin__PoolRanks before = ADMIN__POOL_RANKS__INIT;
+
+	w.pool       = (struct avail_stored_pool){.uuid = {"11111111-1111-4111-8111-111111111111"},
+						  .name = "job",
+						  .service_ranks   = &other_rank.v->lo,
+						  .n_service_ranks = 1};
+	w.in.n_pools = 1;
+	before.uuid  = w.pool.uuid.s;
+	before.ranks = TEXT("0");
+	w.msg->state = AVAIL_STATE(DRAINING_POOLS);
+	w.msg->phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	w.msg->disabled_before = malloc(sizeof(Admin__PoolRanks *));
+	assert_non_null(w.msg->disabled_before);
+	w.msg->disabled_before[w.msg->n_disabled_before++] = rpc_message_copy(&before.base);
+
+	assert_false(moves_within(10000));
+	assert_int_equal(w.n_drains, 1);
+	assert_string_equal(w.msg->disabled_before[0]->ranks, "");
+}
+
 int
 main(void)
 {
@@ -133,6 +169,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(a_forced_hold_waits_only_briefly, setup, teardown),
 	    cmocka_unit_test_setup_teardown(a_drain_does_not_begin_if_a_new_pool_cannot_be_drained,
 					    setup, teardown),
+	    cmocka_unit_test_setup_teardown(
+		a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
