@@ -23,3 +23,45 @@ bats_require_minimum_version 1.5.0
 	dmg pool extend during --ranks "$rank" --wait=10m
 	dmg pool set-prop during rd_fac:2
 }
+
+# A pool that the hold keeps from being destroyed is noted in $H/kept.
+job_loop() {
+	local n=0 answer
+	until [ -e "$H/end" ]; do
+		n=$((n + 1))
+		create_pool -P rd_fac:1 "job$n" || return 1
+		if ! answer=$(dmg_json pool destroy --force --recursive "job$n"); then
+			jq -e '.cause == "pool-waiting-for-host"' <<<"$answer" || { echo "$answer" && return 1; }
+			echo "job$n" >>"$H/kept"
+		fi
+		echo "job$n" >>"$H/ended"
+	done
+}
+jobs_ended() { [ "$(wc -l <"$H/ended")" -ge "$1" ]; }
+
+@test "health stays free of pool problems beside a loop of jobs, and a hold protects their pools" {
+	new_site_of 3
+	start_site ours
+	create_pool -P rd_fac:1 tank
+	start_agent
+	daos container create --properties rd_fac:1 tank box
+	start_load tank box
+	touch "$H/kept" "$H/ended"
+	job_loop >"$H/jobs" 2>&1 3>&- &
+	loop=$!
+	until jobs_ended 2; do
+		kill -0 "$loop"
+		dmg_json system health | jq -e '[.response.problems[]? | select(.id | startswith("POOL_"))] | debug == []'
+	done
+
+	dmg system maintenance enter "$NET.3"
+	wait_until 200 jobs_ended $(($(wc -l <"$H/ended") + 2)) || { cat "$H/jobs" && false; }
+	dmg system maintenance exit "$NET.3"
+	touch "$H/end"
+	wait "$loop" || { cat "$H/jobs" && false; }
+	stop_load
+	echo "# $(wc -l <"$H/ended") jobs, $(wc -l <"$H/kept") kept by the hold" >&3
+	for name in tank $(cat "$H/kept"); do never_rebuilt "$name"; done
+	store tank after
+	is_intact tank after
+}
