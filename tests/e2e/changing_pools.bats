@@ -41,7 +41,7 @@ pool_problems() { dmg_json system health | jq -r '[.response.problems[]? | selec
 pool_problems_are() { [ "$(pool_problems)" = "$1" ]; }
 begin_creation() {
 	stall PoolCreate '"svc_reps": [0], "tgt_ranks": [0]'
-	begin create $U1 tank
+	begin create "$U1" tank
 	wait_until 20 asked PoolCreate
 }
 
@@ -67,7 +67,7 @@ begin_creation() {
 }
 
 @test "a system drain reaches a pool that is being created" {
-	create $U2 other
+	create "$U2" other
 	rm "$H/scm0/fake_engine.calls"
 	begin_creation
 	answer PoolQuery '{"total_targets": 8, "enabled_ranks": "[0]"}'
@@ -79,10 +79,10 @@ begin_creation() {
 
 @test "a pool that is destroyed before its turn fails no command for all pools" {
 	local case
-	create $U1 first
+	create "$U1" first
 	for case in 'PoolSetProp set-prop pool_scrub_thresh:8' 'PoolSelfHealEval self-heal eval' 'PoolRebuildStart rebuild start'; do
 		rm -f "$H/go" "$H/scm0/fake_engine.calls"
-		create $U2 second
+		create "$U2" second
 		stall "${case%% *}"
 		# shellcheck disable=SC2086 # several words
 		begin dmg system ${case#* }
@@ -93,7 +93,7 @@ begin_creation() {
 }
 
 @test "a pool that is destroyed while it is queried is not listed" {
-	create $U1 tank
+	create "$U1" tank
 	stall PoolQuery '"status": -1005'
 	rm -f "$H/scm0/fake_engine.calls"
 	begin dmg pool list
