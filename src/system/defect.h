@@ -18,6 +18,8 @@ enum sys_defect {
 	SYS_DEFECT_RANK_TWICE,      /* a number that is taken is given out */
 	SYS_DEFECT_MAP_STARTS_ANEW, /* a new leader counts map versions from an older one */
 	SYS_DEFECT_UUID_TWICE,      /* a join from another address takes a member over */
+	SYS_DEFECT_LABEL_UNRESERVED, /* concurrent renames all pass the check of their label */
+	SYS_DEFECT_RECORD_UNCHECKED, /* the leader does not compare pool records with the engines */
 	_SYS_DEFECT_MAX
 };
 

@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "server/poolrecords/poolrecords_private.h"
+#include "system/defect.h"
 
 #define INTERVAL_MS   20000ULL /* doubles with each check that gets no answer */
 #define DOUBLINGS_MAX 4U
@@ -16,7 +17,7 @@
 /* Upstream's engine keeps trying a service without a quorum for minutes. */
 #define DOUBTFUL_SPACING_MS 10000
 /* A client repeats an interrupted rename on the next leader, and names the pool by its old label. */
-#define RETRY_GRACE_MS      5000
+#define RETRY_GRACE_MS 5000
 
 static uint64_t
 now_ms(const struct srv_poolrecords *s)
@@ -128,7 +129,7 @@ srv_record_check_soon(struct srv_poolrecords *s, struct srv_record_state *state)
 static void
 on_label_released(const struct uuid *pool, const char *label, void *arg)
 {
-	struct srv_poolrecords  *s = arg;
+	struct srv_poolrecords  *s      = arg;
 	const struct sys_db     *db     = srv_db_if_leading(s->deps.database);
 	const struct sys_pool   *p      = db != NULL ? sys_db_pool(db, pool) : NULL;
 	bool                     is_new = srv_record_state_find(s, pool) == NULL;
@@ -147,12 +148,12 @@ on_label_released(const struct uuid *pool, const char *label, void *arg)
 /* ---- one check ---- */
 
 struct check {
-	struct srv_op     op;
+	struct srv_op           op;
 	struct srv_poolrecords *s;
-	struct uuid       pool;
-	struct rank_set   located;
-	bool              is_doubtful, has_answer;
-	bool              has_moved; /* the record's ranks say that they are not the service */
+	struct uuid             pool;
+	struct rank_set         located;
+	bool                    is_doubtful, has_answer;
+	bool has_moved; /* the record's ranks say that they are not the service */
 };
 
 static int
@@ -291,8 +292,8 @@ next_turn(struct srv_poolrecords *s, const struct sys_db *db)
 	struct turn      first = {.due_ms = UINT64_MAX};
 
 	for (size_t i = 0; i < pools.n; i++) {
-		const struct sys_pool *p       = pools.v[i];
-		size_t                 running = p->state == SYS_POOL_READY ? count_running(db, p) : 0;
+		const struct sys_pool *p = pools.v[i];
+		size_t running           = p->state == SYS_POOL_READY ? count_running(db, p) : 0;
 		const struct srv_record_state *state =
 		    running > 0 ? srv_record_state_get(s, &p->uuid) : NULL;
 		struct turn turn;
@@ -312,10 +313,10 @@ next_turn(struct srv_poolrecords *s, const struct sys_db *db)
 static void
 on_timer(struct loop_timer *timer, void *arg)
 {
-	struct srv_poolrecords    *s   = arg;
-	const struct sys_db *db  = checked_db(s);
-	uint64_t             now = now_ms(s);
-	struct turn          turn;
+	struct srv_poolrecords *s   = arg;
+	const struct sys_db    *db  = checked_db(s);
+	uint64_t                now = now_ms(s);
+	struct turn             turn;
 
 	if (db == NULL || s->n_checks >= CHECKS_MAX)
 		return;
@@ -361,7 +362,7 @@ srv_checks_init(struct srv_poolrecords *s)
 		r = srv_db_subscribe(s->deps.database, SRV_DB_LEADING, on_changed, s);
 	if (r == 0)
 		r = srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s);
-	if (r == 0)
+	if (r == 0 && !SYS_HAS_DEFECT(RECORD_UNCHECKED))
 		srv_poolquery_on_properties(s->deps.poolquery, srv_record_compare, s);
 	srv_pools_on_label_released(s->deps.pools, on_label_released, s);
 	return r;

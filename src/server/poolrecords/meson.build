@@ -4,3 +4,4 @@ room_sources = files(
   'repair.c',
   'reports.c',
 )
+room_args = get_option('faults') ? ['-DSYS_FAULTS=1'] : []

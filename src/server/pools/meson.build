@@ -24,3 +24,4 @@ room_sources = files(
   'upcall_pools.c',
   'upcall_props.c',
 )
+room_args = get_option('faults') ? ['-DSYS_FAULTS=1'] : []

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "server/pools/pool_private.h"
+#include "system/defect.h"
 
 static struct srv_pool_lock *
 find(const struct srv_pools *s, const struct uuid *pool)
@@ -73,6 +74,8 @@ srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char 
 	struct srv_pool_lock *own = find(s, pool);
 
 	assert(own != NULL);
+	if (SYS_HAS_DEFECT(LABEL_UNRESERVED))
+		return 0;
 	vec_foreach (&s->locks, other)
 		if (other != own && !str_empty(label) && str_eq(other->label, label))
 			return refuse_label(label, f);
