@@ -79,3 +79,55 @@ job_loop() {
 	store tank box
 	is_intact tank box
 }
+
+# ranks_without HOST: of the four hosts.
+ranks_without() { for host in 1 2 3 4; do [ "$host" = "$1" ] || member "$host" rank; done | paste -sd,; }
+policy_of() { dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value'; }
+
+@test "a hold and a drain succeed with as many pools as the ramdisks take, beside jobs and a writer" {
+	local n=0 loop name since
+	# shellcheck disable=SC2034 # create_pool reads them
+	local META_SIZE=64M DATA_SIZE=2GiB
+	new_site_of 4
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
+	start_site ours
+	start_agent
+	META_SIZE=256M create_pool -P rd_fac:1 tank
+	create_pool -P rd_fac:0 --ranks "$(member 1 rank)" spare # keeps room for the jobs
+	while create_pool -P rd_fac:1 --ranks "$(ranks_without $((n % 4 + 1)))" "p$n" >/dev/null; do
+		n=$((n + 1))
+	done
+	dmg pool destroy spare
+	store p0 box
+	daos container create --properties rd_fac:1 tank load
+	start_load tank load
+	job_loop jobs "$(member 1 rank)" 3>&- &
+	loop=$!
+	wait_until 120 test -s "$H/jobs"
+
+	since=$SECONDS
+	dmg system maintenance enter "$NET.4"
+	[ "$(policy_of p0)" = rebuild ]
+	[ "$(policy_of p3)" = 'exclude;rebuild' ]
+	store p3 held
+	dmg system maintenance exit "$NET.4"
+	echo "# $((n + 1)) pools; a hold and its exit took $((SECONDS - since)) s" >&3
+	for name in tank $(seq -f p%g 0 $((n - 1))); do
+		never_rebuilt "$name"
+		[ "$(policy_of "$name")" = 'exclude;rebuild' ]
+	done
+
+	since=$SECONDS
+	dmg system maintenance enter "$NET.4" --drain
+	is_intact p0 box
+	dmg system maintenance exit "$NET.4"
+	echo "# a drain and its exit took $((SECONDS - since)) s; $(wc -l <"$H/jobs") jobs ran" >&3
+	touch "$H/stop"
+	wait "$loop"
+	stop_load
+	for name in tank $(seq -f p%g 0 $((n - 1))); do
+		lacks_rank "$name" ''
+	done
+	is_intact p0 box
+	is_intact p3 held
+}
