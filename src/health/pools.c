@@ -595,7 +595,7 @@ check_label(const struct pool_check *c)
 	const char *own = c->pool->status->label;
 	char        summary[HEALTH_TEXT_SIZE];
 
-	if (str_empty(own) || str_eq(own, c->pool->label))
+	if (str_empty(own) || str_eq(own, c->pool->label) || c->pool->is_locked)
 		return;
 	(void)snprintf(summary, sizeof(summary),
 		       "the pool's own label is %s, so clients that name it may reach another pool",

@@ -130,6 +130,7 @@ struct srv_pool_wait {
 	uint64_t        question_ms; /* answers are new if they were requested after it */
 	size_t          n_pools;     /* that it still waits for */
 	uint64_t        progress_ms; /* when the last of them answered */
+	unsigned        extensions;  /* it had all answers, and some were outdated */
 };
 
 /* The earliest expiry in client_cert_dir, and the agents there. */

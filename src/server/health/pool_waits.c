@@ -6,6 +6,7 @@
 
 #include "server/health/health_private.h"
 
+#define EXTENSIONS_MAX 20
 #define SLOT_BIT(slot) (UINT64_C(1) << (slot))
 
 static bool
@@ -198,13 +199,19 @@ srv_pool_wait_begin_take(struct srv_health *s, struct srv_pool_wait *wait)
 	return slot;
 }
 
+/* A pool whose record changes faster than it answers must not keep the request for good. */
 void
 srv_pool_wait_recheck(struct srv_health *s, unsigned slot)
 {
+	struct srv_pool_wait *wait   = &s->pool_waits[slot];
+	size_t                before = wait->n_pools;
+
+	if (wait->extensions >= EXTENSIONS_MAX)
+		return;
 	vec_foreach (&s->pools, pool)
-		if (is_in_question(&s->pool_waits[slot], *pool) &&
-		    (*pool)->latest.version != (*pool)->version)
+		if (is_in_question(wait, *pool) && (*pool)->latest.version != (*pool)->version)
 			await_pool(*pool, slot);
+	wait->extensions += before == 0 && wait->n_pools > 0;
 }
 
 void

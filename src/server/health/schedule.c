@@ -259,8 +259,7 @@ static bool
 needs_recheck(const struct srv_health *s, uint64_t oldest_ms)
 {
 	vec_foreach (&s->requests, request)
-		if (loop_now_ms(s->loop) >= s->recheck_ms ||
-		    (oldest_ms == UINT64_MAX && is_complete(s, request, oldest_ms)))
+		if (loop_now_ms(s->loop) >= s->recheck_ms || is_complete(s, request, oldest_ms))
 			return true;
 	return false;
 }

@@ -127,6 +127,7 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 	ret->n_service_ranks = record->n_replicas;
 	describe_answer(pool, request, ret);
 	ret->history     = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
+	ret->is_locked   = srv_pool_is_locked(s->deps.pools, &record->uuid);
 	ret->held        = sys_pool_is_held(record);
 	ret->in_progress = is_in_progress(s, record, pool, request);
 	/* An answer from that time may lack what the pool has got back since. */

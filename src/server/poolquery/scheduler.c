@@ -42,6 +42,12 @@ now_ms(const struct srv_poolquery *s)
 	return loop_now_ms(s->deps.host->loop);
 }
 
+static bool
+is_listed(enum read_state state)
+{
+	return state == READ_QUEUED || state == READ_KNOWN || state == READ_SENT;
+}
+
 static struct srv_read_list *
 list_of(const struct srv_pool_read *r)
 {
@@ -49,9 +55,7 @@ list_of(const struct srv_pool_read *r)
 
 	if (r->state == READ_QUEUED)
 		return &x->askers[r->opts.asker].queue;
-	if (r->state == READ_KNOWN)
-		return &x->known;
-	return r->state == READ_SENT ? &x->sent : NULL;
+	return r->state == READ_KNOWN ? &x->known : &x->sent;
 }
 
 static void
@@ -69,14 +73,14 @@ set_state(struct srv_pool_read *r, enum read_state to)
 	bool                  first = r->state == READ_FOLLOWS || r->opts.continues;
 	int                   taken = (to == READ_SENT) - (r->state == READ_SENT);
 
-	if (list_of(r) != NULL)
+	if (is_listed(r->state))
 		TAILQ_REMOVE(list_of(r), r, link);
 	x->n_sent += taken;
 	x->askers[r->opts.asker].n_sent += taken;
 	r->state = to;
 	if (to == READ_QUEUED && first)
 		TAILQ_INSERT_HEAD(list_of(r), r, link);
-	else if (list_of(r) != NULL)
+	else if (is_listed(r->state))
 		TAILQ_INSERT_TAIL(list_of(r), r, link);
 	if (taken < 0 || to == READ_QUEUED || to == READ_KNOWN)
 		wake(r->pool->owner);

@@ -1813,6 +1813,8 @@ a_label_that_is_not_the_pools_own_is_an_error(void **state)
 	s.status.label = TEXT("retired");
 	assert_string_equal(problems(), "POOL_LABEL_MISMATCH");
 	assert_int_equal(report.status, HEALTH_ERROR);
+	s.pool.is_locked = true; /* a rename runs */
+	assert_string_equal(problems(), "");
 }
 
 static void
