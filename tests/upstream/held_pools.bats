@@ -41,6 +41,7 @@ jobs_ended() { [ "$(wc -l <"$H/ended")" -ge "$1" ]; }
 
 @test "health stays free of pool problems beside a loop of jobs, and a hold protects their pools" {
 	new_site_of 3
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /' # otherwise the writer prevents a hold
 	start_site ours
 	create_pool -P rd_fac:1 tank
 	start_agent
@@ -51,17 +52,21 @@ jobs_ended() { [ "$(wc -l <"$H/ended")" -ge "$1" ]; }
 	loop=$!
 	until jobs_ended 2; do
 		kill -0 "$loop"
-		dmg_json system health | jq -e '[.response.problems[]? | select(.id | startswith("POOL_"))] | debug == []'
+		dmg_json system health | jq -e '[.response.problems[]? | select(.id | startswith("POOL_"))] | if . == [] then true else error(tojson) end' >/dev/null
 	done
 
+	create_pool -P rd_fac:1 late 3>&- &
+	is_listed() { dmg pool list --no-query | grep -q ^late; }
+	wait_until 60 is_listed
 	dmg system maintenance enter "$NET.3"
+	[ "$(dmg_json pool get-prop late self_heal | jq -r '.response[0].value')" = rebuild ]
 	wait_until 200 jobs_ended $(($(wc -l <"$H/ended") + 2)) || { cat "$H/jobs" && false; }
 	dmg system maintenance exit "$NET.3"
 	touch "$H/end"
 	wait "$loop" || { cat "$H/jobs" && false; }
 	stop_load
 	echo "# $(wc -l <"$H/ended") jobs, $(wc -l <"$H/kept") kept by the hold" >&3
-	for name in tank $(cat "$H/kept"); do never_rebuilt "$name"; done
+	for name in tank late $(cat "$H/kept"); do never_rebuilt "$name"; done
 	store tank after
 	is_intact tank after
 }
