@@ -191,7 +191,9 @@ setup() {
 	[ "$(up 305 '{"label": "tank"}')" = " uuid=$U1 svcreps=[0]" ]
 	[ "$(up 305 '{"label": "pond"}')" = ' status=-1005' ]
 	[ "$(up 310 '{}')" = " pools=[{ uuid=$U1 label=tank svcreps=[0]}]" ]
-	[[ $(up 311 '{"sys": "daos_server", "keys": ["self_heal"]}') == *'key=self_heal value=exclude;pool_exclude;pool_rebuild'* ]]
+	# Until its first poll of the hosts, the leader lets no pool exclude.
+	may_exclude() { [[ $(up 311 '{"sys": "daos_server", "keys": ["self_heal"]}') == *'key=self_heal value=exclude;pool_exclude;pool_rebuild'* ]]; }
+	wait_until 10 may_exclude
 	up 304 "{\"event\": {\"id\": 10, \"type\": 1, \"severity\": 3, \"pool_uuid\": \"$U1\", \"pool_svc_info\": {\"svc_reps\": [0, 4], \"version\": 2}}}"
 	moved() { [ "$(up 303 "{\"uuid\": \"$U1\"}")" = ' svcreps=[0,4]' ]; }
 	wait_until 10 moved
