@@ -29,23 +29,23 @@ struct stor_host;
 
 /* All borrowed. */
 struct srv_mgmt_deps {
-	const struct srv_host *host;
-	struct stor_host      *storage;
-	struct ctl_client     *client;
-	struct srv_names      *names;
-	struct srv_events     *events;
-	struct srv_eventlog   *eventlog;
-	struct srv_engines    *engines;
-	struct har_harness    *harness;
-	struct srv_discovery  *discovery;
-	struct srv_db         *database;
-	struct srv_runner     *runner;
-	struct srv_group      *group;
-	struct srv_pools      *pools;
+	const struct srv_host  *host;
+	struct stor_host       *storage;
+	struct ctl_client      *client;
+	struct srv_names       *names;
+	struct srv_events      *events;
+	struct srv_eventlog    *eventlog;
+	struct srv_engines     *engines;
+	struct har_harness     *harness;
+	struct srv_discovery   *discovery;
+	struct srv_db          *database;
+	struct srv_runner      *runner;
+	struct srv_group       *group;
+	struct srv_pools       *pools;
 	struct srv_poolrecords *records;
-	struct srv_ctl        *ctl;
-	loop_fn                on_erased; /* the system is erased: the server must restart */
-	void                  *arg;
+	struct srv_ctl         *ctl;
+	loop_fn                 on_erased; /* the system is erased: the server must restart */
+	void                   *arg;
 };
 
 int srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret);

@@ -92,5 +92,6 @@ end_intent(struct srv_pool_intent *intent, bool may_have_effect, void *arg)
 void
 srv_intents_init(struct srv_poolhistory *s)
 {
-	srv_pools_set_recorder(s->deps.pools, &(struct srv_pool_recorder){begin_intent, end_intent, s});
+	srv_pools_set_recorder(s->deps.pools,
+			       &(struct srv_pool_recorder){begin_intent, end_intent, s});
 }

@@ -30,4 +30,5 @@ struct srv_poolrecords *srv_poolrecords_free(struct srv_poolrecords *s);
  * Stores the ranks that a pool's service has reported, unless newer ones are known. If it returns 0,
  * cb runs once, possibly inside this call.
  */
-int srv_pool_reported(struct srv_poolrecords *s, const struct srv_event *e, sys_done_cb cb, void *arg);
+int srv_pool_reported(struct srv_poolrecords *s, const struct srv_event *e, sys_done_cb cb,
+		      void *arg);

@@ -50,7 +50,8 @@ struct srv_poolrecords {
 int  srv_checks_init(struct srv_poolrecords *s);
 void srv_checks_fini(struct srv_poolrecords *s);
 /* A state is valid until another one is added, or the caller returns to the loop. */
-struct srv_record_state *srv_record_state_find(const struct srv_poolrecords *s, const struct uuid *pool);
+struct srv_record_state *srv_record_state_find(const struct srv_poolrecords *s,
+					       const struct uuid            *pool);
 /* Adds it if necessary. NULL without memory. */
 struct srv_record_state *srv_record_state_get(struct srv_poolrecords *s, const struct uuid *pool);
 /* An answer has been compared with the whole record. */

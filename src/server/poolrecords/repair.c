@@ -45,7 +45,8 @@ srv_record_step_ask(struct srv_poolrecords *s, struct srv_op *op, const struct u
 			ranks[n++] = m->rank;
 	}
 	srv_identity_request_init(s->deps.pools, pool, ranks, n, &q);
-	if (n == 0 || srv_pool_read_start(s->deps.poolquery, &q.req.base, time_ms, on_answer, op, &read) < 0)
+	if (n == 0 ||
+	    srv_pool_read_start(s->deps.poolquery, &q.req.base, time_ms, on_answer, op, &read) < 0)
 		return SRV_STEP_NEXT;
 	return SRV_STEP_WAIT;
 }
@@ -60,7 +61,7 @@ enum remedy {
 
 struct repair {
 	struct srv_op            op;
-	struct srv_poolrecords        *s;
+	struct srv_poolrecords  *s;
 	struct uuid              pool;
 	struct srv_pool_name     name; /* before the repair */
 	enum remedy              remedy;
@@ -246,7 +247,7 @@ is_restored(const struct sys_db *db, const struct uuid *pool)
 
 	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_HISTORY "%s", pool->s);
 	history  = (Health__PoolHistory *)sys_attr_to_message(&health__pool_history__descriptor,
-							      sys_db_attr(db, key) ?: "");
+                                                             sys_db_attr(db, key) ?: "");
 	restored = history == NULL || history->restored;
 	health__pool_history__free_unpacked(history, NULL);
 	return restored;
@@ -293,7 +294,7 @@ void
 srv_record_compare(const struct uuid *pool, const Mgmt__PoolGetPropResp *resp, uint64_t asked_ms,
 		   void *arg)
 {
-	struct srv_poolrecords        *s  = arg;
+	struct srv_poolrecords  *s  = arg;
 	const struct sys_db     *db = srv_db_if_leading(s->deps.database);
 	const struct sys_pool   *p  = db != NULL ? sys_db_pool(db, pool) : NULL;
 	struct srv_record_state *state;

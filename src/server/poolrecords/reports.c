@@ -13,7 +13,7 @@
 
 struct report {
 	struct srv_op            op;
-	struct srv_poolrecords        *s;
+	struct srv_poolrecords  *s;
 	struct uuid              pool;
 	struct srv_pool_identity service; /* only its ranks */
 	uint64_t                 term, number;
@@ -136,8 +136,9 @@ start_report(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_rec
 	memcpy(x->service.replicas, e->svc_reps, e->n_svc_reps * sizeof(*e->svc_reps));
 	x->service.n_replicas = e->n_svc_reps;
 	/* A pending write may be about to replace the record's ranks. */
-	x->is_unconfirmed = p->state == SYS_POOL_READY &&
-			    (state->n_writes > 0 || !srv_record_has_ranks(p, e->svc_reps, e->n_svc_reps));
+	x->is_unconfirmed =
+	    p->state == SYS_POOL_READY &&
+	    (state->n_writes > 0 || !srv_record_has_ranks(p, e->svc_reps, e->n_svc_reps));
 	x->asks = x->is_unconfirmed && s->n_asking_reports < ASKING_MAX &&
 		  srv_db_if_leading(s->deps.database) != NULL;
 

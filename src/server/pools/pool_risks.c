@@ -73,7 +73,8 @@ static void
 record(struct srv_pools *s, struct srv_pool_intent intent)
 {
 	intent.time_ms = loop_wall_ms(s->loop);
-	(void)s->recorder.begin(&intent, NULL, NULL, s->recorder.arg); /* the store logs a failure */
+	(void)s->recorder.begin(&intent, NULL, NULL,
+				s->recorder.arg); /* the store logs a failure */
 	s->recorder.end(&intent, true, s->recorder.arg);
 }
 

@@ -65,7 +65,8 @@ answer_poll(struct fixture *f)
 static void
 answer_query(struct fixture *f, const struct uuid *pool)
 {
-	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD, .busy = f->moves && (!f->starts_idle || f->is_requested)};
+	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD,
+				       .busy      = f->moves && (!f->starts_idle || f->is_requested)};
 	const char           *ranks = strcmp(pool->s, "shared") == 0 ? "0-1" : "2";
 
 	assert_int_equal(rank_set_parse(&map.used, ranks, NULL), 0);

@@ -33,10 +33,13 @@ enum interruption {
 };
 
 static const char *const interruption_names[] = {
-    [UNDISTURBED] = "no interruption",          [SHUTDOWN] = "a shutdown",
-    [LEADERSHIP_LOST] = "a loss of leadership", [DATABASE_CLOSED] = "a closed database",
-    [ELECTED_AGAIN] = "a later term as the leader",
-    [CALLER_GONE] = "a caller that goes away",  [DEADLINE_PASSED] = "the deadline",
+    [UNDISTURBED]     = "no interruption",
+    [SHUTDOWN]        = "a shutdown",
+    [LEADERSHIP_LOST] = "a loss of leadership",
+    [DATABASE_CLOSED] = "a closed database",
+    [ELECTED_AGAIN]   = "a later term as the leader",
+    [CALLER_GONE]     = "a caller that goes away",
+    [DEADLINE_PASSED] = "the deadline",
 };
 
 struct scenario {
@@ -148,7 +151,8 @@ MOCK(bool, srv_db_is_leading, const struct srv_db *s)
 MOCK(void, sys_db_info, const struct sys_db *db, struct rep_info *ret)
 {
 	check(db != NULL);
-	*ret = (struct rep_info){.term = world.is_elected && world.interruption != ELECTED_AGAIN ? 1 : 2};
+	*ret = (struct rep_info){
+	    .term = world.is_elected && world.interruption != ELECTED_AGAIN ? 1 : 2};
 }
 
 MOCK(void, srv_db_status, const struct srv_db *s, int err, const struct fault *f,

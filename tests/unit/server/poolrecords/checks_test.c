@@ -129,7 +129,8 @@ static int
 setup(void **state)
 {
 	static uint32_t             service[] = {0, 1, DOWN_RANK};
-	struct srv_poolrecords_deps deps = {.host = &f.host, .runner = &f.runner, .pools = &f.pools};
+	struct srv_poolrecords_deps deps      = {
+		 .host = &f.host, .runner = &f.runner, .pools = &f.pools};
 
 	mock_reset();
 	memset(&f, 0, sizeof(f));
