@@ -221,6 +221,8 @@ void health_pool_loss_fini(struct health_pool_loss *loss);
 void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool,
 				struct rank_set *ret);
 size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
+/* The same, but it may stop counting once there are more than `enough`. */
+size_t health_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t enough);
 
 /* ---- closed_containers.c ---- */
 
@@ -311,6 +313,8 @@ void health_stop_init(struct health_stop *stop, struct health_run *run, const bo
 void health_stop_fini(struct health_stop *stop);
 /* Adds a reason and returns false if the states of ranks cannot be trusted. */
 bool health_check_known(struct health_run *run);
+/* Whether a voter counts for the quorum: it runs, does not lag, and is not reserved. */
+bool health_can_vote(const struct health_run *run, const Health__Host *host);
 /* The quorum rule. The replicas of a removal leave the set; all others stay in it. */
 void health_check_quorum(struct health_run *run, const struct health_stop *stop);
 /* The management service and the pools. Returns false if the pools could not be judged. */
@@ -328,6 +332,9 @@ bool health_pool_lacks(struct health_run *run, const Health__PoolStatus *status,
 		       const struct rank_set *ranks);
 /* Call health_assume_reserved_down() first. It takes the stop's own ranks out of the reserved. */
 void health_check_drain(struct health_run *run, const struct health_stop *stop);
+/* How many fault domains and targets a drain may take from the pool, by that check. */
+void health_drain_room(struct health_run *run, const Health__PoolStatus *status, int *ret_domains,
+		       int *ret_targets);
 
 /* ---- volatile.c ---- */
 

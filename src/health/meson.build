@@ -40,6 +40,7 @@ room_sources = files(
   'report.c',
   'reservations.c',
   'settings.c',
+  'steps.c',
   'survey_cache.c',
   'target_survey.c',
   'upstream.c',

@@ -58,8 +58,8 @@ health_check_known(struct health_run *run)
 	return why == NULL;
 }
 
-static bool
-can_vote(const struct health_run *run, const Health__Host *host)
+bool
+health_can_vote(const struct health_run *run, const Health__Host *host)
 {
 	vec_foreach (&run->reserved_hosts, reserved)
 		if (*reserved == host)
@@ -72,7 +72,8 @@ remains_voter(const struct health_run *run, const bool *stop, size_t index)
 {
 	const Health__Host *host = run->facts->hosts[index];
 
-	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER && can_vote(run, host);
+	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER &&
+	       health_can_vote(run, host);
 }
 
 static bool
@@ -141,7 +142,7 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER || (leave && stop->hosts[i]))
 			continue;
 		voters++;
-		down += !can_vote(run, facts->hosts[i]);
+		down += !health_can_vote(run, facts->hosts[i]);
 		left += remains_voter(run, stop->hosts, i);
 	}
 	assert(left + down <= voters);

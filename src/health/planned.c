@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "health/health_private.h"
+#include "health/steps.h"
 
 #define REFUSED "STOP_POOL_DRAIN"
 /* Of the remaining targets; engines refuse writes before they are full. */
@@ -93,28 +94,58 @@ fits(const Health__PoolStatus *status, size_t before, size_t after)
 	return true;
 }
 
+static size_t
+needed_domains(const Health__PoolStatus *status)
+{
+	return status->single_copy ? 1 : (size_t)status->rd_fac + 1;
+}
+
+void
+health_drain_room(struct health_run *run, const Health__PoolStatus *status, int *ret_domains,
+		  int *ret_targets)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+	size_t                                   before, lo = 0, hi;
+
+	health_note_error(run, health_used_ranks(status, &used));
+	before = hi = count_targets(status, &used);
+	while (!status->single_copy && lo < hi) { /* the fewest targets that suffice */
+		size_t mid = lo + (hi - lo) / 2;
+
+		if (fits(status, before, mid))
+			hi = mid;
+		else
+			lo = mid + 1;
+	}
+	*ret_targets = (int)(before - lo);
+	*ret_domains =
+	    (int)health_domains_up_to(run, &used, needed_domains(status) + HEALTH_STEP_HOSTS_MAX) -
+	    (int)needed_domains(status);
+}
+
 static void
 check_remainder(struct health_run *run, const Health__Pool *pool, const struct rank_set *leaving)
 {
 	_cleanup_(rank_set_fini) struct rank_set rest   = RANK_SET_INIT;
 	const Health__PoolStatus                *status = pool->status;
-	size_t      before, domains, needed = status->single_copy ? 1 : (size_t)status->rd_fac + 1;
-	char        summary[HEALTH_TEXT_SIZE];
-	const char *fix = "first add other ranks: " RUN_POOL_EXTEND;
+	size_t                                   before, domains, needed = needed_domains(status);
+	char                                     summary[HEALTH_TEXT_SIZE];
+	const char                              *fix = "first add other ranks: " RUN_POOL_EXTEND;
 
 	health_note_error(run, health_used_ranks(status, &rest));
 	before = count_targets(status, &rest);
 	health_note_error(run, health_ranks_remove(&rest, leaving));
 	health_note_error(run, health_ranks_remove(&rest, &run->reserved_ranks));
-	domains = health_domains_of(run, &rest);
-	(void)snprintf(summary, sizeof(summary),
-		       "%zu fault domain%s would remain, and its data needs %zu", domains,
-		       domains == 1 ? "" : "s", needed);
-	if (domains < needed)
+	domains = health_domains_up_to(run, &rest, needed);
+	if (domains < needed) {
+		(void)snprintf(summary, sizeof(summary),
+			       "%zu fault domain%s would remain, and its data needs %zu", domains,
+			       domains == 1 ? "" : "s", needed);
 		refuse(run, pool, leaving, summary, FIX(EXTEND_POOL, fix));
-	else if (!status->single_copy && !fits(status, before, count_targets(status, &rest)))
+	} else if (!status->single_copy && !fits(status, before, count_targets(status, &rest))) {
 		refuse(run, pool, leaving, "the remaining ranks have too little space for its data",
 		       FIX(EXTEND_POOL, fix));
+	}
 }
 
 /* Whether ranks that the pool has excluded may have the only copy of some data. */

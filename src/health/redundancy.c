@@ -176,24 +176,24 @@ count_failed_domains(struct health_run *run, const struct rank_set *failed)
 	return shared->failed_domains;
 }
 
-/* Stops counting once there are more than `enough`. */
-static size_t
-count_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t enough)
+size_t
+health_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t enough)
 {
-	_cleanup_(rank_set_fini) struct rank_set first = RANK_SET_INIT;
-	size_t                                   n = 0, next_count = enough + 1, count;
+	struct domains seen  = {0};
+	size_t         count = 0;
 
-	rank_set_foreach(ranks, rank)
-	{
-		health_note_error(run, rank_set_add(&first, (uint32_t)rank));
-		if (++n < next_count)
-			continue;
-		count = health_domains_of(run, &first);
-		if (count > enough)
-			return count;
-		next_count *= 4;
+	for (uint64_t rank = 0; count <= enough && rank_set_next(ranks, &rank); rank++) {
+		const char *name = domain_in_facts((uint32_t)rank, run);
+		size_t      i    = name != NULL ? seen.names.n : 0;
+
+		while (i > 0 && !str_eq(seen.names.v[i - 1], name))
+			i--;
+		count += i == 0;
+		if (i == 0 && name != NULL)
+			health_note_error(run, vec_push(&seen.names, name));
 	}
-	return health_domains_of(run, ranks);
+	vec_fini(&seen.names);
+	return count;
 }
 
 static void
@@ -260,7 +260,7 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 		loss->failed_domains++;
 	}
 	/* A pool that has shrunk to n domains stores at most n copies. */
-	n_domains = count_domains_up_to(run, &in_use, status->rd_fac);
+	n_domains = health_domains_up_to(run, &in_use, status->rd_fac);
 	if (!status->single_copy && n_domains > 0)
 		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);
 	assert(loss->tolerated_domains <= status->rd_fac);

@@ -5,13 +5,14 @@
 
 #include "common/crc.h"
 #include "health/fix_commands.h"
+#include "health/steps.h"
 
 enum health_purpose
 health_purpose_of(const Admin__Reservation *r)
 {
 	if (reservation_is_removal(r))
 		return HEALTH_FOR_REMOVAL;
-	if (reservation_is_drain(r))
+	if (reservation_is_drain(r) || r->drain)
 		return HEALTH_FOR_DRAIN;
 	if (r->degrade)
 		return HEALTH_FOR_DEGRADE;
@@ -42,8 +43,10 @@ health_reason_passes(const Admin__Reservation *r, const struct health_problem *r
 	if (override == HEALTH_OVERRIDE_UNAVAILABLE)
 		return r->allow_unavailable;
 	assert(override == HEALTH_OVERRIDE_FORCE);
-	/* For a degraded stop these reasons concern the servers, which a rolling restart leaves running. */
-	return reservation_is_plan(r);
+	if (str_eq(reason->id, "STOP_POOL_SERVICE"))
+		return false;
+	/* The other reasons concern the servers, which a rolling restart leaves running. */
+	return reservation_is_plan(r) || reservation_is_step(r);
 }
 
 uint32_t
@@ -111,6 +114,38 @@ check_no_new_error(const Health__SystemFacts *facts, const Admin__Reservation *p
 	return err < 0 ? err : HEALTH_REACHED;
 }
 
+const Health__Host *
+health_replica_without_steps(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		if (host->role != HEALTH__HOST__ROLE__MEMBER &&
+		    (host->facts == NULL || !host->facts->plans_steps))
+			return host;
+	}
+	return NULL;
+}
+
+/* The client has checked all replicas. One may have been added or downgraded since. */
+static int
+check_replicas(const Health__SystemFacts *facts, const Admin__Reservation *plan, struct strbuf *why)
+{
+	for (size_t i = 0; (plan->drain || plan->max_hosts != 0) && i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		if (host->role == HEALTH__HOST__ROLE__MEMBER || host->facts == NULL ||
+		    host->facts->plans_steps)
+			continue;
+		strbuf_addf(why,
+			    "replica %s runs a release without --drain and --max-hosts; " MARK_FIX
+			    "upgrade it",
+			    host->address);
+		return HEALTH_BLOCKED;
+	}
+	return HEALTH_REACHED;
+}
+
 static int
 judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 	   const struct rank_set *next, bool *hosts, struct strbuf *why)
@@ -134,11 +169,39 @@ judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 		r = check_no_new_error(facts, plan, why);
 	if (r != 0 || rank_set_empty(next))
 		return r;
-	/* The rule for a degraded stop also serves maintenance, whose ranks need not start again. */
-	hold.degrade = false;
-	if (plan->degrade)
+	r = check_replicas(facts, plan, why);
+	/* The other treatments have the rules of maintenance, whose ranks need not start again. */
+	hold.degrade = hold.drain = false;
+	if (r == 0 && (plan->degrade || plan->drain))
 		r = check_reasons(facts, &hold, hosts, HEALTH_STOP_STORAGE, why);
 	return r ?: check_reasons(facts, plan, hosts, NULL, why);
+}
+
+static const Admin__Reservation *
+find_reservation(const Health__SystemFacts *facts, const char *name)
+{
+	for (size_t i = 0; i < facts->n_reservations; i++)
+		if (str_eq(facts->reservations[i]->name, name))
+			return facts->reservations[i];
+	return NULL;
+}
+
+int
+health_choose_step(const Health__SystemFacts *facts, const char *name, struct rank_set *ranks)
+{
+	_cleanup_(health_steps_fini) struct health_steps steps = {0};
+	const Admin__Reservation                        *plan  = find_reservation(facts, name);
+	struct health_step_rules                         rules = {.max_steps = 1};
+	int                                              r;
+
+	if (plan == NULL || plan->max_hosts == 0)
+		return 0;
+	rules.max_hosts = plan->max_hosts;
+	rules.purpose   = plan->drain || plan->degrade ? health_purpose_of(plan) : HEALTH_FOR_HOLD;
+	r               = health_plan_steps(facts, ranks, rules, &steps);
+	if (r == 0)
+		rank_set_fini(ranks);
+	return r == 0 && steps.list.n > 0 ? rank_set_copy(ranks, &steps.list.v[0].ranks) : r;
 }
 
 int
@@ -147,13 +210,10 @@ health_judge_stop(const Health__SystemFacts *facts, const char *name, const stru
 {
 	_cleanup_(freep) bool *hosts = calloc(facts->n_hosts + 1, sizeof(*hosts));
 	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
-	const Admin__Reservation                   *r        = NULL;
+	const Admin__Reservation                   *r        = find_reservation(facts, name);
 
 	if (hosts == NULL || reserved == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < facts->n_reservations; i++)
-		if (str_eq(facts->reservations[i]->name, name))
-			r = facts->reservations[i];
 	if (r == NULL)
 		return -ENOENT;
 	if (reservation_is_plan(r))

@@ -22,5 +22,12 @@ uint32_t health_problem_key(const struct health_problem *p);
  */
 int health_judge_stop(const Health__SystemFacts *facts, const char *name,
 		      const struct rank_set *next, struct strbuf *why);
+/*
+ * Call it before that. If the reservation is a plan with max_hosts, it reduces *ranks, those that have
+ * yet to restart, to the next step. Errors as for health_evaluate().
+ */
+int health_choose_step(const Health__SystemFacts *facts, const char *name, struct rank_set *ranks);
+/* A replica that is not known to follow `drain` and `max_hosts` of a plan as the leader; or NULL. */
+const Health__Host *health_replica_without_steps(const Health__SystemFacts *facts);
 /* Why the drain or the reintegration of a reservation is stalled; NULL: it is not. */
 const char *health_reservation_stall(const Admin__Reservation *r);

@@ -150,6 +150,8 @@ health_rank_index(const struct health_run *run, uint32_t rank)
 {
 	Health__Rank *const *found = NULL;
 
+	if (rank < run->facts->n_ranks && run->facts->ranks[rank]->rank == rank)
+		return rank; /* most systems have no gap in their ranks */
 	if (run->facts->n_ranks > 0)
 		found = bsearch(&rank, run->facts->ranks, run->facts->n_ranks,
 				sizeof(Health__Rank *), compare_rank);

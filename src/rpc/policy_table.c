@@ -155,6 +155,7 @@ const struct rpc_policy rpc_policies[] = {
 	RESERVE(EnterMaintenance,       ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_set")),
 	RESERVE(ExitMaintenance,        ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_SERVERS, AUDIT("reservation_release")),
 	RESERVE(ListReservations,       READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	RESERVE(PlanSteps,              READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
 	RESERVE(Release,                ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_release")),
 	RESERVE(RemoveHost,             ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_remove")),
 	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),

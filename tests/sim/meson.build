@@ -12,3 +12,4 @@ test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600, p
   args: get_option('b_sanitize') == 'none' ? ['seeds', '10000'] : ['seeds', '2000', '10000'])
 subdir('availability')
 subdir('eventlog')
+subdir('steps')

@@ -272,6 +272,15 @@ avail_repeat_request(struct avail *a, uint64_t id)
 			p->request = 0;
 }
 
+int
+avail_step_chosen(struct avail *a, uint64_t id, const struct rank_set *ranks)
+{
+	vec_foreach (&a->progress, p)
+		if (p->request == id && rank_set_copy(&p->chosen, ranks) < 0)
+			return -ENOMEM;
+	return 0;
+}
+
 void
 avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, const char *why,
 	     uint64_t now_ms)

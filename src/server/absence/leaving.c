@@ -222,9 +222,9 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 static bool
 needs_check(const Admin__Reservation *msg)
 {
-	/* The plan of a rolling restart has checked its step. */
+	/* The plan of a rolling restart has checked its step, but a drain can take hours. */
 	if (msg->kind == AVAIL_KIND(RESTART))
-		return false;
+		return reservation_is_drain(msg);
 	if (msg->degrade || reservation_is_drain(msg))
 		return true;
 	/* --force overrides every reason against a hold. */

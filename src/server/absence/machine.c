@@ -102,6 +102,7 @@ progress_fini(struct avail_progress *p)
 	free(p->name);
 	free(p->error);
 	rank_set_fini(&p->silent);
+	rank_set_fini(&p->chosen);
 }
 
 static void
@@ -200,7 +201,7 @@ static bool
 needs_hosts(const struct avail_step *s)
 {
 	vec_foreach (&s->items, x)
-		if (!reservation_is_drain(x->msg))
+		if (!reservation_is_drain(x->msg) || reservation_is_step(x->msg))
 			return true;
 	return s->moving || avail_absences_need_polls(s);
 }

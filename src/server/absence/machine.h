@@ -100,7 +100,7 @@ enum avail_request_kind {
 	AVAIL_RANKS_EXCLUDE,  /* excludes stopped ranks from the system, so that pools evict them */
 	AVAIL_REMOVE_REPLICA, /* of the host `name`, if it has one */
 	AVAIL_REMOVE_HOST,    /* its members and its reservation */
-	/* avail_judged() follows. See health_judge_stop(). */
+	/* avail_judged() follows. See health_choose_step() and health_judge_stop(). */
 	AVAIL_JUDGE,
 	/* No event follows. The system excludes the ranks whose death the hosts confirm. */
 	AVAIL_RANKS_EXAMINE,
@@ -196,6 +196,8 @@ enum avail_verdict {
 	AVAIL_UNSURE, /* a refusal, if it lasts */
 	AVAIL_REFUSE,
 };
+/* Precedes a verdict, with the ranks that it is about. Returns 0 or -ENOMEM. */
+int  avail_step_chosen(struct avail *a, uint64_t id, const struct rank_set *ranks);
 void avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, const char *why,
 		  uint64_t now_ms);
 /*

@@ -31,6 +31,7 @@ struct avail_progress {
 	enum avail_verdict verdict;
 	char              *error;
 	struct rank_set    silent; /* ranks whose hosts did not answer it */
+	struct rank_set    chosen; /* see avail_step_chosen() */
 
 	uint64_t moved_ms;       /* when a rebuild was last seen */
 	uint64_t excluded_ms;    /* since when all its pools lack the ranks */
@@ -351,6 +352,13 @@ bool avail_pool_is_unexamined(const struct avail_step *s, const struct avail_poo
 /* ---- rolling.c ---- */
 
 void avail_advance_plan(struct avail_step *s, struct avail_item *plan);
+/* Whether a host of the present step is still to be drained or restarted. */
+bool avail_drained_step_is_behind(const struct avail_step *s);
+
+/* ---- reservations.c ---- */
+
+/* For which the hosts of a failed step stay reserved. */
+uint64_t avail_step_duration_ms(bool drains);
 
 /* ---- treatment.c ---- */
 

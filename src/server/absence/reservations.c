@@ -8,6 +8,7 @@
 #include <assert.h>
 
 #include "common/advice.h"
+#include "health/steps.h"
 #include "rpc/message.h"
 #include "server/absence/machine_private.h"
 
@@ -89,8 +90,11 @@ avail_check_reserve(const Admin__ReserveReq *req, struct fault *f)
 	    default_duration_s[req->kind] == 0 ||
 	    (unsigned)req->phase >= ADMIN__RESERVATION__PHASE__ENDING ||
 	    is_plan != (req->n_addresses == 0) ||
-	    (req->degrade && req->phase != ADMIN__RESERVATION__PHASE__DOWN))
+	    (req->degrade && (req->drain || req->phase != ADMIN__RESERVATION__PHASE__DOWN)) ||
+	    (!is_plan && (req->drain || req->max_hosts != 0)))
 		return fault_plain(f, -EINVAL, "the request describes no valid reservation");
+	if (req->max_hosts > HEALTH_STEP_HOSTS_MAX)
+		return fault_plain(f, -EINVAL, "a step has 1 to %d hosts", HEALTH_STEP_HOSTS_MAX);
 	if (req->n_addresses > NAMES_MAX)
 		return fault_plain(f, -E2BIG, "at most %d hosts can be reserved at once",
 				   NAMES_MAX);
@@ -187,6 +191,12 @@ duration_ms(const Admin__ReserveReq *req)
 	if (req->duration_s != 0)
 		return req->duration_s * 1000;
 	return 1000 * (asks_for_drain(req) ? DRAIN_DURATION_S : default_duration_s[req->kind]);
+}
+
+uint64_t
+avail_step_duration_ms(bool drains)
+{
+	return 1000 * (drains ? DRAIN_DURATION_S : default_duration_s[AVAIL_KIND(RESTART)]);
 }
 
 /* ---- Reserve: refusals ---- */
@@ -348,6 +358,9 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 		degrade(msg);
 	else if (asks_for_drain(req) || req->kind == AVAIL_KIND(ROLLING_RESTART))
 		msg->degrade = false;
+	/* Advice and older clients continue a plan without options, which must not begin to block jobs. */
+	msg->drain             = req->drain || (msg->drain && !req->degrade);
+	msg->max_hosts         = req->max_hosts ?: msg->max_hosts;
 	msg->force             = req->force;
 	msg->allow_unavailable = req->allow_unavailable;
 	msg->known_errors      = req->known_errors;
@@ -399,7 +412,7 @@ repeat_step(struct editor *e, const Admin__ReserveReq *req)
 		if (r != 0 || !reservation_is_step(&msg) || avail_is_stopping(&msg))
 			continue;
 		(void)revive(&msg); /* it gets its full time in any case */
-		set_time_left(e, &msg, default_duration_s[msg.kind] * 1000);
+		set_time_left(e, &msg, avail_step_duration_ms(reservation_is_drain(&msg)));
 		msg.error = TEXT("");
 		msg.force = req->force;
 		msg.drive = !reservation_is_ending(&msg);

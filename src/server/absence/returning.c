@@ -9,7 +9,8 @@ avail_in_restarting(struct avail_step *s, struct avail_item *x)
 	if (!x->progress->answered)
 		return;
 	if (avail_all_run(s, x)) {
-		avail_begin_return(x);
+		if (!reservation_is_drain(x->msg) || !avail_drained_step_is_behind(s))
+			avail_begin_return(x);
 	} else if (avail_report_request(s, x, "started")) {
 		avail_finish_stop(x);
 	} else if (avail_elapsed_ms(s, x) >= AVAIL_START_MS) {
@@ -103,6 +104,12 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 	if (avail_has_converged(s, x->progress))
 		avail_examine_dead(s, x);
 	if (!health_ranks_within(&x->ranks, &s->joined)) {
+		/* The pools are whole without a drained rank, so nothing else stops the plan. */
+		if (reservation_is_step(x->msg) && !x->msg->degrade)
+			avail_append(s, x, &x->msg->error,
+				     "a rank of %s went down during its reintegration, and pools "
+				     "may lack it",
+				     x->msg->name);
 		avail_move_because(x,
 				   x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING),
 				   "a rank went down during its reintegration");

@@ -1,11 +1,17 @@
 /*
  * A rolling restart. The plan has the ranks and those that are restarted. Each step is a reservation
- * of the hosts of one fault domain, and the next begins when the pools are whole again.
+ * for each of its hosts, and the next begins when the pools are whole again. A step has the hosts of one
+ * fault domain, or with max_hosts those that health chooses together with its verdict. No later step is
+ * stored, because each drain moves the pools' service replicas.
  */
 #include "rpc/message.h"
 #include "server/absence/machine_private.h"
 
-#define STEP_MS (4 * 3600 * 1000ULL) /* for which the hosts of a failed step stay reserved */
+static bool
+leaves_pools(const struct avail_item *plan)
+{
+	return plan->msg->degrade || plan->msg->drain;
+}
 
 static void
 pause_plan(struct avail_step *s, struct avail_item *plan, const char *why)
@@ -30,7 +36,21 @@ follow_step(struct avail_step *s, struct avail_item *plan)
 	return found;
 }
 
-/* The ranks of the next fault domain that have not restarted. */
+/*
+ * The hosts of a drained step return together, so that no rank stops or is drained while the pools
+ * reintegrate another.
+ */
+bool
+avail_drained_step_is_behind(const struct avail_step *s)
+{
+	vec_foreach (&s->items, x)
+		if (reservation_is_step(x->msg) && reservation_is_drain(x->msg) && x->msg->drive &&
+		    (x->state != AVAIL_STATE(RESTARTING) || !avail_all_run(s, x)))
+			return true;
+	return false;
+}
+
+/* The ranks that have not restarted: all that health may choose from, or those of the next domain. */
 static void
 find_next(struct avail_step *s, const struct avail_item *plan, struct rank_set *ret)
 {
@@ -46,7 +66,7 @@ find_next(struct avail_step *s, const struct avail_item *plan, struct rank_set *
 		if (rank_set_has(&restarted, m->rank) || m->incarnation > plan->msg->incarnation)
 			continue;
 		domain = domain != NULL ? domain : m->fault_domain;
-		if (str_eq(domain, m->fault_domain))
+		if (plan->msg->max_hosts != 0 || str_eq(domain, m->fault_domain))
 			avail_check(s, rank_set_add(ret, m->rank));
 	}
 }
@@ -100,7 +120,7 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 		AVAIL_RANKS(disabled);
 
 		avail_intersect(s, ranks, &p->map.disabled, &disabled);
-		if (list == NULL || !plan->msg->degrade || rank_set_empty(&disabled))
+		if (list == NULL || !leaves_pools(plan) || rank_set_empty(&disabled))
 			continue;
 		list[msg.n_disabled_before] = describe_disabled(p, &disabled);
 		avail_check(s, list[msg.n_disabled_before++] != NULL ? 0 : -ENOMEM);
@@ -112,12 +132,14 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 	msg.owner           = plan->msg->owner;
 	msg.reason          = (char *)"rolling restart";
 	msg.begin_ms        = s->in->wall_ms;
-	msg.end_ms          = s->in->wall_ms + STEP_MS;
-	msg.left_ms         = STEP_MS;
+	msg.left_ms         = avail_step_duration_ms(plan->msg->drain);
+	msg.end_ms          = s->in->wall_ms + msg.left_ms;
 	msg.incarnation     = sys_members_last_incarnation(&s->in->members);
 	msg.degrade         = plan->msg->degrade;
 	msg.force           = plan->msg->force;
 	msg.drive           = true;
+	if (plan->msg->drain)
+		msg.phase = ADMIN__RESERVATION__PHASE__DRAINING;
 	avail_add_reservation(s, &msg);
 	for (size_t i = 0; i < msg.n_disabled_before; i++)
 		admin__pool_ranks__free_unpacked(list[i], NULL);
@@ -159,6 +181,31 @@ is_taken(struct avail_step *s, struct avail_item *plan, const struct rank_set *r
 	return false;
 }
 
+/* Hosts that have another reservation come last. */
+static void
+postpone_reserved(struct avail_step *s, struct rank_set *ranks)
+{
+	AVAIL_RANKS(reserved);
+
+	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++)
+		if (sys_reservations_find(
+			s->in->table, sys_members_by_rank(&s->in->members, (uint32_t)rank)->addr))
+			avail_check(s, rank_set_add(&reserved, (uint32_t)rank));
+	if (!health_ranks_within(ranks, &reserved))
+		avail_subtract(s, ranks, &reserved);
+}
+
+static void
+begin_chosen_step(struct avail_step *s, struct avail_item *plan, const struct rank_set *pending)
+{
+	AVAIL_RANKS(ranks);
+
+	avail_intersect(s, pending, &plan->progress->chosen, &ranks);
+	if (rank_set_empty(&ranks))
+		s->a->epoch++; /* they have restarted meanwhile, so health must choose again */
+	begin_step(s, plan, &ranks);
+}
+
 void
 avail_advance_plan(struct avail_step *s, struct avail_item *plan)
 {
@@ -170,16 +217,20 @@ avail_advance_plan(struct avail_step *s, struct avail_item *plan)
 		return;
 	}
 	find_next(s, plan, &next);
+	if (plan->msg->max_hosts != 0)
+		postpone_reserved(s, &next);
 	if (is_taken(s, plan, &next))
 		return;
 	verdict = avail_may_stop(s, plan, &next);
 	vec_foreach (&s->a->pools, p)
-		if (verdict == AVAIL_GO && plan->msg->degrade && !avail_pool_is_current(s->a, p))
+		if (verdict == AVAIL_GO && leaves_pools(plan) && !avail_pool_is_current(s->a, p))
 			return;
 	if (verdict == AVAIL_REFUSE)
 		pause_plan(s, plan, plan->progress->error);
 	else if (verdict == AVAIL_GO && rank_set_empty(&next))
 		plan->dropped = true;
+	else if (verdict == AVAIL_GO && plan->msg->max_hosts != 0)
+		begin_chosen_step(s, plan, &next);
 	else if (verdict == AVAIL_GO)
 		begin_step(s, plan, &next);
 }

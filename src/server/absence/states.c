@@ -136,7 +136,7 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 	s->moving |= x->msg->drive ||
 		     (x->state != AVAIL_STATE(RESERVED) && x->state != AVAIL_STATE(OVERDUE));
 	if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART)) {
-		s->lists_targets = x->msg->drive && x->msg->degrade;
+		s->lists_targets = x->msg->drive && (x->msg->degrade || x->msg->drain);
 		s->watching |= s->lists_targets;
 		return;
 	}
@@ -257,7 +257,9 @@ avail_all_run(const struct avail_step *s, const struct avail_item *x)
 void
 avail_begin_return(struct avail_item *x)
 {
-	avail_move(x, x->msg->degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(CONVERGING));
+	bool has_left = x->msg->degrade || reservation_is_drain(x->msg);
+
+	avail_move(x, has_left ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(CONVERGING));
 }
 
 bool

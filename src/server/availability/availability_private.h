@@ -192,6 +192,10 @@ void srv_stop_reserved(struct rpc_call *call, const ProtobufCMessage *req, void 
 void srv_availability_finish(struct srv_availability *s, struct rpc_call *call, int err,
 			     const struct fault *f);
 
+/* ---- step_plans.c ---- */
+
+void srv_plan_steps(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
 /* ---- stop_watch.c ---- */
 
 /* Answers the call when the stop has ended. Takes req, also if it fails. */

@@ -16,5 +16,6 @@ room_sources = files(
   'rank_starts.c',
   'remove_host.c',
   'reserve.c',
+  'step_plans.c',
   'stop_watch.c',
 )

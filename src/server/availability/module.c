@@ -12,6 +12,7 @@ static const struct rpc_method_handler handlers[] = {
     {"EnterMaintenance", srv_enter_maintenance},
     {"ExitMaintenance", srv_exit_maintenance},
     {"ListReservations", srv_list_reservations},
+    {"PlanSteps", srv_plan_steps},
     {"Release", srv_release},
     {"RemoveHost", srv_remove_host},
     {"Reserve", srv_reserve},

@@ -433,6 +433,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.control_address    = TEXT(s->deps.host->net.control_addr);
 	m.facts.knows_reservations = true;
 	m.facts.treats_pools       = true;
+	m.facts.plans_steps        = true;
 	m.facts.version            = TEXT(DAOS_VERSION);
 	m.facts.release            = TEXT(PROJECT_VERSION);
 	m.facts.build         = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");

@@ -95,10 +95,14 @@ leave(struct world *w, unsigned host, bool force)
 static void
 rolling_restart(struct world *w)
 {
-	struct order o = {KIND(ROLLING_RESTART), .degrade = draw(w, 2), .drive = true};
+	unsigned          choice = draw(w, 12);
+	struct order      o   = {KIND(ROLLING_RESTART), .degrade = choice % 3 == 1, .drive = true};
+	Admin__ReserveReq req = request_of(w, o);
 
-	note(w, "dmg: rolling restart");
-	(void)leader_reserve(w, request_of(w, o));
+	req.drain     = choice % 3 == 2;
+	req.max_hosts = choice < 6 ? 0 : choice / 3;
+	note(w, "dmg: rolling restart, drain=%d max_hosts=%u", req.drain, req.max_hosts);
+	(void)leader_reserve(w, req);
 }
 
 static void

@@ -160,12 +160,46 @@ check_targets(struct world *w, unsigned rank, const Admin__Reservation *msg)
 	}
 }
 
+/* The steps that the leader makes for a rolling restart. */
+static void
+check_step(struct world *w, unsigned rank, const Admin__Reservation *msg)
+{
+	const Admin__Reservation *old  = w->db.reservations[rank],
+				 *plan = w->db.reservations[SLOT_PLAN];
+	unsigned step                  = BIT(rank);
+
+	if (!reservation_is_step(msg))
+		return;
+	if (old != NULL && reservation_is_step(old) && reservation_is_drain(old)) {
+		if (msg->state == AVAIL_STATE(CONVERGING))
+			violate(w, DRAINED_STEP_NOT_RETURNED);
+		if (old->state == AVAIL_STATE(RESTARTING) && reservation_is_reintegrating(msg))
+			w->states |= REACHED_DRAINED_STEP;
+	}
+	if (old != NULL || !msg->drive || plan == NULL)
+		return;
+	for (EACH(other, ALL))
+		if (w->db.reservations[other] != NULL &&
+		    reservation_is_step(w->db.reservations[other]))
+			step |= BIT(other);
+	if (COUNT(step) == 1)
+		return;
+	w->states |= REACHED_SHARED_STEP;
+	if (COUNT(step) > plan->max_hosts || COUNT(step & (BIT(REPLICAS) - 1)) > REPLICAS / 2)
+		violate(w, STEP_TOO_LARGE);
+	for (EACH_POOL(p))
+		if (!plan->drain && p->changed_ms + NOTICE_MS < w->now_ms &&
+		    COUNT(step & p->enabled) > p->rd_fac)
+			violate(w, STEP_TOO_LARGE);
+}
+
 void
 check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 {
 	w->states |= BIT(msg->state);
 	if (slot < HOSTS) {
 		check_hold(w, slot, msg);
+		check_step(w, slot, msg);
 		check_targets(w, slot, msg);
 		check_writes(w, slot, msg);
 		follow_displaced(w, slot, msg);
@@ -232,7 +266,7 @@ check_request(struct world *w, const struct request *r)
 	    (w->hosts[r->slot].faults & ENGINE_FAULT_SKIPPED_OBJECTS) == 0)
 		violate(w, NEEDLESS_PRECAUTION);
 	/* The step of a rolling restart is a hold that the leader has made. */
-	if (r->kind == AVAIL_RANKS_STOP && msg->kind == KIND(RESTART) && !msg->degrade &&
+	if (r->kind == AVAIL_RANKS_STOP && msg->kind == KIND(RESTART) && reservation_is_hold(msg) &&
 	    w->promises[r->slot].until_ms == 0 && msg->left_ms > SECONDS(3600))
 		promise_reservation(w, r->slot, SECONDS(3600), true);
 	for (EACH(rank, known_unrebuilt(w, p)))

@@ -72,8 +72,8 @@ describe_host(struct world *w, unsigned i, uint32_t index, struct host_facts *h)
 	h->facts.copy         = i < REPLICAS ? &h->copy : NULL;
 	h->facts.engines      = h->engines;
 	h->facts.n_engines    = 1;
-	h->facts.treats_pools = true;
-	h->database.is_leader = w->leader.host == BIT(i);
+	h->facts.treats_pools = h->facts.plans_steps = true;
+	h->database.is_leader                        = w->leader.host == BIT(i);
 	h->database.state =
 	    i < REPLICAS ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
 	h->engine.rank  = i;
@@ -176,14 +176,17 @@ facts_enter(struct world *w, const Admin__ReserveReq *req)
 }
 
 enum avail_verdict
-facts_judge(struct world *w, unsigned slot, unsigned ranks)
+facts_judge(struct world *w, unsigned slot, unsigned *ranks)
 {
-	_cleanup_(rank_set_fini) struct rank_set next = set_of(ranks);
+	_cleanup_(rank_set_fini) struct rank_set next = set_of(*ranks);
 	_cleanup_(strbuf_fini) struct strbuf     why  = STRBUF_INIT;
 	struct facts                             facts;
 	int                                      r;
 
 	describe_system(w, &facts);
+	must(health_choose_step(&facts.system, slot_name(slot), &next) == 0);
+	*ranks = 0;
+	rank_set_foreach(&next, rank) *ranks |= BIT(rank);
 	r = health_judge_stop(&facts.system, slot_name(slot), &next, &why);
 	must(r >= 0 || r == -ENOENT);
 	note(w, "%s gets verdict %d: %s", slot_name(slot), r, strbuf_str(&why));

@@ -32,13 +32,15 @@ static const char *const violations[VIOLATIONS] = {
     [EXIT_LEFT_TARGET_OUT]       = "a maintenance ended without a rank that it had taken out",
     [EXIT_RETURNED_TOO_MUCH] =
 	"the leader reintegrated a target that was out before the maintenance",
-    [EXIT_STOPPED_USED_RANK] = "the leader stopped a returning rank that a pool uses",
-    [STALE_READS]            = "a hold hid uncommitted writes",
-    [WRONG_PARITY]           = "a hold left wrong parity",
-    [WRONG_BLOCKS]           = "a drain or a degraded stop wrote wrong blocks",
-    [SKIPPED_OBJECTS]        = "the reintegration of a pool's leader skipped objects",
-    [FAULTY_TARGET_RETURNED] = "a target on a faulty drive was reintegrated",
-    [NEEDLESS_PRECAUTION]    = "an engine was protected from a fault that it does not have",
+    [EXIT_STOPPED_USED_RANK]    = "the leader stopped a returning rank that a pool uses",
+    [STALE_READS]               = "a hold hid uncommitted writes",
+    [WRONG_PARITY]              = "a hold left wrong parity",
+    [WRONG_BLOCKS]              = "a drain or a degraded stop wrote wrong blocks",
+    [SKIPPED_OBJECTS]           = "the reintegration of a pool's leader skipped objects",
+    [FAULTY_TARGET_RETURNED]    = "a target on a faulty drive was reintegrated",
+    [NEEDLESS_PRECAUTION]       = "an engine was protected from a fault that it does not have",
+    [STEP_TOO_LARGE]            = "a step has more hosts than its plan or a pool allows",
+    [DRAINED_STEP_NOT_RETURNED] = "a drained step ended like a hold",
 };
 
 struct outcome {
@@ -181,7 +183,8 @@ run_seeds(uint64_t first, uint64_t n)
 	printf("# %" PRIu64 " seeds from %" PRIu64 ", %u failed\n", n, first, bad);
 	verdict(bad == 0, "random sequences keep the invariants", "");
 	verdict(unequal == 0, "a seed replays exactly", "");
-	verdict(states == BIT(STATES) - 1, "every state was reached", "");
+	verdict(states == 2 * REACHED_SHARED_STEP - 1, "every state and kind of step was reached",
+		"");
 }
 
 /* The seed that fails must pass with today's rules. */

@@ -140,7 +140,7 @@ deliver(struct world *w, struct request *r)
 		poll_hosts(w, r);
 	else if (r->kind == AVAIL_JUDGE)
 		r->verdict =
-		    r->fate == FATE_DELIVERED ? facts_judge(w, r->slot, r->ranks) : AVAIL_UNSURE;
+		    r->fate == FATE_DELIVERED ? facts_judge(w, r->slot, &r->ranks) : AVAIL_UNSURE;
 	else if (r->fate == FATE_FAILS || is_blocked)
 		r->error = "the request has failed";
 	else if (r->kind == AVAIL_POOL_QUERY)
@@ -155,6 +155,15 @@ deliver(struct world *w, struct request *r)
 		r->error = "the answer was lost";
 		r->due_ms += draw(w, QUERY_MS);
 	}
+}
+
+static void
+answer_verdict(struct world *w, const struct request *r)
+{
+	_cleanup_(rank_set_fini) struct rank_set chosen = set_of(r->ranks);
+
+	must(avail_step_chosen(w->leader.machine, r->id, &chosen) == 0);
+	avail_judged(w->leader.machine, r->id, r->verdict, "the verdict is no", w->now_ms);
 }
 
 static void
@@ -187,7 +196,7 @@ answer(struct world *w, struct request *r)
 	else if (is_for_pool(r))
 		avail_pool_changed(a, pool, r->error, w->now_ms);
 	else if (r->kind == AVAIL_JUDGE)
-		avail_judged(a, r->id, r->verdict, "the verdict is no", w->now_ms);
+		answer_verdict(w, r);
 	else
 		avail_ranks_changed(a, r->id, r->error, &silent);
 	leader_wake(w);

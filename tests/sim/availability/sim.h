@@ -62,6 +62,8 @@ enum violation {
 	SKIPPED_OBJECTS,
 	FAULTY_TARGET_RETURNED,
 	NEEDLESS_PRECAUTION,
+	STEP_TOO_LARGE,
+	DRAINED_STEP_NOT_RETURNED,
 	VIOLATIONS
 };
 
@@ -204,6 +206,10 @@ struct leader {
 	uint64_t                seen;
 };
 
+/* Bits of `states`. */
+#define REACHED_DRAINED_STEP BIT(STATES)
+#define REACHED_SHARED_STEP  BIT(STATES + 1)
+
 struct world {
 	uint64_t      random, now_ms, hash;
 	FILE         *trace;
@@ -233,7 +239,7 @@ struct world {
 	struct promise displaced[HOSTS]; /* of an outage, by a command that may still be refused */
 	uint64_t       needless_pause_ms;
 	enum violation violation;
-	unsigned       states; /* a mask of those that were reached */
+	unsigned       states; /* a mask of those that were reached, and of the next two */
 };
 
 /* The simulator does not handle a lack of memory. */
@@ -347,7 +353,8 @@ void leader_stop_reserved(struct world *w, unsigned host);
 /* ---- facts.c ---- */
 
 /* The answer to AVAIL_JUDGE. */
-enum avail_verdict facts_judge(struct world *w, unsigned slot, unsigned ranks);
+/* For a plan with max_hosts, it reduces *ranks to the next step. */
+enum avail_verdict facts_judge(struct world *w, unsigned slot, unsigned *ranks);
 /* EnterMaintenance. Returns whether the host is reserved. */
 bool facts_enter(struct world *w, const Admin__ReserveReq *req);
 

@@ -52,8 +52,8 @@ add_host(unsigned i)
 	s.host_facts[i].copy      = &s.copy;
 	s.host_facts[i].engines   = &s.engine_list[i];
 	s.host_facts[i].n_engines = 1;
-	s.host_facts[i].treats_pools = true;
-	s.databases[i].is_leader     = i == 0;
+	s.host_facts[i].treats_pools = s.host_facts[i].plans_steps = true;
+	s.databases[i].is_leader                                   = i == 0;
 	s.databases[i].state =
 	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
 	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
@@ -549,6 +549,70 @@ a_stalled_reintegration_is_reported(void **state)
 	assert_string_equal(find_problem(&report, "MAINTENANCE_OVERDUE")->summary, r->note);
 }
 
+static void
+assert_next_step(const char *pending, const char *expected)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text  = NULL;
+
+	assert_int_equal(rank_set_parse(&ranks, pending, NULL), 0);
+	assert_int_equal(health_choose_step(&s.facts, "rolling_restart", &ranks), 0);
+	text = rank_set_text(&ranks);
+	assert_string_equal(text, expected);
+}
+
+static void
+a_step_shrinks_with_what_the_pool_can_spare(void **state)
+{
+	Admin__Reservation *plan = plan_restart();
+
+	assert_next_step("1-5", "1-5"); /* the machine has chosen a fault domain */
+	plan->max_hosts = 4;
+	assert_next_step("0-5", "0"); /* the only replica of the management service */
+	assert_next_step("1-5", "1");
+	plan->drain = true;
+	assert_next_step("1-5", "1,4-5");
+	s.tier.free_bytes = 500;
+	assert_next_step("1-5", "1,4");
+	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
+	assert_next_step("1-5", "1");
+	assert_int_equal(judge(plan->name, "1"), HEALTH_BLOCKED);
+}
+
+static void
+a_drained_step_needs_the_quorum_of_a_pool_but_not_of_the_servers(void **state)
+{
+	Admin__Reservation *plan = plan_restart(), *step = reserve(1);
+
+	plan->drain          = true;
+	step->kind           = ADMIN__RESERVATION__KIND__RESTART;
+	step->phase          = ADMIN__RESERVATION__PHASE__DRAINED;
+	s.hosts[1].role      = HEALTH__HOST__ROLE__VOTER;
+	s.databases[1].state = HEALTH__DATABASE__STATE__RUNNING;
+	assert_int_equal(judge(step->name, "1"), HEALTH_REACHED);
+	s.pool.n_service_ranks = 1;
+	assert_int_equal(judge(step->name, "1"), HEALTH_BLOCKED);
+	assert_reason("STOP_POOL_SERVICE");
+	s.facts.n_reservations = 1;
+	assert_int_equal(judge(plan->name, "1"), HEALTH_BLOCKED);
+	assert_reason("STOP_POOL_SERVICE");
+	assert_int_equal(judge(plan->name, "0"), HEALTH_REACHED);
+}
+
+static void
+an_older_replica_stops_a_plan_that_it_would_misread(void **state)
+{
+	Admin__Reservation *plan = plan_restart();
+
+	assert_null(health_replica_without_steps(&s.facts));
+	s.host_facts[0].plans_steps = false;
+	assert_ptr_equal(health_replica_without_steps(&s.facts), &s.hosts[0]);
+	assert_int_equal(judge(plan->name, "4"), HEALTH_REACHED);
+	plan->drain = true;
+	assert_int_equal(judge(plan->name, "4"), HEALTH_BLOCKED);
+	assert_reason("replica a:1 runs a release without --drain");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -570,6 +634,9 @@ main(void)
 	    CASE(only_force_passes_the_loss_of_the_quorum),
 	    CASE(a_silent_pool_is_no_final_refusal),
 	    CASE(a_step_waits_for_the_ranks_of_earlier_steps),
+	    CASE(a_step_shrinks_with_what_the_pool_can_spare),
+	    CASE(a_drained_step_needs_the_quorum_of_a_pool_but_not_of_the_servers),
+	    CASE(an_older_replica_stops_a_plan_that_it_would_misread),
 	    CASE(only_a_new_error_stops_a_plan),
 	    CASE(a_plan_does_not_stop_a_rank_that_could_not_start_again),
 	    CASE(a_late_host_beside_a_degraded_one_is_an_error),

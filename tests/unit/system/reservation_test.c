@@ -21,6 +21,9 @@
 /* Release 0.6.0 adds that pool "p" used only targets 0-1 of that rank. */
 #define STORED_WITH_TARGETS STORED "520f0a01701201311a0708011203302d31"
 
+/* After release 0.8.0: a rolling restart of ranks 0-2 with a drain, and up to 20 hosts in a step. */
+#define STORED_PLAN "0a0f726f6c6c696e675f7265737461727410042203302d325801b80101c00114"
+
 static struct {
 	struct loop            *loop;
 	struct sys_db          *db;
@@ -200,6 +203,20 @@ a_stored_reservation_has_the_targets_that_were_in_use(void **state)
 }
 
 static void
+a_stored_plan_has_its_drain_and_its_number_of_hosts(void **state)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+
+	set_attr(SYS_ATTR_RESERVATION SYS_RESERVATION_ROLLING_RESTART, STORED_PLAN);
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_int_equal(table.list.n, 1);
+	assert_true(reservation_is_plan(table.list.v[0].msg));
+	assert_true(table.list.v[0].msg->drain);
+	assert_int_equal(table.list.v[0].msg->max_hosts, 20);
+	assert_int_equal(sys_db_rank_state(x.db, 1), SYS_RANK_IN_SERVICE);
+}
+
+static void
 reservations_are_decoded_once_for_all_ranks(void **state)
 {
 	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
@@ -290,6 +307,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(a_stored_reservation_protects_its_ranks_across_their_restarts),
 	    TEST(a_stored_reservation_has_the_targets_that_were_in_use),
+	    TEST(a_stored_plan_has_its_drain_and_its_number_of_hosts),
 	    TEST(reservations_are_decoded_once_for_all_ranks),
 	    TEST(of_two_changes_on_the_same_view_only_the_first_is_stored),
 	    TEST(a_stopped_system_protects_each_rank_until_it_is_back),

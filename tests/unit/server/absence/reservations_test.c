@@ -374,6 +374,26 @@ a_continued_plan_keeps_its_ranks_and_repeats_its_step(void **state)
 /* ---- Release and StopReserved ---- */
 
 static void
+a_continued_plan_keeps_its_drain_and_its_number_of_hosts(void **state)
+{
+	x.req.drain     = true;
+	x.req.max_hosts = 20;
+	assert_int_equal(reserve("a:1"), -EINVAL); /* only a plan has them */
+	x.req.kind = KIND(ROLLING_RESTART);
+	assert_int_equal(reserve(NULL), 0);
+	x.req.drain     = false;
+	x.req.max_hosts = 0;
+	assert_int_equal(reserve(NULL), 0);
+	assert_true(stored(PLAN)->drain);
+	assert_int_equal(stored(PLAN)->max_hosts, 20);
+	x.req.degrade   = true;
+	x.req.max_hosts = 2;
+	assert_int_equal(reserve(NULL), 0);
+	assert_false(stored(PLAN)->drain);
+	assert_int_equal(stored(PLAN)->max_hosts, 2);
+}
+
+static void
 a_release_reintegrates_only_running_ranks_that_have_left_their_pools(void **state)
 {
 	static const struct {
@@ -471,6 +491,7 @@ main(void)
 	    CASE(a_degraded_host_stays_so_and_keeps_its_list_of_excluded_ranks),
 	    CASE(a_reservation_follows_its_host_to_another_address),
 	    CASE(a_continued_plan_keeps_its_ranks_and_repeats_its_step),
+	    CASE(a_continued_plan_keeps_its_drain_and_its_number_of_hosts),
 	    CASE(a_release_reintegrates_only_running_ranks_that_have_left_their_pools),
 	    CASE(only_force_releases_during_a_stop_or_ends_a_reintegration),
 	    CASE(a_stop_needs_a_reservation_that_lets_the_ranks_go),

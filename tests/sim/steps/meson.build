@@ -1,0 +1,6 @@
+steps_sim_deps = [room_link['health']]
+foreach room : ['proto', 'common', 'health']
+  steps_sim_deps += room_headers[room]
+endforeach
+steps_sim = executable('steps_sim', files('main.c', 'site.c'), dependencies: steps_sim_deps)
+test('model/steps', steps_sim, suite: 'model', protocol: 'tap', timeout: 600, args: ['seeds', '1000'])
