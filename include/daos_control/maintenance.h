@@ -34,6 +34,7 @@ enum daosctl_maintenance_flags {
 	DAOSCTL_ALLOW_UNAVAILABLE = 1U << 1, /* enter: a pool may be unavailable meanwhile */
 	DAOSCTL_FORCE =
 	    1U << 2, /* as `force` of the request; rolling restart: despite recent writes */
+	DAOSCTL_DRAIN = 1U << 3, /* daosctl_rolling_restart_in_steps(): move the data away first */
 };
 
 /*
@@ -100,9 +101,19 @@ struct daosctl_restart_plan {
 int daosctl_rolling_restart(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
 			    struct daosctl_restart_plan *ret, struct daosctl_error *e);
 /* The same with DAOSCTL_DEGRADE or DAOSCTL_FORCE. */
-int  daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
-				  unsigned flags, struct daosctl_restart_plan *ret,
-				  struct daosctl_error *e);
+int daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+				 unsigned flags, struct daosctl_restart_plan *ret,
+				 struct daosctl_error *e);
+/*
+ * The same, also with DAOSCTL_DRAIN. Unless max_hosts is 0, the leader chooses up to so many hosts for
+ * each step when it begins. A step's fault_domain is then the smallest that has all its hosts, and the
+ * steps that are not done are a forecast. An unfinished restart keeps its drain and its number, unless
+ * DAOSCTL_DEGRADE or another number is given. -EOPNOTSUPP: a replica may be too old for these options.
+ */
+int  daosctl_rolling_restart_in_steps(struct daosctl                           *c,
+				      const struct daosctl_rolling_restart_req *req, unsigned flags,
+				      uint32_t max_hosts, struct daosctl_restart_plan *ret,
+				      struct daosctl_error *e);
 void daosctl_restart_plan_fini(struct daosctl_restart_plan *plan);
 
 #ifdef __cplusplus

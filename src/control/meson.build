@@ -78,6 +78,7 @@ room_sources = files(
   'server.c',
   'server_release.c',
   'smd.c',
+  'step_plan.c',
   'storage.c',
   'support.c',
   'survey.c',

@@ -74,6 +74,12 @@ int ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health
 int ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCMessage *req,
 			 ctl_take_fn take, void *arg, struct daosctl_error *e);
 
+/* ---- step_plan.c ---- */
+
+/* The flags are those of ctl_maintenance_plan(). *ret lasts as long as the work. */
+int ctl_work_plan_steps(struct ctl_work *w, const struct rank_set *ranks, unsigned flags,
+			uint32_t max_hosts, const Admin__PlanStepsResp **ret);
+
 /* ---- older_leader.c: these do what ctl_work_submit() has the leader do ---- */
 
 int ctl_older_enter(struct ctl_work *w, const Admin__ReserveReq *req);

@@ -1,6 +1,10 @@
 /* Submits the plan of a rolling restart, and follows the leader through its steps. */
+#include <stdio.h>
+
 #include "control/planned_work.h"
 #include "health/engine_notes.h"
+#include "health/rank_sets.h"
+#include "health/steps.h"
 
 #define TRIES    8 /* while other reservations change */
 #define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
@@ -15,6 +19,14 @@ struct restart {
 	size_t                                    n_announced, n_noted; /* steps */
 	struct daosctl_restart_step              *steps;                /* in w.memory */
 	size_t                                    n_steps;
+	size_t   n_expected; /* the number of steps that the output names */
+	size_t   n_timed;    /* the steps that have begun since timed_ms */
+	uint64_t timed_ms;
+
+	/* With max_hosts. The steps that were not announced yet are a forecast. */
+	struct rank_set begun;     /* the ranks of the others */
+	size_t          mean_size; /* in ranks, of the first forecast */
+	bool            deviates;  /* a step has differed from it */
 };
 
 static void
@@ -22,6 +34,7 @@ restart_fini(struct restart *x)
 {
 	daosctl_system_query_resp_fini(&x->members);
 	rank_set_fini(&x->restarted);
+	rank_set_fini(&x->begun);
 	ctl_work_fini(&x->w);
 }
 
@@ -67,21 +80,51 @@ select_ranks(struct restart *x, bool named, struct rank_set *ret)
 	return ctl_work_errno(&x->w, r);
 }
 
+static bool
+has_new_options(const struct restart *x)
+{
+	return x->like.drain || x->like.max_hosts != 0;
+}
+
+/* Any replica can become the leader, and an older one would hold one fault domain at a time. */
+static int
+require_replicas(struct restart *x)
+{
+	const Health__Host *host = health_replica_without_steps(x->w.facts);
+
+	if (!has_new_options(x) || host == NULL)
+		return 0;
+	if (host->facts != NULL)
+		return ctl_error_set(
+		    x->w.e, -EOPNOTSUPP,
+		    "replica %s runs a release without --drain and --max-hosts; " MARK_FIX
+		    "upgrade all replicas first",
+		    host->address);
+	return ctl_error_set(
+	    x->w.e, -EOPNOTSUPP,
+	    "replica %s does not answer, so it may run a release without --drain and "
+	    "--max-hosts; " MARK_FIX "bring it back first; see " CMD_NAME("dmg system health"),
+	    host->address);
+}
+
+/* It keeps the options that the leader keeps. */
 static int
 adopt_plan(struct restart *x, const Admin__Reservation *plan, bool named)
 {
-	_cleanup_(rank_set_fini) struct rank_set asked = RANK_SET_INIT;
-	int                                      r     = named ? select_ranks(x, true, &asked) : 0;
+	char hosts[48] = "";
 
-	if (r == 0 && named && !str_eq(ctl_work_ranks_text(&x->w, &asked), plan->ranks))
+	if (named && !str_eq(ctl_work_ranks_text(&x->w, &x->w.ranks), plan->ranks))
 		return ctl_error_set(
 		    x->w.e, -EEXIST,
 		    "the rolling restart of ranks %s by %s has not finished: continue "
 		    "it without naming ranks, or forget it with --abort",
 		    plan->ranks, plan->owner);
-	if (r != 0)
-		return r;
-	ctl_work_say(&x->w, "Continuing the rolling restart by %s", plan->owner);
+	x->like.drain |= plan->drain && !x->like.degrade;
+	x->like.max_hosts = x->like.max_hosts ?: plan->max_hosts;
+	if (x->like.max_hosts != 0)
+		(void)snprintf(hosts, sizeof(hosts), " --max-hosts %u", x->like.max_hosts);
+	ctl_work_say(&x->w, "Continuing the rolling restart by %s%s%s%s", plan->owner,
+		     has_new_options(x) ? ", with" : "", x->like.drain ? " --drain" : "", hosts);
 	x->incarnation = plan->incarnation;
 	return ctl_work_errno(&x->w, rank_set_parse(&x->w.ranks, plan->ranks, NULL)
 					 ?: rank_set_parse(&x->restarted, plan->restarted, NULL));
@@ -124,15 +167,12 @@ domain_ranks(const struct restart *x, const char *domain, bool pending, struct r
 }
 
 static int
-list_steps(struct restart *x)
+list_domains(struct restart *x)
 {
 	_cleanup_(rank_set_fini) struct rank_set listed = RANK_SET_INIT;
-	int r = query_members(x, (struct daosctl_rank_filter){0});
+	int                                      r      = 0;
 
-	if (r != 0)
-		return r;
-	x->steps = ctl_arena_alloc(x->w.memory, x->members.n_members + 1, sizeof(*x->steps));
-	for (size_t i = 0; r == 0 && x->steps != NULL && i < x->members.n_members; i++) {
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
 		_cleanup_(rank_set_fini) struct rank_set all     = RANK_SET_INIT,
 							 pending = RANK_SET_INIT;
 		const struct daosctl_member *m                   = &x->members.members[i];
@@ -146,7 +186,81 @@ list_steps(struct restart *x)
 		    ctl_arena_text(x->w.memory, m->fault_domain), ctl_work_ranks_text(&x->w, &all),
 		    rank_set_empty(&pending)};
 	}
-	return ctl_work_errno(&x->w, r ?: ctl_arena_error(x->w.memory));
+	return ctl_work_errno(&x->w, r);
+}
+
+static struct daosctl_restart_step
+describe_step(struct restart *x, const struct rank_set *ranks, bool done)
+{
+	const char *domain = NULL;
+	size_t      len    = 0;
+
+	for (size_t i = 0; i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		if (!rank_set_has(ranks, m->rank))
+			continue;
+		len    = domain != NULL ? health_common_domain(domain, len, m->fault_domain)
+					: strlen(m->fault_domain);
+		domain = m->fault_domain;
+	}
+	return (struct daosctl_restart_step){
+	    len > 0 ? ctl_arena_take(x->w.memory, strndup(domain, len)) : "/",
+	    ctl_work_ranks_text(&x->w, ranks), done};
+}
+
+/* The ranks that have restarted count as one step. The present step follows, and then the forecast. */
+static int
+list_forecast(struct restart *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set running = RANK_SET_INIT, later = RANK_SET_INIT;
+	const Health__SystemFacts               *facts = x->w.facts;
+	const Admin__PlanStepsResp              *resp;
+	unsigned flags = x->like.drain ? DAOSCTL_DRAIN : x->like.degrade ? DAOSCTL_DEGRADE : 0;
+	int      r     = 0;
+
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		if (!rank_set_has(&x->w.ranks, m->rank) || m->state == DAOSCTL_STATE_ADMIN_EXCLUDED)
+			continue;
+		if (is_in_step(facts->reservations, facts->n_reservations, m->rank))
+			r = rank_set_add(&running, m->rank);
+		else
+			r = rank_set_add(is_pending(x, m) ? &later : &x->begun, m->rank);
+	}
+	if (!rank_set_empty(&x->begun))
+		x->steps[x->n_steps++] = describe_step(x, &x->begun, true);
+	if (!rank_set_empty(&running))
+		x->steps[x->n_steps++] = describe_step(x, &running, false);
+	if (r != 0 || rank_set_empty(&later))
+		return ctl_work_errno(&x->w, r);
+	r = ctl_work_plan_steps(&x->w, &later, flags, x->like.max_hosts, &resp);
+	if (r != 0)
+		return r;
+	if (resp->n_steps > rank_set_count(&later))
+		return ctl_work_errno(&x->w, -EBADMSG);
+	for (size_t i = 0; i < resp->n_steps; i++)
+		x->steps[x->n_steps++] = (struct daosctl_restart_step){resp->steps[i]->fault_domain,
+								       resp->steps[i]->ranks};
+	x->mean_size = rank_set_count(&later) / MAX(resp->n_steps, (size_t)1);
+	return 0;
+}
+
+static int
+list_steps(struct restart *x)
+{
+	int r = query_members(x, (struct daosctl_rank_filter){0});
+
+	if (r != 0)
+		return r;
+	/* Each rank is in at most one step that has begun, and in one of the forecast. */
+	x->steps = ctl_arena_alloc(
+	    x->w.memory, x->members.n_members + rank_set_count(&x->w.ranks) + 1, sizeof(*x->steps));
+	if (x->steps != NULL)
+		r = x->like.max_hosts != 0 ? list_forecast(x) : list_domains(x);
+	x->n_expected = x->n_steps;
+	return r ?: ctl_work_errno(&x->w, ctl_arena_error(x->w.memory));
 }
 
 /* ---- the dry run, which also precedes a new plan. The leader judges each step. ---- */
@@ -180,9 +294,9 @@ check_ready(struct restart *x)
 	for (size_t i = 0; i < x->w.facts->n_ranks; i++)
 		x->w.chosen[x->w.facts->ranks[i]->host] |=
 		    rank_set_has(&x->w.ranks, x->w.facts->ranks[i]->rank);
-	hold.degrade = false;
-	hold.ranks   = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
-	r            = check_hosts(&x->w, &hold);
+	hold.degrade = hold.drain = false;
+	hold.ranks                = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
+	r                         = check_hosts(&x->w, &hold);
 	if (r == 0)
 		r = ctl_work_errno(
 		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
@@ -195,7 +309,7 @@ check_ready(struct restart *x)
 	return r;
 }
 
-/* So that a pool that cannot be degraded does not stop the restart halfway. */
+/* So that a pool that cannot be degraded or drained does not stop the restart halfway. */
 static int
 check_all_steps(struct restart *x)
 {
@@ -231,12 +345,15 @@ static void
 warn_of_engines(struct restart *x)
 {
 	_cleanup_(strbuf_fini) struct strbuf next = STRBUF_INIT, unseen = STRBUF_INIT;
+	Admin__Reservation                   step = x->like;
 
+	if (x->like.drain)
+		step.phase = ADMIN__RESERVATION__PHASE__DRAINING;
 	ctl_work_warn_of_edits(&x->w);
 	health_note_next_engines(x->w.facts, &x->w.ranks, &next);
 	if (next.len > 0)
 		ctl_work_say(&x->w, "%s", strbuf_str(&next));
-	health_note_unseen_faults(x->w.facts, &x->like, &x->w.ranks, &unseen);
+	health_note_unseen_faults(x->w.facts, &step, &x->w.ranks, &unseen);
 	if (unseen.len > 0)
 		ctl_work_say(&x->w, "%s", strbuf_str(&unseen));
 }
@@ -260,6 +377,8 @@ send_plan(struct restart *x)
 			req.known_errors[req.n_known_errors++] = health_problem_key(p);
 	req.kind            = x->like.kind;
 	req.degrade         = x->like.degrade;
+	req.drain           = x->like.drain;
+	req.max_hosts       = x->like.max_hosts;
 	req.force           = x->like.force;
 	req.ranks           = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
 	req.rolling_restart = true;
@@ -287,16 +406,94 @@ submit(struct restart *x, bool continues)
 
 /* ---- following the leader ---- */
 
+/* Call it when a step begins. The steps that this command has seen predict the others. */
+static void
+announce_time_left(struct restart *x)
+{
+	uint64_t now_ms = loop_now_ms(x->w.c->loop), minutes;
+
+	if (x->n_timed++ == 0) {
+		x->timed_ms = now_ms;
+		return;
+	}
+	minutes = (now_ms - x->timed_ms) / (x->n_timed - 1) * (x->n_expected - x->n_announced);
+	minutes = minutes / 60000 + 1;
+	if (minutes < 60)
+		ctl_work_say(&x->w, "Time left: about %u min", (unsigned)minutes);
+	else
+		ctl_work_say(&x->w, "Time left: about %u h %u min", (unsigned)(minutes / 60),
+			     (unsigned)(minutes % 60));
+}
+
 static void
 announce_steps(struct restart *x, size_t n)
 {
 	for (; x->n_announced < n; x->n_announced++) {
 		const struct daosctl_restart_step *step = &x->steps[x->n_announced];
 
-		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", x->n_announced + 1, x->n_steps,
-			     step->done ? "Already restarted:" : "Restarting", step->ranks,
-			     step->fault_domain);
+		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", x->n_announced + 1,
+			     x->n_expected, step->done ? "Already restarted:" : "Restarting",
+			     step->ranks, step->fault_domain);
+		if (!step->done && has_new_options(x))
+			announce_time_left(x);
 	}
+}
+
+/* Puts the step that the leader has chosen before the forecast, which loses its ranks. */
+static int
+revise_forecast(struct restart *x, size_t at, const struct rank_set *chosen)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	size_t n = at + 1, left = 0, size = MAX(x->mean_size, rank_set_count(chosen));
+	int    r = 0;
+
+	memmove(&x->steps[at + 1], &x->steps[at], (x->n_steps++ - at) * sizeof(*x->steps));
+	x->steps[at] = describe_step(x, chosen, false);
+	x->deviates |= n == x->n_steps || !str_eq(x->steps[at].ranks, x->steps[n].ranks);
+	for (size_t i = n; r == 0 && i < x->n_steps; i++) {
+		r = rank_set_parse(&ranks, x->steps[i].ranks, NULL);
+		left += rank_set_count(&ranks);
+		if (r != 0 || !health_ranks_meet(&ranks, chosen)) {
+			x->steps[n++] = x->steps[i];
+			continue;
+		}
+		left -= rank_set_count(&ranks);
+		r = health_ranks_remove(&ranks, chosen);
+		left += rank_set_count(&ranks);
+		if (!rank_set_empty(&ranks))
+			x->steps[n++] = describe_step(x, &ranks, false);
+	}
+	x->n_steps    = n;
+	x->n_expected = x->deviates ? at + 1 + (left + size - 1) / size : n;
+	return r;
+}
+
+static int
+follow_chosen_steps(struct restart *x, const Admin__ReservationsResp *list)
+{
+	_cleanup_(rank_set_fini) struct rank_set running = RANK_SET_INIT, ranks = RANK_SET_INIT,
+						 chosen = RANK_SET_INIT;
+	size_t at                                       = x->n_announced;
+	int    r                                        = 0;
+
+	for (size_t i = 0; r == 0 && i < list->n_reservations; i++)
+		if (reservation_is_step(list->reservations[i]))
+			r = rank_set_parse(&ranks, list->reservations[i]->ranks, NULL)
+				?: rank_set_merge(&running, &ranks);
+	r = r ?: rank_set_intersect(&running, &x->w.ranks, &chosen)
+	      ?: rank_set_intersect(&x->restarted, &x->w.ranks, &chosen)
+	      ?: health_ranks_remove(&chosen, &x->begun);
+	if (r != 0)
+		return r;
+	if (at > 0 && (rank_set_empty(&running) || !rank_set_empty(&chosen)))
+		x->steps[at - 1].done = true;
+	if (rank_set_empty(&chosen))
+		return 0;
+	if (at < x->n_steps && x->steps[at].done)
+		at++; /* the ranks that had restarted before this command */
+	r = revise_forecast(x, at, &chosen) ?: rank_set_merge(&x->begun, &chosen);
+	announce_steps(x, at + 1);
+	return r;
 }
 
 static void
@@ -344,7 +541,10 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 		return 0;
 	if (rank_set_parse(&x->restarted, plan->restarted, NULL) < 0)
 		return ctl_work_errno(&x->w, -ENOMEM);
-	follow_steps(x, list);
+	if (x->like.max_hosts == 0)
+		follow_steps(x, list);
+	else if (follow_chosen_steps(x, list) < 0)
+		return ctl_work_errno(&x->w, -ENOMEM);
 	ctl_progress_set(x->w.c, "waiting until the ranks run and the pools are whole");
 	for (size_t i = 0; i < list->n_reservations; i++) {
 		const Admin__Reservation *step = list->reservations[i];
@@ -388,6 +588,7 @@ check_finished(struct restart *x)
 			r = ctl_error_set(x->w.e, -ECANCELED,
 					  "another command has aborted the restart");
 	}
+	x->n_expected = x->n_steps;
 	if (r == 0)
 		announce_steps(x, x->n_steps);
 	for (size_t i = 0; r == 0 && i < x->n_steps; i++)
@@ -415,17 +616,25 @@ static int
 run(struct restart *x)
 {
 	bool named = !str_empty(x->req->filter.ranks) || !str_empty(x->req->filter.hosts);
-	const Admin__Reservation *plan = find(x->w.facts, reservation_is_plan);
+	const Admin__Reservation *plan;
 	bool                      checks_steps;
 	int                       r;
 
 	if (x->req->abort)
-		return abort_plan(x, plan);
+		return abort_plan(x, find(x->w.facts, reservation_is_plan));
+	/* Only the pools of the named ranks must answer anew. */
+	r = (named ? select_ranks(x, true, &x->w.ranks) : 0)
+		?: ctl_work_poll(&x->w, true) ?: ctl_work_require_driver(&x->w);
+	if (r != 0)
+		return r;
 	x->incarnation = UINT64_MAX;
-	r              = ctl_work_require_driver(&x->w);
-	if (r == 0)
-		r = plan != NULL ? adopt_plan(x, plan, named) : select_ranks(x, named, &x->w.ranks) ?: check_ready(x);
-	checks_steps = r == HEALTH_REACHED && plan == NULL && x->like.degrade;
+	plan           = find(x->w.facts, reservation_is_plan);
+	if (plan != NULL)
+		r = adopt_plan(x, plan, named) ?: require_replicas(x);
+	else
+		r = (named ? 0 : select_ranks(x, false, &x->w.ranks))
+			?: require_replicas(x) ?: check_ready(x);
+	checks_steps = r == HEALTH_REACHED && plan == NULL && (x->like.degrade || x->like.drain);
 	if (r >= 0)
 		r = list_steps(x);
 	if (r == 0 && checks_steps)
@@ -440,23 +649,35 @@ run(struct restart *x)
 }
 
 int
-daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
-			     unsigned flags, struct daosctl_restart_plan *ret,
-			     struct daosctl_error *e)
+daosctl_rolling_restart_in_steps(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+				 unsigned flags, uint32_t max_hosts,
+				 struct daosctl_restart_plan *ret, struct daosctl_error *e)
 {
 	_cleanup_(restart_fini) struct restart x = {
 	    .w    = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg},
 	    .req  = req,
 	    .like = ADMIN__RESERVATION__INIT};
-	int r = ctl_work_begin(&x.w, NULL, true);
+	int r = ctl_work_begin(&x.w, NULL, false);
 
-	x.like.kind    = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
-	x.like.degrade = (flags & DAOSCTL_DEGRADE) != 0;
-	x.like.force   = (flags & DAOSCTL_FORCE) != 0;
+	x.like.kind      = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
+	x.like.degrade   = (flags & DAOSCTL_DEGRADE) != 0;
+	x.like.force     = (flags & DAOSCTL_FORCE) != 0;
+	x.like.drain     = (flags & DAOSCTL_DRAIN) != 0;
+	x.like.max_hosts = max_hosts;
+	if (r == 0 && x.like.drain && x.like.degrade)
+		r = ctl_error_set(e, -EINVAL, "--degrade does not apply to a drain");
 	if (r == 0)
 		r = run(&x);
 	*ret = (struct daosctl_restart_plan){x.steps, x.n_steps, TAKE_PTR(x.w.memory)};
 	return r;
+}
+
+int
+daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+			     unsigned flags, struct daosctl_restart_plan *ret,
+			     struct daosctl_error *e)
+{
+	return daosctl_rolling_restart_in_steps(c, req, flags, 0, ret, e);
 }
 
 int

@@ -559,3 +559,21 @@ format_unused_host_while_stopped() {
 	grep 'dmg system set-address' "$H/recovery"
 	run -1 grep 'to keep it' "$H/recovery"
 }
+
+@test "0.8.0: a drain and several hosts in a step are refused until every replica is upgraded" {
+	local host
+	use_release 0.8.0
+	new_previous_system 3 3
+	run -1 dmg system maintenance plan --max-hosts 2
+	[[ $output == *'does not support this command'* ]]
+	for host in 1 2 3; do
+		run -1 dmg system rolling-restart --drain
+		[[ $output == *'runs a release without --drain and --max-hosts'* ]]
+		run -1 dmg system rolling-restart --max-hosts 2
+		[[ $output == *'runs a release without --drain and --max-hosts'* ]]
+		on $host move_to "$BIN"
+		wait_until 60 dmg system health --refresh --ignore VERSION_MIXED
+	done
+	is_reserved ''
+	dmg system rolling-restart --drain --max-hosts 2 --dry-run
+}

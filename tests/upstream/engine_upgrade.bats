@@ -11,27 +11,6 @@ problems() { dmg_json system health | jq -r '[.response.problems[]?.id] | unique
 has_problems() { [ "$(problems)" = "$1" ]; }
 install_release() { cp --remove-destination "$1"/{daos_server,daos_hwprobe,daos_server_corrections.so} "$PROGRAMS"; }
 
-reexec_all() {
-	local i
-	for ((i = 1; i <= N_HOSTS; i++)); do
-		server_command $i reexec
-	done
-}
-
-# run_fio ROUND OPTION...: partial overwrites in both containers, with a pattern that only this round has.
-run_fio() {
-	fio --rw=randwrite --bs=4k --size=512k --fallocate=none --verify=pattern --verify_pattern="\"round $1\"%o" \
-		--verify_state_save=0 "${@:2}" --name=copies --directory="$H/RP_2G1" --name=coded --directory="$H/EC_2P1G1"
-}
-
-write_until_stopped() {
-	local round=0
-	until [ -e "$H/stop" ]; do
-		run_fio $((++round)) --thinktime=20ms
-		echo $round >"$H/round"
-	done
-}
-
 runs_new_engine() { [ "/proc/$(engine_pids)/exe" -ef "$NEW_ENGINE" ]; }
 
 @test "a system of release 0.7.0 moves to this release and a qualified engine, and ends corrected" {

@@ -72,6 +72,27 @@ start_writers() {
 	await_steps 100
 }
 
+reexec_all() {
+	local i
+	for ((i = 1; i <= N_HOSTS; i++)); do
+		server_command $i reexec
+	done
+}
+
+# run_fio ROUND OPTION...: partial overwrites in both containers, with a pattern that only this round has.
+run_fio() {
+	fio --rw=randwrite --bs=4k --size=512k --fallocate=none --verify=pattern --verify_pattern="\"round $1\"%o" \
+		--verify_state_save=0 "${@:2}" --name=copies --directory="$H/RP_2G1" --name=coded --directory="$H/EC_2P1G1"
+}
+
+write_until_stopped() {
+	local round=0
+	until [ -e "$H/stop" ]; do
+		run_fio $((++round)) --thinktime=20ms
+		echo $round >"$H/round"
+	done
+}
+
 steps_in() { echo $(($(cat "$H/copies/$1.steps" 2>/dev/null) + 0)); }
 has_steps() { [ "$(steps_in "$1")" -ge "$2" ]; }
 # await_steps N: each writer makes N more overwrites.

@@ -87,15 +87,27 @@ const struct cli_page dmg_system_help[] = {
      .description =
 	 "Shows each reserved host, who reserved it and why, and when the reservation ends.",
      .examples = "dmg system maintenance list"},
+    {.path = "system maintenance plan",
+     .description =
+	 "Groups the hosts into steps that can enter maintenance together, if each step begins "
+	 "after the previous one has returned. It prefers hosts of one rack, and changes nothing.\n"
+	 "A host that can go with no other gets a step of its own, which `dmg system maintenance "
+	 "enter` may still refuse. Plan the remaining hosts again before each step, because a "
+	 "drain moves the pools' service replicas.",
+     .examples = "dmg system maintenance plan --drain --max-hosts 20"},
     {.path = "system rolling-restart",
      .description =
 	 "Each step takes one fault domain, by default one host, through maintenance, and the "
 	 "next begins when the pools have full redundancy. I/O that needs those ranks waits "
-	 "meanwhile. The servers keep running.\n"
+	 "meanwhile, unless --drain moves their data away first. The servers keep running.\n"
+	 "With --max-hosts, the leader chooses the hosts of each step when it begins: as many as "
+	 "the pools and the management service can spare, preferably of one rack.\n"
 	 "The restart stops at the first failure. Run it again with the same options to "
 	 "continue.",
      .examples = "dmg system rolling-restart --dry-run\n"
-		 "dmg system rolling-restart"},
+		 "dmg system rolling-restart\n"
+		 "# While jobs run\n"
+		 "dmg system rolling-restart --drain --max-hosts 20"},
     {.path = "system remove",
      .description =
 	 "Moves the hosts' data to the other ranks, takes the hosts out of the replicas, "

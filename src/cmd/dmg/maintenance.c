@@ -10,9 +10,11 @@
 #include "common/time_parse.h"
 #include "control/maintenance_enter.h"
 #include "control/maintenance_exit.h"
+#include "control/step_plan.h"
 #include "health.h"
 
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)
+#define PLAN(member)    offsetof(struct dmg_plan_args, member)
 #define RESTART(member) offsetof(struct daosctl_rolling_restart_req, member)
 
 #define HELP_DEGRADE                                                                               \
@@ -29,6 +31,20 @@ parse_duration(const char *value, void *target, struct strbuf *why)
 		return -EINVAL;
 	}
 	*(uint64_t *)target = ms / 1000;
+	return 0;
+}
+
+/* The leader knows the upper limit. */
+static int
+parse_max_hosts(const char *value, void *target, struct strbuf *why)
+{
+	uint64_t n;
+
+	if (str_to_u64(value, 10, &n) < 0 || n == 0 || n > UINT32_MAX) {
+		strbuf_add(why, "expected a number of hosts");
+		return -EINVAL;
+	}
+	*(uint32_t *)target = (uint32_t)n;
 	return 0;
 }
 
@@ -64,6 +80,24 @@ const struct cli_option dmg_maintenance_exit_options[] = {
     CLI_OPTIONS_END,
 };
 
+const struct cli_word dmg_maintenance_plan_words[] = {
+    {.name       = "hosts",
+     .offset     = PLAN(hosts),
+     .help       = "A host list such as node[1-3] (default: all)",
+     .value_name = "HOSTS"},
+    {0},
+};
+
+const struct cli_option dmg_maintenance_plan_options[] = {
+    {0, "max-hosts", CLI_CUSTOM, PLAN(max_hosts), .kind = "number", .parse = parse_max_hosts,
+     .help = "The most hosts in a step (default: 1)"},
+    {0, "drain", CLI_BOOL, PLAN(drain), .help = "Plan for drains instead of holds"},
+    {0, "degrade", CLI_BOOL, PLAN(degrade), .help = "Plan for --degrade instead of holds"},
+    {0, "allow-unavailable", CLI_BOOL, PLAN(allow_unavailable),
+     .help = "Pools that cannot spare even one host do not limit a hold"},
+    CLI_OPTIONS_END,
+};
+
 const struct cli_option dmg_remove_options[] = {
     {0, "reason", CLI_STRING, AT(reason), .help = "Why; recorded in the event history"},
     CLI_OPTIONS_END,
@@ -74,9 +108,13 @@ const struct cli_option dmg_rolling_restart_options[] = {
      .parse = dmg_parse_nonempty_ranks, .help = "Only these ranks, such as 0-3,7"},
     {0, "rank-hosts", CLI_CUSTOM, RESTART(filter.hosts), .kind = "host set",
      .parse = dmg_parse_nonempty_hosts, .help = "Only the ranks of these hosts"},
+    {0, "max-hosts", CLI_CUSTOM, offsetof(struct dmg_restart_args, max_hosts), .kind = "number",
+     .parse = parse_max_hosts, .help = "The most hosts in a step (default: one fault domain)"},
+    {0, "drain", CLI_BOOL, offsetof(struct dmg_restart_args, drain),
+     .help = "Move the data off the hosts first, so I/O goes on"},
     {0, "degrade", CLI_BOOL, offsetof(struct dmg_restart_args, degrade), .help = HELP_DEGRADE},
     {'f', "force", CLI_BOOL, offsetof(struct dmg_restart_args, force),
-     .help = "Also if a restart damages recent writes"},
+     .help = "Also if a restart damages recent writes, or a drain stops a pool's service"},
     {0, "dry-run", CLI_BOOL, RESTART(dry_run), .help = "Check the system and list the steps"},
     {0, "abort", CLI_BOOL, RESTART(abort), .help = "Cancel the remaining steps of a restart"},
     CLI_OPTIONS_END,
@@ -308,6 +346,75 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
+/* ---- plan ---- */
+
+static void
+write_steps(struct cli_json *j, const void *data)
+{
+	const struct ctl_step_plan *plan = data;
+
+	cli_json_object(j);
+	cli_json_key(j, "steps");
+	cli_json_array(j);
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		cli_json_object(j);
+		cli_json_set_string(j, "fault_domain", plan->steps[i].fault_domain);
+		cli_json_set_string(j, "ranks", plan->steps[i].ranks);
+		cli_json_key(j, "hosts");
+		cli_json_array(j);
+		for (size_t k = 0; k < plan->steps[i].n_hosts; k++)
+			cli_json_string(j, plan->steps[i].hosts[k]);
+		cli_json_array_end(j);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+static void
+add_step_row(struct cli_table *t, size_t number, const struct ctl_step *step)
+{
+	_cleanup_(strbuf_fini) struct strbuf list  = STRBUF_INIT;
+	_cleanup_(freep) char               *hosts = NULL;
+
+	for (size_t i = 0; i < step->n_hosts; i++)
+		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", step->hosts[i]);
+	hosts = host_names_text(strbuf_str(&list));
+	cli_table_row(t);
+	cli_table_cell(t, 0, "%zu", number);
+	cli_table_cell(t, 1, "%s", step->fault_domain);
+	cli_table_cell(t, 2, "%s", step->ranks);
+	cli_table_cell(t, 3, "%s", hosts ?: strbuf_str(&list));
+}
+
+int
+dmg_maintenance_plan(struct cli_call *call, void *args, struct cli_error *e)
+{
+	static const char *const titles[]              = {"Step", "Fault Domain", "Ranks", "Hosts"};
+	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+	_cleanup_(ctl_step_plan_fini) struct ctl_step_plan plan = {0};
+	const struct dmg_plan_args                        *a    = args;
+	struct daosctl_error                               error;
+	int                                                r = cli_refuse_extra(call, e);
+
+	if (r == 0 && a->degrade && a->drain)
+		r = dmg_incompatible(e, "degrade", "drain");
+	if (r != 0)
+		return r;
+	r = ctl_maintenance_plan(dmg_control(call), a->hosts,
+				 (a->drain ? DAOSCTL_DRAIN : 0U) |
+				     (a->degrade ? DAOSCTL_DEGRADE : 0U) |
+				     (a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
+				 a->max_hosts ?: 1, &plan, &error);
+	if (r != 0)
+		return failed(call, r, &error, e);
+	for (size_t i = 0; t != NULL && i < plan.n_steps; i++)
+		add_step_row(t, i + 1, &plan.steps[i]);
+	r = dmg_print_table(call, t, "", e);
+	cli_print_envelope(call, write_steps, &plan, NULL);
+	return r;
+}
+
 /* ---- rolling restart ---- */
 
 static void
@@ -365,13 +472,17 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error                                             error;
 	int r = cli_refuse_extra(call, e) ?: check_restart(req, e);
 
+	if (r == 0 && a->degrade && a->drain)
+		r = dmg_incompatible(e, "degrade", "drain");
 	if (r != 0)
 		return r;
 	req->on_step = print_line;
 	req->arg     = call;
-	r            = daosctl_rolling_restart_with(
-            dmg_control(call), req,
-            (a->degrade ? DAOSCTL_DEGRADE : 0U) | (a->force ? DAOSCTL_FORCE : 0U), &plan, &error);
+	r            = daosctl_rolling_restart_in_steps(dmg_control(call), req,
+							(a->degrade ? DAOSCTL_DEGRADE : 0U) |
+							    (a->drain ? DAOSCTL_DRAIN : 0U) |
+							    (a->force ? DAOSCTL_FORCE : 0U),
+							a->max_hosts, &plan, &error);
 	for (size_t i = 0; r == 0 && req->dry_run && i < plan.n_steps; i++)
 		escape_addf(&out, "[%zu/%zu] %s ranks %s in %s\n", i + 1, plan.n_steps,
 			    plan.steps[i].done ? "Already restarted:" : "Would restart",
