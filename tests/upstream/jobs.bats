@@ -86,8 +86,8 @@ policy_of() { dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value'
 
 @test "a hold and a drain succeed with as many pools as the ramdisks take, beside jobs and a writer" {
 	local n=0 loop name since
-	# shellcheck disable=SC2034 # create_pool reads them
-	local META_SIZE=64M DATA_SIZE=2GiB
+	# shellcheck disable=SC2034 # hosts.bash reads them
+	local META_SIZE=128MiB DATA_SIZE=1280MiB TARGETS=1 # the least that the engine takes
 	new_site_of 4
 	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
 	start_site ours
