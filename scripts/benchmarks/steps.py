@@ -9,7 +9,7 @@ def planner(bench: Bench) -> None:
     bench.table.value("planned steps, 120 hosts", [run["six_racks"] for run in runs], "steps",
                       "a drain of 6 racks, 40 half-full pools, up to 20 hosts", at_most=8)
     for treatment in ("hold", "degrade", "drain"):
-        for key, pools in (("all", "all hosts"), ("some", "32 random hosts")):
+        for key, pools in (("all", "all hosts"), ("some", "32 random hosts"), ("half", "512 random hosts")):
             bench.table.value(f"planning, 1,024 hosts, {treatment}, pools on {pools}",
                               [run[f"{treatment}_{key}"] for run in runs], "s",
                               "CPU time; 500 pools, up to 32 hosts in a step", at_most=1)

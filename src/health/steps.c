@@ -1,7 +1,8 @@
 /*
  * Plans steps in two stages, because health_may_stop() reads every pool and is too slow to ask about
  * each host. Counters of what each pool can spare propose a step. health_may_stop() then decides, and
- * a step that it refuses is halved. So a wrong counter can cost a step, but cannot break a rule.
+ * a step that it refuses is halved. It judges all pools for the first step, which is the one that
+ * begins. In the forecast of the others it leaves out the pools for which the counters are exact.
  */
 #include "health/steps.h"
 
@@ -57,6 +58,7 @@ struct planner {
 	VEC(struct host *) order;
 	VEC(struct rack) racks;
 	VEC(struct host *) step;
+	VEC(Health__Pool *) inexact; /* their counters do not tell all */
 	unsigned refusals;
 };
 
@@ -74,6 +76,7 @@ planner_fini(struct planner *p)
 	vec_fini(&p->order);
 	vec_fini(&p->racks);
 	vec_fini(&p->step);
+	vec_fini(&p->inexact);
 }
 
 /* ---- what can be spared ---- */
@@ -123,17 +126,35 @@ spare_of(struct planner *p, const Health__Pool *pool, const struct health_pool_l
 	return spare;
 }
 
+/* Whether nothing but its replicas, fault domains and space can speak against a step. */
+static bool
+is_counted_exactly(const Health__Pool *pool, const struct health_pool_loss *loss)
+{
+	const Health__PoolStatus *status = pool->status;
+
+	if (status == NULL || !status->has_rd_fac || status->n_tiers == 0 || !status->excludes)
+		return false;
+	if (status->disabled_targets > 0 || status->degraded || status->self_heal_off ||
+	    status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
+		return false;
+	if (pool->history != NULL && pool->history->exceeded != NULL)
+		return false;
+	return rank_set_empty(&loss->down) && rank_set_empty(&loss->service_down);
+}
+
 static void
 count_pool(struct planner *p, size_t index)
 {
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
 	_cleanup_(rank_set_fini) struct rank_set                 used = RANK_SET_INIT;
-	const Health__Pool                                      *pool = p->run.facts->pools[index];
+	Health__Pool                                            *pool = p->run.facts->pools[index];
 
 	if (!health_stop_judges(&(struct health_stop){0}, pool))
 		return;
 	health_pool_loss_init(&loss, &p->run, pool, NULL);
 	p->budgets[index].spare = spare_of(p, pool, &loss);
+	if (!is_counted_exactly(pool, &loss))
+		health_note_error(&p->run, vec_push(&p->inexact, pool));
 	for (size_t i = 0; i < pool->n_service_ranks; i++)
 		if (!rank_set_has(&loss.service_down, pool->service_ranks[i]))
 			add_share(p, pool->service_ranks[i], index, true);
@@ -371,16 +392,30 @@ propose(struct planner *p)
 		}
 }
 
+/* A refusal shows a reason that no counter has. Neither does one count a drain of a whole domain. */
 static bool
-may_stop(struct planner *p)
+needs_all_pools(const struct planner *p, bool is_first)
+{
+	vec_foreach (&p->step, h)
+		if (p->rules.purpose == HEALTH_FOR_DRAIN && (*h)->shares_domain)
+			return true;
+	return is_first || p->refusals > 0;
+}
+
+static bool
+may_stop(struct planner *p, bool is_first)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
+	Health__SystemFacts                                facts  = *p->run.facts;
 
+	if (!needs_all_pools(p, is_first)) {
+		facts.pools   = p->inexact.v;
+		facts.n_pools = p->inexact.n;
+	}
 	memset(p->stop, 0, p->run.facts->n_hosts * sizeof(*p->stop));
 	vec_foreach (&p->step, h)
 		p->stop[(*h)->index] = true;
-	health_note_error(&p->run,
-			  health_may_stop(p->run.facts, p->stop, p->rules.purpose, &report));
+	health_note_error(&p->run, health_may_stop(&facts, p->stop, p->rules.purpose, &report));
 	vec_foreach (&report.problems, reason)
 		if (!p->rules.allow_unavailable ||
 		    health_reason_override(p->rules.purpose, reason) != HEALTH_OVERRIDE_UNAVAILABLE)
@@ -441,7 +476,7 @@ plan(struct planner *p, const struct rank_set *ranks, struct health_steps *out)
 		if (p->step.n == 0)
 			return;
 		assert(p->step.n <= p->rules.max_hosts);
-		for (; p->step.n > 1 && !may_stop(p); p->refusals++)
+		for (; p->step.n > 1 && !may_stop(p, out->list.n == 0); p->refusals++)
 			p->step.n /= 2;
 		add_step(p, out);
 	}

@@ -28,7 +28,7 @@ struct health_steps {
  * Plans the hosts of `ranks`, without ranks that an administrator has excluded. Each step is judged on
  * the system as it is now, since each begins when the earlier ones have returned.
  *
- * health_may_stop() has passed every step of several hosts. A host that can go with no other has a
+ * health_may_stop() has passed a first step of several hosts; the others are a forecast. A host that can go with no other has a
  * step of its own, which is not judged here: it is an ordinary maintenance or restart.
  *
  * Release *ret in any case. -EINVAL for the rules, or errors as for health_evaluate().

@@ -16,7 +16,8 @@ struct shape {
 	unsigned       rd_fac, full_percent;
 	enum placement placement;
 	bool           varies; /* each pool has its own size, rd_fac and use, up to those above */
-	bool           has_faults; /* a few hosts and pools are in trouble */
+	bool is_only_timed;    /* the check of each step would take far longer than the plan */
+	bool has_faults;       /* a few hosts and pools are in trouble */
 };
 
 struct site {
