@@ -545,7 +545,10 @@ health_pool_probe_result(struct health_pool_probe *p, Health__Pool *pool)
 const struct health_pool_details *
 health_pool_probe_details(const struct health_pool_probe *p)
 {
-	return p->has_properties && !p->has_ended ? &p->details : NULL;
+	bool has_all =
+	    (p->wanted & HEALTH_POOL_PROPERTIES) != 0 ? p->has_properties : p->has_status;
+
+	return has_all && !p->has_ended ? &p->details : NULL;
 }
 
 void

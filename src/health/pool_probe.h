@@ -61,7 +61,7 @@ struct health_pool_details {
 	struct rank_set
 	    not_down; /* disabled ranks that are known to have no target in state down */
 };
-/* The probe's. NULL unless it has the map and the properties, and has not failed. */
+/* The probe's. NULL unless it has the map and any wanted properties, and has not failed. */
 const struct health_pool_details *health_pool_probe_details(const struct health_pool_probe *p);
 /* The status, once the map and its disabled targets are known. Else NULL. */
 const Health__PoolStatus *health_pool_probe_map(const struct health_pool_probe *p);

@@ -196,6 +196,12 @@ avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_m
 	}
 	if (p->known && (p->map.version != map->version || p->map.rebuilt != map->rebuilt))
 		p->progress_ms = now_ms;
+	if (map->only_map) {
+		map->rd_fac    = p->map.rd_fac;
+		map->self_heal = p->map.self_heal;
+	} else {
+		p->properties_ms = now_ms;
+	}
 	avail_pool_map_fini(&p->map);
 	p->map   = *map;
 	p->known = true;

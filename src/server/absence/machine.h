@@ -115,6 +115,7 @@ struct avail_request {
 	const char             *reason; /* for self_heal, for the log; static */
 	struct rank_set         ranks;
 	uint64_t since_ms;      /* any answer that was requested after this time serves a query */
+	bool     only_map;      /* a query need not read rd_fac and self_heal */
 	bool     lists_targets; /* a query also asks which targets are in use; see `partial` */
 	/* A reintegration has one rank, and takes only these targets. Empty: all. In the input's table. */
 	const char *targets;
@@ -156,6 +157,8 @@ struct avail_pool_map {
 	bool            has_leader;
 	uint32_t        leader; /* the rank that leads the pool's service */
 	bool            busy;   /* a rebuild runs, is delayed or is about to start */
+
+	bool only_map; /* rd_fac and self_heal were not read */
 
 	/* The targets in use of ranks that are partly out, if the query asked for them. */
 	VEC(struct avail_targets) partial;

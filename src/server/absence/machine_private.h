@@ -53,11 +53,12 @@ struct avail_updates {
 
 struct avail_pool {
 	struct uuid           uuid;
-	struct avail_pool_map map;   /* the latest answer */
-	bool                  known; /* `map` is set */
-	bool                  asked; /* a query has ended, with or without an answer */
-	bool                  stale; /* a change was sent after that answer */
-	uint64_t              epoch; /* in which that query began */
+	struct avail_pool_map map;           /* the latest answer */
+	bool                  known;         /* `map` is set */
+	bool                  asked;         /* a query has ended, with or without an answer */
+	bool                  stale;         /* a change was sent after that answer */
+	uint64_t              epoch;         /* in which that query began */
+	uint64_t              properties_ms; /* when an answer last had rd_fac and self_heal */
 
 	/* The latest request. A pool gets one at a time. */
 	bool                    in_flight;

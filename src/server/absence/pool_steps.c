@@ -6,7 +6,8 @@
 
 #include "server/absence/machine_private.h"
 
-#define CHANGES_AT_ONCE 32 /* poolquery limits the queries */
+#define CHANGES_AT_ONCE     32 /* poolquery limits the queries */
+#define PROPERTIES_VALID_MS 120000
 
 /* Whether the leader has delayed a rebuild that is due now. The engine does not start it by itself. */
 static bool
@@ -233,6 +234,10 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 					.since_ms      = MAX(avail_epoch_ms(s), p->ended_ms),
 					.lists_targets = s->lists_targets};
 
+	/* Only the leader changes a self_heal that it has saved. The repeated queries still read it. */
+	request.only_map = kind == AVAIL_POOL_QUERY && p->known && !p->stale &&
+			   p->stored->saved != NULL && p->epoch != s->a->epoch &&
+			   s->in->now_ms - p->properties_ms < PROPERTIES_VALID_MS;
 	assert(!p->in_flight);
 	assert(kind != AVAIL_POOL_SET_POLICY || p->stored->saved != NULL);
 	assert(kind != AVAIL_POOL_EXCLUDE || (p->delayed && !p->must_wait));

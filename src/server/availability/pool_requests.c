@@ -68,6 +68,7 @@ on_queried(void *arg)
 	struct srv_availability                             *s   = q->s;
 	struct avail                                        *a = srv_availability_wake(s, s->term);
 
+	map.only_map = (q->query.opts.facts & HEALTH_POOL_PROPERTIES) == 0;
 	if (q->query.probe != NULL)
 		srv_pools_note_probe(s->deps.pools, &q->query.pool, q->query.probe);
 	if (a != NULL)
@@ -94,7 +95,8 @@ query_pool(struct srv_availability *s, const struct avail_request *request)
 	q->s = s;
 	srv_pool_query_start(&q->query, s->deps.poolquery, &request->pool,
 			     &(struct srv_pool_query_opts){
-				 .facts = HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS |
+				 .facts = (request->only_map ? 0 : HEALTH_POOL_PROPERTIES) |
+					  HEALTH_POOL_ALL_TARGETS |
 					  (request->lists_targets ? HEALTH_POOL_TARGET_INDEXES : 0),
 				 .returning     = &request->ranks,
 				 .asker         = SRV_ASKER_MAINTENANCE,

@@ -28,6 +28,7 @@ request_send(struct world *w, const struct avail_request *request, bool for_mach
 			    .ranks         = mask_of(&request->ranks),
 			    .self_heal     = request->self_heal,
 			    .lists_targets = request->lists_targets,
+			    .only_map      = request->only_map,
 			    .first_target_only =
 				request->targets != NULL && str_eq(request->targets, "0")};
 
@@ -181,6 +182,7 @@ answer(struct world *w, struct request *r)
 	/* With this value the rule applies only to overdue ranks, as in release 0.4.0. */
 	if (w->old_rule == OLD_FAILURES_IGNORE_REDUNDANCY && db_reserved(w) == 0)
 		r->map.rd_fac = 0;
+	r->map.only_map = r->only_map;
 	if (is_poll(r) && r->kind != AVAIL_POLL_MAP)
 		leader_polled(w, r);
 	if (!r->for_machine)

@@ -171,6 +171,7 @@ struct database {
 enum fate { FATE_DELIVERED, FATE_FAILS, FATE_ANSWER_LOST };
 
 struct request {
+	bool                    only_map;
 	enum avail_request_kind kind;
 	uint64_t                poll; /* its number */
 	bool                    for_machine;

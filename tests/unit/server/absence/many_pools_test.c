@@ -20,13 +20,14 @@ struct pool {
 	uint32_t               self_heal;
 	Admin__SavedPoolPolicy saved;
 	bool                   has_saved, is_silent;
-	unsigned               queries, changes, resumes;
+	unsigned               queries, map_queries, changes, resumes;
 };
 
 struct waiting {
 	enum avail_request_kind kind;
 	unsigned                pool;
 	uint32_t                self_heal;
+	bool                    only_map;
 };
 
 static struct site {
@@ -123,6 +124,9 @@ serve(const struct waiting *r)
 
 	if (r->kind == AVAIL_POOL_QUERY) {
 		p->queries++;
+		if (r->only_map)
+			map = (struct avail_pool_map){.only_map = true};
+		p->map_queries += r->only_map;
 		assert_int_equal(rank_set_copy(&map.used, &p->used), 0);
 		assert_int_equal(rank_set_copy(&map.disabled, &p->disabled), 0);
 		avail_pool_queried(w.machine, uuid, p->is_silent ? NULL : &map, w.now_ms);
@@ -144,7 +148,7 @@ take_request(const struct avail_request *r)
 	if (r->kind <= AVAIL_POLL_MAP) {
 		answer_poll();
 	} else if (r->kind <= AVAIL_POOL_RESUME) {
-		struct waiting waiting = {r->kind, index_of(&r->pool), r->self_heal};
+		struct waiting waiting = {r->kind, index_of(&r->pool), r->self_heal, r->only_map};
 
 		assert_int_equal(vec_push(&w.queue, waiting), 0);
 	} else if (r->kind == AVAIL_JUDGE) {
@@ -258,6 +262,7 @@ a_hold_asks_its_pools_twice_and_no_others(void **state)
 	hold_and_exit(false);
 	for (unsigned i = 0; i < POOLS; i++) {
 		assert_int_equal(w.pools[i].queries, is_on_host(i) ? 2 : 0);
+		assert_int_equal(w.pools[i].map_queries, is_on_host(i));
 		assert_int_equal(w.pools[i].changes, is_on_host(i) ? 2 : 0);
 		assert_int_equal(w.pools[i].resumes, is_on_host(i));
 	}
