@@ -137,6 +137,8 @@ def do_planned_work(bench: Bench, site: Site) -> None:
     seconds, holds = samples(), []
     for number in range(1, bench.runs + 1):
         for name, work in wanted.items():
+            if name == HOLD:
+                site.succeeds(lambda: site.dmg("system", "health"))  # a new leader reads each pool once
             begin = time.monotonic()
             with site.recorded_calls() as calls:
                 succeeded = site.succeeds(lambda: work(site))
@@ -153,6 +155,12 @@ def do_planned_work(bench: Bench, site: Site) -> None:
                           at_least=bench.runs)
     if HOLD in wanted:
         report_hold_calls(bench, site, holds)
+    if HOLD in wanted and "reexec" in wanted:
+        with site.recorded_calls() as calls:
+            succeeded = site.succeeds(lambda: wanted[HOLD](site))
+        bench.table.value(f"{WORK}, {HOLD}, calls for each pool, new leader",
+                          [len(calls) / site.pools_of(site.maintained) if succeeded else float("inf")], "count",
+                          "right after a reexec, with the first look at every pool of the system")
 
 
 @measures(WORK, HEALTH, LIST, CPU)
