@@ -25,7 +25,8 @@ may_stop(const struct site *s, const struct health_planned_step *step,
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	_cleanup_(freep) bool *hosts = calloc(s->facts.n_hosts, sizeof(*hosts));
 
-	must(hosts != NULL);
+	if (hosts == NULL)
+		abort();
 	vec_foreach (&step->hosts, index)
 		hosts[*index] = true;
 	must(health_may_stop(&s->facts, hosts, rules.purpose, &report) == 0);

@@ -1,6 +1,8 @@
 /* Describes a synthetic system as server/health would. */
 #include "site.h"
 
+#include <string.h>
+
 #define TARGETS    8
 #define TIER_BYTES 1000000
 
@@ -22,12 +24,13 @@ own(struct site *s, void *p)
 	return p;
 }
 
-#define NEW(s, type, init)                                                                         \
-	({                                                                                         \
-		__typeof__(type) *msg_ = own(s, malloc(sizeof(type)));                             \
-		*msg_                  = (type)init;                                               \
-		msg_;                                                                              \
-	})
+static void *
+own_copy(struct site *s, const void *value, size_t size)
+{
+	return memcpy(own(s, malloc(size)), value, size);
+}
+
+#define NEW(s, type, ...) ((type *)own_copy(s, &(type)__VA_ARGS__, sizeof(type)))
 
 static void *
 new_list(struct site *s, size_t n)
