@@ -72,10 +72,12 @@ numa_list_fini(struct numa_list *list)
 	free(list->iface_pointers);
 }
 
+/* With D_DYNAMIC_CTX a client uses the whole list, so that has only interfaces that are up, if any is. */
 static int
 numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, char *provider)
 {
-	size_t n = 0;
+	bool   any_up = agent_fabric_table_best(table) == AGENT_LINK_UP;
+	size_t n      = 0;
 
 	for (size_t id = 0; id < table->nodes.n; id++)
 		n += table->nodes.v[id].ifaces.n;
@@ -96,7 +98,7 @@ numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, c
 		vec_foreach (&table->nodes.v[id].ifaces, from) {
 			Mgmt__FabricInterface *iface = &list->ifaces[n];
 
-			if (from->excluded)
+			if (from->excluded || (any_up && from->state != AGENT_LINK_UP))
 				continue;
 			n++;
 			mgmt__fabric_interface__init(iface);
@@ -106,21 +108,11 @@ numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, c
 			iface->provider                = provider;
 			node->ifaces[node->n_ifaces++] = iface;
 		}
-		/* libdaos divides by a node's count, so a node that the lists emptied is left out. */
+		/* libdaos divides by a node's count, so a node that was emptied here is left out. */
 		if (node->n_ifaces > 0 || table->nodes.v[id].ifaces.n == 0)
 			list->node_pointers[list->n_nodes++] = node;
 	}
 	return 0;
-}
-
-static bool
-table_has(const struct agent_fabric_table *table, const char *name)
-{
-	vec_foreach (&table->nodes, node)
-		vec_foreach (&node->ifaces, iface)
-			if (str_eq(iface->name, name))
-				return true;
-	return false;
 }
 
 static int
@@ -137,7 +129,7 @@ use_requested_interface(struct request *req, Mgmt__ClientNetHint *hint)
 		    req->caller.pid, req->caller.name, hint->provider, hint->interface);
 		return -EPROTONOSUPPORT;
 	}
-	if (!table_has(agent_fabric_table(fabric), hint->interface))
+	if (agent_fabric_table_find(agent_fabric_table(fabric), hint->interface) == NULL)
 		agent_client_log(
 		    req->caller.uid, LOG_LEVEL_ERROR,
 		    "pid:%d (%s): requested fabric interface \"%.64s\" is unknown and may not work",
@@ -162,6 +154,11 @@ choose_interface(struct request *req, Mgmt__ClientNetHint *hint)
 		    hint->provider);
 		return -ENODEV;
 	}
+	if (iface->state != AGENT_LINK_UP)
+		agent_client_log(req->caller.uid, LOG_LEVEL_ERROR,
+				 "pid:%d (%s): no fabric interface is up, so the client gets %s, "
+				 "which is down; check the links with `ip link`",
+				 req->caller.pid, req->caller.name, iface->name);
 	hint->interface = iface->name;
 	hint->domain    = iface->domain;
 	return 0;

@@ -1,14 +1,12 @@
 /*
  * A scan waits for interfaces that are coming up and then runs daos_hwprobe. The interfaces of UCX
  * come from sysfs alone, so they need no such run.
+ * The table follows the state of the links without a scan. Only a link that it lacks causes one,
+ * and clients do not wait for that while the table has an interface that is up.
  */
 #include "agent/fabric_scan_private.h"
 
-#include <net/if.h>
-#include <netinet/in.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
 #include "agent/client_log_private.h"
 #include "common/str.h"
@@ -16,7 +14,8 @@
 
 #define READY_POLL_MS 1000
 #define READY_POLLS   10
-#define RESCAN_MS     5000 /* the least time between two scans, unless caching is off */
+#define RESCAN_MS     5000 /* the least time before an incomplete scan is repeated */
+#define SETTLE_MS     250  /* links that come up together share a scan */
 
 struct agent_fabric {
 	struct loop              *loop;
@@ -24,84 +23,80 @@ struct agent_fabric {
 	bool                      cached;
 	struct agent_fabric_table table;
 
+	struct agent_link_watch *watch; /* if NULL, each client causes a reading of the links */
+	struct agent_links       links;
+	bool                     links_current;
+
 	char            *provider; /* that the table is for; NULL before the first scan */
 	uint32_t         net_class;
 	struct hw_fabric scan;
 	struct hw_netifs netifs; /* when that scan began */
-	int32_t          status; /* of the last scan */
+	int32_t          status; /* 0 once a scan for the provider has succeeded */
 	uint64_t         scanned_ms;
 	bool             incomplete; /* another scan may find more */
 
 	struct loop_timer   *poll;
 	unsigned             polls;
 	struct hw_probe     *probe;
+	struct hw_netifs     probe_netifs;   /* when the running scan began */
+	bool                 probe_outdated; /* a link has come up since */
+	bool                 awaited;        /* all clients wait for the running scan */
 	struct agent_waiters waiters;
 };
 
-/* Every interface that is up has a link-local address, also the bond below a VLAN. */
-static bool
-is_routable_ipv6(const struct sockaddr *address)
+static void
+forget_scan(struct agent_fabric *f)
 {
-	struct sockaddr_in6 in6;
-
-	if (address == NULL || address->sa_family != AF_INET6)
-		return false;
-	memcpy(&in6, address, sizeof(in6));
-	return !IN6_IS_ADDR_LINKLOCAL(&in6.sin6_addr);
+	agent_fabric_table_fini(&f->table);
+	hw_fabric_fini(&f->scan);
+	hw_netifs_fini(&f->netifs);
+	f->status = AGENT_FAILURE;
 }
 
-static bool
-has_ipv6_address(const char *name)
+/* Replaces the table. On failure (-ENOMEM) the previous one stays. */
+static int
+adopt(struct agent_fabric *f, const struct hw_fabric *found)
 {
-	struct ifaddrs *list;
-	bool            found = false;
+	struct agent_fabric_table table = {0};
+	struct hw_fabric          scan  = {0};
 
-	if (getifaddrs(&list) != 0)
-		return false;
-	for (const struct ifaddrs *a = list; a != NULL && !found; a = a->ifa_next)
-		found = is_routable_ipv6(a->ifa_addr) && str_eq(a->ifa_name, name);
-	freeifaddrs(list);
-	return found;
-}
-
-/* The ioctl is many times cheaper than the list of all addresses. */
-static bool
-has_address(const char *name)
-{
-	_cleanup_(closep) int fd      = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct ifreq          request = {0};
-
-	(void)snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name);
-	return (fd >= 0 && ioctl(fd, SIOCGIFADDR, &request) == 0) || has_ipv6_address(name);
+	if (agent_fabric_table_from_scan(&table, f->cfg, found, f->provider, f->net_class) < 0 ||
+	    agent_fabric_table_keep_down(&table, &f->table) < 0 ||
+	    hw_fabric_copy(found, &scan) < 0) {
+		agent_fabric_table_fini(&table);
+		return -ENOMEM;
+	}
+	if (f->links.v.n > 0)
+		agent_fabric_table_update(&table, &f->links, NULL);
+	/* The round robin continues across scans. */
+	for (size_t i = 0; i < MIN(table.nodes.n, f->table.nodes.n); i++)
+		if (f->table.nodes.v[i].next < table.nodes.v[i].ifaces.n)
+			table.nodes.v[i].next = f->table.nodes.v[i].next;
+	table.last_fallback = f->table.last_fallback;
+	forget_scan(f);
+	f->table        = table;
+	f->scan         = scan;
+	f->netifs       = f->probe_netifs;
+	f->probe_netifs = (struct hw_netifs){0};
+	f->status       = 0;
+	return 0;
 }
 
 static void
 finish(struct agent_fabric *f, const struct hw_fabric *found, const char *failure)
 {
-	struct agent_fabric_table table = {0};
-	struct hw_fabric          scan  = {0};
-
-	if (failure == NULL &&
-	    (hw_fabric_copy(found, &scan) < 0 ||
-	     agent_fabric_table_from_scan(&table, f->cfg, found, f->provider, f->net_class) < 0))
+	if (failure == NULL && adopt(f, found) < 0)
 		failure = "out of memory";
 	if (failure != NULL)
 		agent_client_log(AGENT_NO_USER, LOG_LEVEL_ERROR,
 				 "cannot scan the fabric: %s; repair that, or list the interfaces "
 				 "in fabric_ifaces",
 				 failure);
-	/* The round robin continues across scans. */
-	for (size_t i = 0; i < MIN(table.nodes.n, f->table.nodes.n); i++)
-		if (f->table.nodes.v[i].next < table.nodes.v[i].ifaces.n)
-			table.nodes.v[i].next = f->table.nodes.v[i].next;
-	table.last_fallback = f->table.last_fallback;
-	agent_fabric_table_fini(&f->table);
-	hw_fabric_fini(&f->scan);
-	f->table      = table;
-	f->scan       = scan;
-	f->status     = failure != NULL ? AGENT_FAILURE : 0;
 	f->incomplete = f->incomplete || failure != NULL;
 	f->scanned_ms = loop_now_ms(f->loop);
+	f->awaited    = false;
+	if (f->probe_outdated)
+		loop_timer_start(f->poll, SETTLE_MS, 0);
 	agent_waiters_wake(&f->waiters, f->status);
 }
 
@@ -151,19 +146,20 @@ scan_when_ready(struct loop_timer *timer, void *arg)
 				      .arg           = f};
 	struct fault         fault = FAULT_INIT;
 
-	hw_netifs_fini(&f->netifs);
-	if (hw_netifs_read(NULL, &f->netifs) < 0) {
+	f->probe_outdated = false;
+	hw_netifs_fini(&f->probe_netifs);
+	if (hw_netifs_read(NULL, &f->probe_netifs) < 0) {
 		finish(f, NULL, "/sys/class/net cannot be read");
 		return;
 	}
 	f->incomplete = false;
-	vec_foreach (&f->netifs.v, netif)
+	vec_foreach (&f->probe_netifs.v, netif)
 		f->incomplete = f->incomplete || (netif->type == f->net_class && netif->coming_up);
 	/* Only the first scan waits: a port may stay in that state for good. */
 	if (f->incomplete && f->polls++ < READY_POLLS)
 		loop_timer_start(f->poll, READY_POLL_MS, 0);
 	else if (str_starts(f->provider, "ucx+"))
-		scan_for_ucx(f, &f->netifs);
+		scan_for_ucx(f, &f->probe_netifs);
 	else if (hw_probe_start(f->loop, &opts, &f->probe, &fault) < 0)
 		finish(f, NULL, fault.description);
 }
@@ -174,39 +170,108 @@ is_scanning(const struct agent_fabric *f)
 	return f->probe != NULL || loop_timer_active(f->poll);
 }
 
+static void
+log_change(const struct agent_iface *iface)
+{
+	static const char *const words[] = {[AGENT_LINK_ABSENT]     = "does not exist",
+					    [AGENT_LINK_NO_ADDRESS] = "has no IP address",
+					    [AGENT_LINK_DOWN]       = "is down",
+					    [AGENT_LINK_UP]         = "is up"};
+
+	agent_client_log(AGENT_NO_USER, LOG_LEVEL_NOTICE, "fabric interface %s %s", iface->name,
+			 words[iface->state]);
+}
+
+static bool
+needs_scan(const struct agent_fabric *f, const struct agent_link *link)
+{
+	const struct agent_link *before;
+
+	if (f->provider == NULL || link->state != AGENT_LINK_UP || link->type != f->net_class)
+		return false;
+	before = agent_links_find(&f->links, link->name);
+	if (before != NULL && before->state == AGENT_LINK_UP && before->index == link->index)
+		return false;
+	return agent_fabric_table_lacks(&f->table, f->cfg, link);
+}
+
+/* After a failure the previous states stay, and the next client tries again. */
+static void
+read_links(void *arg)
+{
+	struct agent_fabric *f    = arg;
+	struct agent_links   now  = {0};
+	bool                 scan = false;
+
+	f->links_current = false;
+	if (agent_links_read(&now) < 0)
+		return;
+	vec_foreach (&now.v, link)
+		scan = scan || needs_scan(f, link);
+	agent_fabric_table_update(&f->table, &now, f->links.v.n > 0 ? log_change : NULL);
+	agent_links_fini(&f->links);
+	f->links         = now;
+	f->links_current = f->watch != NULL;
+	if (scan && f->probe != NULL)
+		f->probe_outdated = true;
+	else if (scan && !is_scanning(f))
+		loop_timer_start(f->poll, SETTLE_MS, 0);
+}
+
+static void
+start_scan(struct agent_fabric *f, bool awaited)
+{
+	f->awaited = f->awaited || awaited;
+	if (!is_scanning(f))
+		loop_timer_start(f->poll, 0, 0);
+}
+
+static int
+set_network(struct agent_fabric *f, const Mgmt__ClientNetHint *hint)
+{
+	char *provider;
+
+	if (f->provider != NULL && str_eq(f->provider, hint->provider) &&
+	    f->net_class == hint->net_dev_class)
+		return 0;
+	provider = strdup(hint->provider);
+	if (provider == NULL)
+		return -ENOMEM;
+	free(f->provider);
+	f->provider  = provider;
+	f->net_class = hint->net_dev_class;
+	f->probe     = hw_probe_cancel(f->probe); /* it asks for the previous provider */
+	forget_scan(f);
+	start_scan(f, true);
+	return 0;
+}
+
 void
 agent_fabric_get(struct agent_fabric *f, const Mgmt__ClientNetHint *hint, struct agent_waiter *w)
 {
-	bool same = f->provider != NULL && str_eq(f->provider, hint->provider) &&
-		    f->net_class == hint->net_dev_class;
-	bool stale =
-	    !f->cached || (f->incomplete && loop_now_ms(f->loop) - f->scanned_ms >= RESCAN_MS);
-
-	if (f->cfg->fabric_ifaces.n > 0 || (same && !stale && !is_scanning(f))) {
-		w->wake(w, f->status);
+	if (!f->links_current)
+		read_links(f);
+	if (f->cfg->fabric_ifaces.n > 0) {
+		w->wake(w, 0);
 		return;
 	}
-	if (!same) {
-		char *provider = strdup(hint->provider);
-
-		if (provider == NULL) {
-			w->wake(w, AGENT_FAILURE);
-			return;
-		}
-		free(f->provider);
-		f->provider  = provider;
-		f->net_class = hint->net_dev_class;
-		f->probe     = hw_probe_cancel(f->probe); /* it asks for the previous provider */
+	if (set_network(f, hint) < 0) {
+		w->wake(w, AGENT_FAILURE);
+		return;
 	}
-	TAILQ_INSERT_TAIL(&f->waiters, w, link);
-	agent_fabric_refresh(f);
+	if (!f->cached || (f->incomplete && loop_now_ms(f->loop) - f->scanned_ms >= RESCAN_MS))
+		start_scan(f, !f->cached);
+	if (is_scanning(f) && (f->awaited || agent_fabric_table_best(&f->table) != AGENT_LINK_UP))
+		TAILQ_INSERT_TAIL(&f->waiters, w, link);
+	else
+		w->wake(w, f->status);
 }
 
 void
 agent_fabric_refresh(struct agent_fabric *f)
 {
-	if (f->provider != NULL && !is_scanning(f))
-		loop_timer_start(f->poll, 0, 0);
+	if (f->provider != NULL)
+		start_scan(f, true);
 }
 
 const struct agent_fabric_table *
@@ -218,7 +283,7 @@ agent_fabric_table(const struct agent_fabric *f)
 const struct agent_iface *
 agent_fabric_pick(struct agent_fabric *f, uint32_t node)
 {
-	const struct agent_iface *iface = agent_fabric_table_pick(&f->table, node, has_address);
+	const struct agent_iface *iface = agent_fabric_table_pick(&f->table, node);
 
 	f->incomplete = f->incomplete || iface == NULL;
 	return iface;
@@ -236,6 +301,18 @@ agent_fabric_lacks_provider(const struct agent_fabric *f, const char *name)
 	return hw_fabric_find(&f->scan, f->provider, name) == NULL;
 }
 
+static void
+watch_links(struct agent_fabric *f)
+{
+	int r = agent_link_watch_new(f->loop, read_links, f, &f->watch);
+
+	if (r < 0) /* a sandbox may forbid it */
+		log_notice(
+		    "cannot watch the network interfaces (%s); they are read for each client",
+		    strerror(-r));
+	read_links(f);
+}
+
 int
 agent_fabric_new(struct loop *loop, const struct cfg_agent *cfg, bool cached,
 		 struct agent_fabric **ret)
@@ -250,11 +327,13 @@ agent_fabric_new(struct loop *loop, const struct cfg_agent *cfg, bool cached,
 	r = loop_timer_new(loop, scan_when_ready, f, &f->poll);
 	if (r == 0)
 		r = agent_fabric_table_from_config(&f->table, cfg);
-	if (r < 0)
+	if (r < 0) {
 		(void)agent_fabric_free(f);
-	else
-		*ret = f;
-	return r;
+		return r;
+	}
+	watch_links(f);
+	*ret = f;
+	return 0;
 }
 
 struct agent_fabric *
@@ -265,9 +344,10 @@ agent_fabric_free(struct agent_fabric *f)
 	(void)hw_probe_cancel(f->probe);
 	(void)loop_timer_free(f->poll);
 	agent_waiters_wake(&f->waiters, AGENT_FAILURE);
-	agent_fabric_table_fini(&f->table);
-	hw_fabric_fini(&f->scan);
-	hw_netifs_fini(&f->netifs);
+	(void)agent_link_watch_free(f->watch);
+	agent_links_fini(&f->links);
+	forget_scan(f);
+	hw_netifs_fini(&f->probe_netifs);
 	free(f->provider);
 	free(f);
 	return NULL;

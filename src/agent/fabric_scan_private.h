@@ -1,4 +1,7 @@
-/* This host's fabric interfaces: from fabric_ifaces, or else scanned when a client first asks. */
+/*
+ * This host's fabric interfaces and their present state: from fabric_ifaces, or else scanned when a
+ * client first asks, and again when a new link comes up.
+ */
 #pragma once
 
 #include "agent/fabric_table_private.h"
@@ -21,7 +24,7 @@ void agent_fabric_refresh(struct agent_fabric *f);
 
 /* These are for a waiter that was woken with status 0. Results are borrowed until it returns. */
 const struct agent_fabric_table *agent_fabric_table(const struct agent_fabric *f);
-/* The next interface with an IP address, preferably of this node; NULL if there is none. */
+/* See agent_fabric_table_pick(). */
 const struct agent_iface *agent_fabric_pick(struct agent_fabric *f, uint32_t node);
 /* Whether the scan found this interface, but not with the system's provider. */
 bool agent_fabric_lacks_provider(const struct agent_fabric *f, const char *name);

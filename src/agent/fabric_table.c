@@ -8,7 +8,8 @@ add(struct agent_fabric_table *t, size_t node, const char *name, const char *dom
 {
 	struct agent_iface iface = {.name     = strdup(name),
 				    .domain   = strdup(str_empty(domain) ? name : domain),
-				    .excluded = excluded};
+				    .excluded = excluded,
+				    .state    = AGENT_LINK_DOWN};
 	int                r     = iface.name == NULL || iface.domain == NULL ? -ENOMEM : 0;
 
 	while (r == 0 && t->nodes.n <= node)
@@ -58,6 +59,14 @@ by_domain(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x->name, y->name);
 }
 
+static void
+sort(struct agent_fabric_table *t)
+{
+	vec_foreach (&t->nodes, node)
+		if (node->ifaces.n > 1)
+			qsort(node->ifaces.v, node->ifaces.n, sizeof(node->ifaces.v[0]), by_domain);
+}
+
 int
 agent_fabric_table_from_scan(struct agent_fabric_table *t, const struct cfg_agent *cfg,
 			     const struct hw_fabric *scan, const char *provider, uint32_t net_class)
@@ -70,9 +79,28 @@ agent_fabric_table_from_scan(struct agent_fabric_table *t, const struct cfg_agen
 			is_excluded(cfg, found->netdev)) < 0)
 			return -ENOMEM;
 	}
-	vec_foreach (&t->nodes, node)
-		if (node->ifaces.n > 1)
-			qsort(node->ifaces.v, node->ifaces.n, sizeof(node->ifaces.v[0]), by_domain);
+	sort(t);
+	return 0;
+}
+
+int
+agent_fabric_table_keep_down(struct agent_fabric_table       *t,
+			     const struct agent_fabric_table *previous)
+{
+	for (size_t node = 0; node < previous->nodes.n; node++) {
+		vec_foreach (&previous->nodes.v[node].ifaces, old) {
+			struct agent_numa_ifaces *own;
+
+			if (old->state == AGENT_LINK_UP || old->state == AGENT_LINK_ABSENT ||
+			    agent_fabric_table_find(t, old->name) != NULL)
+				continue;
+			if (add(t, node, old->name, old->domain, old->excluded) < 0)
+				return -ENOMEM;
+			own                                    = &t->nodes.v[node];
+			own->ifaces.v[own->ifaces.n - 1].index = old->index;
+		}
+	}
+	sort(t);
 	return 0;
 }
 
@@ -90,30 +118,82 @@ agent_fabric_table_fini(struct agent_fabric_table *t)
 	t->last_fallback = 0;
 }
 
+void
+agent_fabric_table_update(struct agent_fabric_table *t, const struct agent_links *links,
+			  void (*changed)(const struct agent_iface *iface))
+{
+	vec_foreach (&t->nodes, node) {
+		vec_foreach (&node->ifaces, iface) {
+			const struct agent_link *link = agent_links_find(links, iface->name);
+			enum agent_link_state    was  = iface->state;
+
+			iface->state = link != NULL ? link->state : AGENT_LINK_ABSENT;
+			if (link != NULL && iface->index == 0)
+				iface->index = link->index;
+			if (changed != NULL && iface->state != was && !iface->excluded)
+				changed(iface);
+		}
+	}
+}
+
+bool
+agent_fabric_table_lacks(const struct agent_fabric_table *t, const struct cfg_agent *cfg,
+			 const struct agent_link *link)
+{
+	const struct agent_iface *iface = agent_fabric_table_find(t, link->name);
+
+	/* After the reload of a driver, the name can belong to another device. */
+	return !is_excluded(cfg, link->name) && (iface == NULL || iface->index != link->index);
+}
+
+const struct agent_iface *
+agent_fabric_table_find(const struct agent_fabric_table *t, const char *name)
+{
+	vec_foreach (&t->nodes, node)
+		vec_foreach (&node->ifaces, iface)
+			if (str_eq(iface->name, name))
+				return iface;
+	return NULL;
+}
+
+enum agent_link_state
+agent_fabric_table_best(const struct agent_fabric_table *t)
+{
+	enum agent_link_state best = AGENT_LINK_ABSENT;
+
+	vec_foreach (&t->nodes, node)
+		vec_foreach (&node->ifaces, iface)
+			if (!iface->excluded && iface->state > best)
+				best = iface->state;
+	return best;
+}
+
 static const struct agent_iface *
-pick_on_node(struct agent_numa_ifaces *node, bool (*is_usable)(const char *name))
+pick_on_node(struct agent_numa_ifaces *node, enum agent_link_state wanted)
 {
 	for (size_t i = 0; i < node->ifaces.n; i++) {
 		const struct agent_iface *iface = &node->ifaces.v[node->next];
 
 		node->next = (node->next + 1) % node->ifaces.n;
-		if (!iface->excluded && is_usable(iface->name))
+		if (!iface->excluded && iface->state == wanted)
 			return iface;
 	}
 	return NULL;
 }
 
 const struct agent_iface *
-agent_fabric_table_pick(struct agent_fabric_table *t, uint32_t node,
-			bool (*is_usable)(const char *name))
+agent_fabric_table_pick(struct agent_fabric_table *t, uint32_t node)
 {
+	enum agent_link_state     best  = agent_fabric_table_best(t);
 	const struct agent_iface *iface = NULL;
 
+	if (best < AGENT_LINK_DOWN)
+		return NULL;
 	if (node < t->nodes.n)
-		iface = pick_on_node(&t->nodes.v[node], is_usable);
+		iface = pick_on_node(&t->nodes.v[node], best);
 	for (size_t i = 0; iface == NULL && i < t->nodes.n; i++) {
 		t->last_fallback = (t->last_fallback + 1) % t->nodes.n;
-		iface            = pick_on_node(&t->nodes.v[t->last_fallback], is_usable);
+		iface            = pick_on_node(&t->nodes.v[t->last_fallback], best);
 	}
 	return iface;
 }

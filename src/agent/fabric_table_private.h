@@ -1,6 +1,7 @@
 /* The fabric interfaces of each NUMA node, and whose turn it is. No I/O. */
 #pragma once
 
+#include "agent/links_private.h"
 #include "config/agent.h"
 #include "hw/hw.h"
 
@@ -8,6 +9,9 @@ struct agent_iface {
 	char *name;
 	char *domain;
 	bool  excluded; /* by exclude_fabric_ifaces or include_fabric_ifaces */
+
+	enum agent_link_state state; /* AGENT_LINK_DOWN until the first update */
+	int                   index; /* of the link when it was first seen; 0 before */
 };
 
 struct agent_numa_ifaces {
@@ -29,6 +33,23 @@ int  agent_fabric_table_from_scan(struct agent_fabric_table *t, const struct cfg
 				  uint32_t net_class);
 void agent_fabric_table_fini(struct agent_fabric_table *t);
 
-/* The next usable interface of the node, else of the other nodes in turn, else NULL. */
-const struct agent_iface *agent_fabric_table_pick(struct agent_fabric_table *t, uint32_t node,
-						  bool (*is_usable)(const char *name));
+/* Adds the interfaces of `previous` that a scan could not find because they are not up. -ENOMEM. */
+int agent_fabric_table_keep_down(struct agent_fabric_table       *t,
+				 const struct agent_fabric_table *previous);
+
+/* Takes over the state of each interface. `changed`, unless NULL, hears of each that differs. */
+void agent_fabric_table_update(struct agent_fabric_table *t, const struct agent_links *links,
+			       void (*changed)(const struct agent_iface *iface));
+/* Whether only a new scan can tell if clients may use this link, which is up. */
+bool agent_fabric_table_lacks(const struct agent_fabric_table *t, const struct cfg_agent *cfg,
+			      const struct agent_link *link);
+
+const struct agent_iface *agent_fabric_table_find(const struct agent_fabric_table *t,
+						  const char                      *name);
+/* The best state among the interfaces that are not excluded. */
+enum agent_link_state agent_fabric_table_best(const struct agent_fabric_table *t);
+/*
+ * The next interface in that state: of the node, else of the other nodes in turn. NULL if none has
+ * an address.
+ */
+const struct agent_iface *agent_fabric_table_pick(struct agent_fabric_table *t, uint32_t node);

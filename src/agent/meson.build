@@ -11,6 +11,7 @@ room_sources = files(
   'fabric_table.c',
   'handles.c',
   'identity.c',
+  'links.c',
   'metrics.c',
   'process.c',
   'process_filter.c',

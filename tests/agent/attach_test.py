@@ -18,7 +18,7 @@ class Attach(AgentTest):
         self.start(TWO_NODES)
         reply = self.ask(ATTACH, pack((1, "daos_server")))
         self.assertEqual((len(reply[2]), reply[5], reply[6]), (2, [], [b"daos_server"]))
-        self.assertEqual([len(unpack(node)[2]) for node in reply[10]], [3, 0, 1])
+        self.assertEqual([len(unpack(node)[2]) for node in reply[10]], [2, 0, 1])  # without missing0
         hint = self.hint(pack((3, "ib7")))
         self.assertEqual((hint[2], hint[3], hint[8]), ([b"ib7"], [b"ib7"], [b"FROM_SERVER=1"]))
         self.assertEqual(dict(self.ask(ATTACH, pack((1, "other")))), {1: [-1003]})
@@ -66,6 +66,8 @@ class Attach(AgentTest):
     @needs_root
     def test_the_numa_map_has_no_excluded_interface_and_no_node_without_others(self):
         self.service.provider = "ucx+tcp"
+        for number, name in enumerate(("cni0", "gpu0", "eth2")):
+            self.add_port(name, f"10.9.{number}.1/24")
         files = {f"{name}/type": "772" for name in ("lo", "cni0", "gpu0", "eth2")}
         files |= {"gpu0/device/numa_node": "1", "eth2/device/numa_node": "2"}
         self.assertEqual(self.numa_map("exclude_fabric_ifaces: [cni0, gpu0]", files),

@@ -27,9 +27,14 @@ def wait_until(condition):
         time.sleep(0.01)
 
 
+def ip(*commands: str) -> None:
+    subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+
 class Service:
     def __init__(self):
         self.ranks, self.port_base, self.data_version, self.provider = 2, 31000, 1, "ofi+tcp"
+        self.net_class = 772  # loopback
         self.error = None
         self.answering = threading.Event()
         self.answering.set()
@@ -51,7 +56,7 @@ class Service:
         if self.error:
             context.abort(grpc.StatusCode.UNKNOWN, self.error)
         ranks = [(2, pack((1, rank), (2, self.uri(rank)))) for rank in range(self.ranks if all_ranks else 1)]
-        hint = pack((1, self.provider), (6, 772), (8, "FROM_SERVER=1"))
+        hint = pack((1, self.provider), (6, self.net_class), (8, "FROM_SERVER=1"))
         return pack(*ranks, (3, 0), (4, hint), (5, self.data_version), (6, "daos_server"), (9, pack((1, 2), (2, 8))))
 
     def evict(self, request, context):
@@ -109,6 +114,14 @@ class AgentTest(unittest.TestCase):
                 (source / name).write_text(text)
             mounts.append(f"mount --bind {source} {path}")
         return ["unshare", "--mount", "sh", "-c", " && ".join([*mounts, 'exec "$@"']), "sh"]
+
+    def add_port(self, name: str, address: str = "") -> None:
+        """An interface that is up. The other end of its cable is sw-NAME."""
+        ip(f"link add {name} type veth peer name sw-{name}", f"link set sw-{name} up", f"link set {name} up")
+        self.addCleanup(subprocess.run, ["ip", "link", "delete", name], capture_output=True)
+        wait_until(lambda: Path(f"/sys/class/net/{name}/operstate").read_text() == "up\n")
+        if address:
+            ip(f"address add {address} dev {name}")
 
     def ask(self, method, body=b"", **who):
         status, reply = wire.call(self.socket, method, body, **who)

@@ -1,0 +1,135 @@
+"""The choice of an interface while links and addresses come and go."""
+import os
+import shutil
+import signal
+from pathlib import Path
+
+import fixtures
+import wire
+from fixtures import AgentTest, ip, needs_root, wait_until
+from wire import ATTACH, pack, unpack
+
+ETHERNET = 1
+LISTED = "fabric_ifaces: [{numa_node: 0, devices: [{iface: fab0}, {iface: fab1}, {iface: fab2}]}]"
+
+# Counts its runs. It waits while the file `hold` exists, and fails while `fail` does.
+SCANNER = """#!/bin/sh
+cd "$(dirname "$0")" && echo >>scans
+while [ -e hold ]; do sleep 0.01; done
+[ ! -e fail ] && exec {} "$@"
+"""
+
+
+@needs_root
+class Links(AgentTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.service.net_class = ETHERNET
+        self.add_port("fab0", "10.9.0.1/24")
+        self.add_port("fab1", "10.9.1.1/24")
+
+    def configure(self, config: str) -> list[object]:
+        """A copy of the agent, so that it finds SCANNER beside itself."""
+        scanner = self.dir / "daos_hwprobe"
+        scanner.write_text(SCANNER.format(fixtures.PROGRAM.with_name("daos_hwprobe")))
+        scanner.chmod(0o755)
+        return [shutil.copy(fixtures.PROGRAM, self.dir), *super().configure(config)[1:]]
+
+    def scans(self) -> int:
+        return len((self.dir / "scans").read_text())
+
+    def chosen(self) -> str:
+        """The interfaces that six clients get."""
+        return " ".join(sorted({self.hint()[2][0].decode() for _ in range(6)}))
+
+    def listed(self) -> str:
+        """The interfaces that a client with D_DYNAMIC_CTX uses."""
+        return " ".join(unpack(i)[2][0].decode() for node in self.ask(ATTACH)[10] for i in unpack(node)[2])
+
+    def expect(self, names: str) -> None:
+        wait_until(lambda: self.chosen() == names)
+        self.assertEqual((self.chosen(), self.listed()), (names, names))
+
+    def follow_changes(self, config: str) -> None:
+        self.start(config)
+        self.expect("fab0 fab1")
+        for loss, repair in (("link set sw-fab1 down", "link set sw-fab1 up"),
+                             ("link set fab1 down", "link set fab1 up"),
+                             ("address flush dev fab1", "address add 10.9.1.1/24 dev fab1")):
+            ip(loss)
+            self.expect("fab0")
+            self.assertEqual(self.hint(pack((3, "fab1")))[2], [b"fab1"])
+            ip(repair)
+            self.expect("fab0 fab1")
+        self.assertIn("fabric interface fab1 is down", self.log())
+        self.add_port("fab2")
+        self.expect("fab0 fab1")
+        ip("address add 10.9.2.1/24 dev fab2")
+        self.expect("fab0 fab1 fab2")
+        ip("link delete fab0")
+        self.expect("fab1 fab2")
+
+    def test_scanned_interfaces_are_followed_and_only_a_new_one_causes_a_scan(self) -> None:
+        self.follow_changes("")
+        self.assertEqual(self.scans(), 2)
+
+    def test_listed_interfaces_are_followed(self) -> None:
+        self.follow_changes(LISTED)
+
+    def test_interfaces_of_ucx_are_followed(self) -> None:
+        self.service.provider = "ucx+tcp"
+        self.follow_changes("")
+
+    def test_an_interface_that_was_down_at_the_first_scan_is_found(self) -> None:
+        ip("link set fab1 down")
+        self.start("")
+        self.expect("fab0")
+        ip("link set fab1 up")
+        self.expect("fab0 fab1")
+
+    def test_an_interface_with_only_ipv6_is_followed(self) -> None:
+        if not Path("/proc/net/if_inet6").exists():
+            self.skipTest("needs IPv6")
+        self.start(LISTED)
+        self.add_port("fab2", "fd00::1/64")
+        self.expect("fab0 fab1 fab2")
+        ip("link set sw-fab2 down")
+        self.expect("fab0 fab1")
+
+    def test_without_any_link_clients_get_an_interface_with_an_address(self) -> None:
+        self.start("")
+        self.expect("fab0 fab1")
+        ip("link set fab0 down", "link set fab1 down")
+        wait_until(lambda: "fab1 is down" in self.log())
+        self.agent.send_signal(signal.SIGUSR2)  # this scan finds nothing
+        wait_until(lambda: self.scans() == 2)
+        self.expect("fab0 fab1")
+        self.assertIn("no fabric interface is up", self.log())
+        ip("address flush dev fab0", "address flush dev fab1")
+        wait_until(lambda: wire.call(self.socket, ATTACH)[0] == wire.FAILURE)
+
+    def test_a_scan_for_a_new_interface_neither_delays_nor_fails_clients(self) -> None:
+        self.start("")
+        self.expect("fab0 fab1")
+        (self.dir / "hold").touch()
+        self.add_port("fab2", "10.9.2.1/24")
+        wait_until(lambda: self.scans() == 2)
+        self.assertEqual(self.chosen(), "fab0 fab1")
+        self.assertNotIn("cannot scan", self.log())
+        os.rename(self.dir / "hold", self.dir / "fail")
+        wait_until(lambda: "cannot scan" in self.log())
+        self.assertEqual(self.chosen(), "fab0 fab1")
+        self.assertEqual(self.hint(pack((3, "fab2")))[2], [b"fab2"])
+        (self.dir / "fail").unlink()
+        self.expect("fab0 fab1 fab2")
+
+    def test_the_agent_follows_after_an_overrun_of_its_notices(self) -> None:
+        self.start(LISTED)
+        self.agent.send_signal(signal.SIGSTOP)
+        try:
+            ip(*(f"link set fab0 mtu {1400 + i % 2}" for i in range(2000)), "link set fab1 down")
+        finally:
+            self.agent.send_signal(signal.SIGCONT)
+        self.expect("fab0")
+        ip("link set fab1 up")
+        self.expect("fab0 fab1")
