@@ -1,4 +1,4 @@
-/* Groups come from the user database, not from the process. Every name ends in "@". */
+/* Groups come from the user database, not from the process. */
 #include "agent/identity_private.h"
 
 #include <grp.h>
@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "agent/connection_private.h"
+#include "common/principal.h"
 #include "security/auth.pb-c.h"
 
 #define BUFFER_MAX_BYTES (16 * MIB) /* a group's entry lists all its members */
@@ -27,7 +28,7 @@ grow(entry_buffer *buffer, int *error)
 static int
 add_name(struct cfg_list *names, const char *name)
 {
-	_cleanup_(freep) char *principal = str_format("%s@", name);
+	_cleanup_(freep) char *principal = principal_from_name(name);
 
 	return principal == NULL ? -ENOMEM : cfg_list_add(names, principal);
 }
@@ -118,6 +119,21 @@ find_names(struct cfg_list *names, const struct cfg_agent *cfg, uid_t uid, gid_t
 	return r;
 }
 
+/*
+ * An embedded engine of 0.8.0 or earlier, which a reexec leaves running, knows the owners of its
+ * containers only as NAME@DOMAIN@. They still read and write through their primary group in that form.
+ */
+static int
+add_earlier_group(struct cfg_list *names)
+{
+	_cleanup_(freep) char *group = NULL;
+
+	if (!principal_has_domain(names->v[1]))
+		return 0;
+	group = str_format("%s@", names->v[1]);
+	return group == NULL ? -ENOMEM : cfg_list_add(names, group);
+}
+
 int
 agent_identity_pack(const struct cfg_agent *cfg, uid_t uid, gid_t gid, const char *context,
 		    struct drpc_blob **ret, struct fault *f)
@@ -128,6 +144,9 @@ agent_identity_pack(const struct cfg_agent *cfg, uid_t uid, gid_t gid, const cha
 	int                                      r = find_names(&names, cfg, uid, gid, f);
 
 	if (r < 0 || names.n < 2)
+		return r;
+	r = add_earlier_group(&names);
+	if (r < 0)
 		return r;
 	agent_machine_name(machine, sizeof(machine));
 	identity.machinename = machine;

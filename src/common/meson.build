@@ -44,6 +44,7 @@ room_sources = files(
   'pasted.c',
   'pci.c',
   'pool_prop.c',
+  'principal.c',
   'private_file.c',
   'rank_text.c',
   'ranks.c',

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/pool_prop.h"
+#include "common/principal.h"
 #include "common/uuid.h"
 #include "common/vec.h"
 #include "control/control_private.h"
@@ -190,7 +191,7 @@ fill_owner(struct draft *d, const struct daosctl_pool_create_req *req, struct da
 				      "give the owner with --user and --group");
 	}
 	d->m.user = ctl_readonly(str_empty(req->user)
-				     ? ctl_arena_take(d->arena, str_format("%s@", user->pw_name))
+				     ? ctl_arena_take(d->arena, principal_from_name(user->pw_name))
 				     : req->user);
 	if (!str_empty(req->group)) {
 		d->m.user_group = ctl_readonly(req->group);
@@ -200,7 +201,7 @@ fill_owner(struct draft *d, const struct daosctl_pool_create_req *req, struct da
 	if (group == NULL)
 		return refuse(e, -ENOENT, "the group of the user running this has no name: ",
 			      "give it with --group");
-	d->m.user_group = ctl_readonly(ctl_arena_take(d->arena, str_format("%s@", group->gr_name)));
+	d->m.user_group = ctl_readonly(ctl_arena_take(d->arena, principal_from_name(group->gr_name)));
 	return 0;
 }
 

@@ -42,6 +42,15 @@ class Credentials(AgentTest):
         (self.dir / "mount1").write_text(GROUP.replace(":ana\n", ":bob\n"))
         self.assertEqual(self.identity(7001), "ana@ ana@ ana@")
 
+    def test_a_name_with_a_domain_is_its_own_principal(self) -> None:
+        self.start_with_users("credential_config: {client_user_map: {7500: {user: eve@lab, group: guests}}}",
+                              GROUP + "robin@lab:x:7003:\nphysics@lab:x:7101:robin@lab,bob\n")
+        (self.dir / "mount0").write_text(PASSWD + "robin@lab:x:7003:7003::/:\nroot@:x:7004:7001::/:\n")
+        self.assertEqual(self.identity(7003), "robin@lab robin@lab robin@lab physics@lab robin@lab@")
+        self.assertEqual(self.identity(7002), "bob@ bob@ bob@ physics@lab")
+        self.assertEqual(self.identity(7500), "eve@lab guests@")
+        self.assertEqual(self.identity(7004, 7001), "root@@ ana@ ana@")
+
     def test_many_groups_and_a_large_group(self):
         members = ",".join(f"member{i}" for i in range(3000))
         self.start_with_users(group=GROUP + "".join(f"g{i}:x:{8000 + i}:bob\n" for i in range(300)) +

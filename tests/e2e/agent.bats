@@ -49,6 +49,28 @@ start_agent() {
 	[[ $output == *DER_NO_PERM* ]]
 }
 
+@test "a user with a domain owns the pool that they create, and their entry applies" {
+	unshare --mount true || skip "needs root"
+	new_system
+	echo robin@lab.example:x:0:0::/: >"$H/passwd"
+	echo staff@lab.example:x:0: >"$H/group"
+	# shellcheck disable=SC2016
+	as_robin=(unshare --mount sh -c 'mount --bind "$0/passwd" /etc/passwd && mount --bind "$0/group" /etc/group && exec "$@"' "$H")
+	start_agent "${as_robin[@]}"
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	as_default "${as_robin[@]}" "$DMG" -o "$H/conf/control.yml" pool create --scm-size=64MB tank
+	dmg pool get-acl tank | grep -x '# Owner: robin@lab.example'
+	dmg pool get-acl tank | grep -x '# Owner Group: staff@lab.example'
+	kv cont create tank box
+
+	printf '%s\n' A::robin@lab.example:r A::EVERYONE@:rw >"$H/acl"
+	dmg pool overwrite-acl --acl-file "$H/acl" tank
+	run kv cont create tank other
+	[[ $output == *DER_NO_PERM* ]]
+	run "${as_robin[@]}" "$H/daos_kv" -o "$H/conf/kv.yml" cont create tank other
+	[[ $output == *DER_NO_PERM* ]]
+}
+
 @test "a client finds a rank that joins after the client has started" {
 	new_system 2
 	dmg pool create --scm-size=64MB --ranks 1 tank

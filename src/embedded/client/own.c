@@ -8,6 +8,7 @@
 
 #include "client/client_private.h"
 #include "common/hostlist.h"
+#include "common/principal.h"
 #include "common/str.h"
 #include "config/config.h"
 #include "control/ms.h"
@@ -150,13 +151,12 @@ dae_own_attach(struct dae_own *o, uint64_t timeout_ms, struct dae_attach *ret,
 
 /* ---- credentials ---- */
 
-/* "name@", as DAOS writes users and groups of the local domain. */
 static char *
 group_name(gid_t gid)
 {
 	const struct group *g = getgrgid(gid);
 
-	return g != NULL ? str_format("%s@", g->gr_name) : str_format("%u@", gid);
+	return g != NULL ? principal_from_name(g->gr_name) : str_format("%u@", gid);
 }
 
 static int
@@ -195,7 +195,7 @@ pack_identity(void **ret, size_t *ret_len)
 	(void)gethostname(host, sizeof(host) - 1); /* empty then */
 	host[strcspn(host, ".")] = '\0';           /* as an agent records it */
 	who.machinename = host;
-	who.user        = p != NULL ? str_format("%s@", p->pw_name) : str_format("%u@", geteuid());
+	who.user        = p != NULL ? principal_from_name(p->pw_name) : str_format("%u@", geteuid());
 	who.group       = group_name(getegid());
 	r               = fill_groups(&who);
 	if (who.user == NULL || who.group == NULL)

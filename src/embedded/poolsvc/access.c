@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "common/principal.h"
 #include "common/str.h"
 
 #define OWNER    "OWNER@"
@@ -169,7 +170,7 @@ ps_access_remove(struct ps_access *a, const char *principal)
 bool
 ps_access_is_owner(const struct ps_access *a, const struct ps_identity *who)
 {
-	return str_eq(a->owner, who->user);
+	return principal_is_same_owner(a->owner, who->user);
 }
 
 /* Adds what the entry allows; false when there is none. */
@@ -189,7 +190,7 @@ add_group(const struct ps_access *a, const char *group, unsigned *perms)
 {
 	bool found = add_permissions(a, ACE_CLASS_GROUP, group, perms);
 
-	if (str_eq(a->owner_group, group))
+	if (principal_is_same_owner(a->owner_group, group))
 		found |= add_permissions(a, ACE_CLASS_OWNER_GROUP, GROUP, perms);
 	return found;
 }

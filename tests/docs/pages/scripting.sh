@@ -8,9 +8,9 @@ block a-pool-for-each-job 3
 rm /etc/daos/certs/admin.key
 export DAOS_CONTROL_CONFIG=/etc/slurm/daos/control.yml
 
-# run_script NAME JOB: as slurmctld does.
+# run_script NAME JOB [USER]: as slurmctld does.
 run_script() {
-	runuser -u slurm -- env -i SLURM_JOB_ID="$2" SLURM_JOB_USER=root SLURM_JOB_GROUP=root "/etc/slurm/daos/$1"
+	runuser -u slurm -- env -i SLURM_JOB_ID="$2" SLURM_JOB_USER="${3:-root}" SLURM_JOB_GROUP="${3:-root}" "/etc/slurm/daos/$1"
 }
 run_script prolog 1017
 kv cont create job-1017 box
@@ -23,3 +23,6 @@ holds '.pools | length == 1' pool list
 run_script epilog 1017
 holds '.pools | length == 0' pool list
 run_script epilog 1017
+
+run_script prolog 1018 robin@lab.example
+run_script epilog 1018

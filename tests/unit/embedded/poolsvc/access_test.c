@@ -128,6 +128,32 @@ the_nearest_entry_counts(void **state)
 	}
 }
 
+static void
+an_owner_with_a_domain_matches_in_both_forms(void **state)
+{
+	static const struct {
+		const char *stored, *sent;
+		bool        same;
+	} rows[] = {
+	    {"me@lab@", "me@lab", true},  {"me@lab", "me@lab@", true},   {"me@lab@", "me@lab@", true},
+	    {"me@lab@", "me@", false},    {"me@lab@", "me@la", false},   {"me@lab@", "me@lab2", false},
+	    {"me@", "me@@", false},       {"me@lab@", "me@lab@@", false},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct ps_identity user   = {.user = rows[i].sent};
+		struct ps_identity member = {.user = "you@", .group = rows[i].sent};
+		struct ps_access   a;
+
+		assert_int_equal(ps_access_default(false, &a), 0);
+		(void)snprintf(a.owner, sizeof(a.owner), "%s", rows[i].stored);
+		(void)snprintf(a.owner_group, sizeof(a.owner_group), "%s", rows[i].stored);
+		assert_int_equal(ps_access_permissions(&a, &user) != 0, rows[i].same);
+		assert_int_equal(ps_access_permissions(&a, &member) != 0, rows[i].same);
+		ps_access_fini(&a);
+	}
+}
+
 int
 main(void)
 {
@@ -136,6 +162,7 @@ main(void)
 	    cmocka_unit_test(bad_lists_change_nothing),
 	    cmocka_unit_test(entries_are_removed_by_principal),
 	    cmocka_unit_test(the_nearest_entry_counts),
+	    cmocka_unit_test(an_owner_with_a_domain_matches_in_both_forms),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
