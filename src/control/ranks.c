@@ -1,18 +1,23 @@
 /*
  * Rank operations: ranks are grouped by host, each host gets one request, and every rank gets one
- * result.
+ * result. A host that refuses while it compares its copy of the database is asked again.
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "common/deadline.h"
 #include "common/foreign_phrases.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "control/control_private.h"
+#include "control/unowned.h"
 #include "ctl/ctl.pb-c.h"
 
 /* A stop has two steps, and often a start comes after it. */
 #define KEEP_MS 30000
+
+#define RETRY_PAUSE_MS 250
+#define RETRY_LIMIT_MS 30000 /* after the first round */
 
 #define STATE_UNRESPONSIVE "unresponsive"
 #define STATE_ERRORED      "errored"
@@ -32,17 +37,24 @@ struct rank_host {
 	size_t        first, n;
 	Ctl__RanksReq req;
 	char         *ranks;
+	bool          is_done; /* false: the next round asks it */
 };
 
 struct ctl_ranks_call {
+	struct ctl_client       *client;
 	struct ctl_ranks_opts    opts;
 	struct ctl_arena        *arena;
 	struct ctl_rank_target  *targets; /* by host, then rank */
 	struct rank_host        *hosts;
-	const char             **addresses;
-	const ProtobufCMessage **reqs;
 	size_t                   n_hosts;
 	struct ctl_rank_result  *results; /* as targets; action NULL: none yet */
+	uint64_t                 start_ms, retry_end_ms;
+	struct loop_timer       *pause;
+	struct ctl_unowned       unowned; /* listed during the pause */
+	/* The hosts of the current round. */
+	size_t                  *asked; /* indexes into hosts */
+	const char             **addresses;
+	const ProtobufCMessage **reqs;
 };
 
 const char *
@@ -62,7 +74,10 @@ call_free(struct ctl_ranks_call *call)
 {
 	for (size_t i = 0; call->hosts != NULL && i < call->n_hosts; i++)
 		free(call->hosts[i].ranks);
+	ctl_unowned_remove(&call->unowned);
+	(void)loop_timer_free(call->pause);
 	(void)ctl_arena_free(call->arena);
+	free(call->asked);
 	free(call->targets);
 	free(call->hosts);
 	free(call->addresses);
@@ -155,13 +170,22 @@ host_answered(struct ctl_ranks_call *call, const struct rank_host *h, const Ctl_
 		call->opts.on_answer(call->targets[i].rank, call->opts.answer_arg);
 }
 
+/* The host has done nothing, and accepts the request once it follows the caller's database. */
+static bool
+is_passing_refusal(const struct rpc_status *status)
+{
+	return status->code != RPC_OK && strstr(status->message ?: "", FOREIGN_RAFT_UNAVAILABLE) != NULL;
+}
+
 static void
 on_result(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
-	struct ctl_ranks_call  *call = arg;
-	const struct rank_host *h    = &call->hosts[index];
+	struct ctl_ranks_call *call = arg;
+	struct rank_host      *h    = &call->hosts[call->asked[index]];
 
+	h->is_done = !is_passing_refusal(status);
+	memset(&call->results[h->first], 0, h->n * sizeof(*call->results));
 	if (status->code != RPC_OK)
 		host_failed(call, h, status);
 	else
@@ -169,13 +193,94 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 }
 
 static void
-on_done(void *arg)
+finish(struct ctl_ranks_call *call)
 {
-	struct ctl_ranks_call *call = arg;
-
+	ctl_unowned_remove(&call->unowned);
 	qsort(call->results, call->opts.n_targets, sizeof(*call->results), by_rank);
 	call->opts.on_done(call->results, call->opts.n_targets, call->opts.arg);
 	call_free(call);
+}
+
+static uint64_t
+now_ms(const struct ctl_ranks_call *call)
+{
+	return loop_now_ms(ctl_client_loop(call->client));
+}
+
+static void on_round_done(void *arg);
+
+static int
+start_round(struct ctl_ranks_call *call)
+{
+	struct ctl_fanout_opts opts = {
+	    .method     = ctl_rank_op_method(call->opts.op),
+	    .reqs       = call->reqs,
+	    .hosts      = call->addresses,
+	    .keep_ms    = KEEP_MS,
+	    .idempotent = call->opts.op == CTL_RANKS_START,
+	    .on_result  = on_result,
+	    .on_done    = on_round_done,
+	    .arg        = call,
+	};
+
+	if (call->opts.deadline_ms > 0)
+		opts.deadline_ms =
+		    deadline_limit_ms(call->start_ms + call->opts.deadline_ms, now_ms(call));
+	for (size_t i = 0; i < call->n_hosts; i++) {
+		if (call->hosts[i].is_done)
+			continue;
+		call->asked[opts.n_hosts]       = i;
+		call->reqs[opts.n_hosts]        = &call->hosts[i].req.base;
+		call->addresses[opts.n_hosts++] = call->targets[call->hosts[i].first].addr;
+	}
+	return ctl_fanout_start(call->client, &opts, NULL, NULL);
+}
+
+static void
+on_pause_over(struct loop_timer *t, void *arg)
+{
+	struct ctl_ranks_call *call = arg;
+
+	ctl_unowned_remove(&call->unowned);
+	if (start_round(call) != 0)
+		finish(call);
+}
+
+static void
+abort_pause(struct ctl_unowned *u, const struct rpc_status *status)
+{
+	finish(container_of(u, struct ctl_ranks_call, unowned));
+}
+
+/* Retries take at most half of the caller's time, because the operation needs the rest. */
+static bool
+should_retry(struct ctl_ranks_call *call)
+{
+	if (call->retry_end_ms == 0)
+		call->retry_end_ms = now_ms(call) + RETRY_LIMIT_MS;
+	if (call->opts.deadline_ms > 0)
+		call->retry_end_ms =
+		    MIN(call->retry_end_ms, call->start_ms + call->opts.deadline_ms / 2);
+	for (size_t i = 0; i < call->n_hosts; i++)
+		if (!call->hosts[i].is_done)
+			return now_ms(call) + RETRY_PAUSE_MS < call->retry_end_ms;
+	return false;
+}
+
+static void
+on_round_done(void *arg)
+{
+	struct ctl_ranks_call *call = arg;
+
+	call->pause = loop_timer_free(call->pause);
+	if (!should_retry(call) ||
+	    loop_timer_new(ctl_client_loop(call->client), on_pause_over, call, &call->pause) != 0) {
+		finish(call);
+		return;
+	}
+	call->unowned.fail = abort_pause;
+	ctl_unowned_add(call->client, &call->unowned);
+	loop_timer_start(call->pause, RETRY_PAUSE_MS, 0);
 }
 
 /* One entry of hosts for each run of equal addresses in the sorted targets. */
@@ -195,12 +300,10 @@ group_hosts(struct ctl_ranks_call *call)
 		h->ranks = r == 0 ? rank_set_text(&set) : NULL;
 		if (h->ranks == NULL)
 			return -ENOMEM;
-		h->req                         = (Ctl__RanksReq)CTL__RANKS_REQ__INIT;
-		h->req.force                   = call->opts.force;
-		h->req.check_mode              = call->opts.check_mode;
-		h->req.ranks                   = h->ranks;
-		call->reqs[call->n_hosts]      = &h->req.base;
-		call->addresses[call->n_hosts] = call->targets[h->first].addr;
+		h->req            = (Ctl__RanksReq)CTL__RANKS_REQ__INIT;
+		h->req.force      = call->opts.force;
+		h->req.check_mode = call->opts.check_mode;
+		h->req.ranks      = h->ranks;
 		call->n_hosts++;
 	}
 	return 0;
@@ -216,14 +319,17 @@ ctl_ranks_start(struct ctl_client *c, const struct ctl_ranks_opts *opts,
 
 	if (call == NULL)
 		return -ENOMEM;
+	call->client    = c;
 	call->opts      = *opts;
+	call->start_ms  = now_ms(call);
+	call->asked     = calloc(MAX(n, 1), sizeof(*call->asked));
 	call->targets   = calloc(MAX(n, 1), sizeof(*call->targets));
 	call->hosts     = calloc(MAX(n, 1), sizeof(*call->hosts));
 	call->addresses = calloc(MAX(n, 1), sizeof(*call->addresses));
 	call->reqs      = calloc(MAX(n, 1), sizeof(*call->reqs));
 	call->results   = calloc(MAX(n, 1), sizeof(*call->results));
 	if (ctl_arena_new(&call->arena) != 0 || !call->targets || !call->hosts ||
-	    !call->addresses || !call->reqs || !call->results)
+	    !call->asked || !call->addresses || !call->reqs || !call->results)
 		r = -ENOMEM;
 	for (size_t i = 0; r == 0 && i < n; i++)
 		call->targets[i] = (struct ctl_rank_target){
@@ -236,20 +342,7 @@ ctl_ranks_start(struct ctl_client *c, const struct ctl_ranks_opts *opts,
 		r = group_hosts(call);
 	}
 	if (r == 0)
-		r = ctl_fanout_start(c,
-				     &(struct ctl_fanout_opts){
-					 .method      = ctl_rank_op_method(opts->op),
-					 .reqs        = call->reqs,
-					 .hosts       = call->addresses,
-					 .n_hosts     = call->n_hosts,
-					 .deadline_ms = opts->deadline_ms,
-					 .keep_ms     = KEEP_MS,
-					 .idempotent  = opts->op == CTL_RANKS_START,
-					 .on_result   = on_result,
-					 .on_done     = on_done,
-					 .arg         = call,
-				     },
-				     NULL, NULL);
+		r = start_round(call);
 	if (r != 0) {
 		call_free(call);
 		return r;

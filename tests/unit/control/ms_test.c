@@ -8,9 +8,11 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
+#include "common/foreign_phrases.h"
 #include "control/fanout.h"
 #include "control/ms.h"
 #include "control/unowned.h"
+#include "ctl/ctl.pb-c.h"
 
 struct outcome {
 	unsigned          n, retries;
@@ -121,7 +123,8 @@ test_only_requests_without_a_handle_are_failed_at_the_end(void **state)
 	Mgmt__LeaderQueryReq   m         = MGMT__LEADER_QUERY_REQ__INIT;
 	_cleanup_(freep) char *address   = NULL;
 	const char            *hosts[2];
-	struct ctl_ms_opts     ms = {.method = "LeaderQuery", .req = &m.base, .cb = answered, .arg = &o};
+	struct ctl_ms_opts     ms = {
+		.method = "LeaderQuery", .req = &m.base, .cb = answered, .arg = &o};
 	struct ctl_fanout_opts all = {.hosts     = hosts,
 				      .n_hosts   = ARRAY_SIZE(hosts),
 				      .on_result = host_answered_once,
@@ -568,10 +571,10 @@ keep_message(const struct ctl_rank_result *results, size_t n, void *arg)
 static void
 test_a_stop_without_an_answer_may_still_happen(void **state)
 {
-	struct sockaddr_in     bound = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-	socklen_t              len   = sizeof(bound);
-	int                    hung  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	char                   address[32];
+	struct sockaddr_in bound = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t          len   = sizeof(bound);
+	int                hung  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char               address[32];
 	struct ctl_rank_target target = {0, address};
 	struct fixture         f      = {0};
 	struct ranks_outcome   o      = {0};
@@ -598,6 +601,67 @@ test_a_stop_without_an_answer_may_still_happen(void **state)
 	assert_int_equal(close(hung), 0);
 }
 
+/* arg counts the refusals that are left. */
+static void
+start_after_refusals(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	unsigned          *refusals = arg;
+	struct rpc_status  status   = RPC_STATUS_INIT;
+	Shared__RankResult result = SHARED__RANK_RESULT__INIT, *list = &result;
+	Ctl__RanksResp     resp = CTL__RANKS_RESP__INIT;
+
+	if (*refusals > 0) {
+		(*refusals)--;
+		rpc_status_set(&status, RPC_UNKNOWN, "%s", FOREIGN_RAFT_UNAVAILABLE);
+		rpc_call_fail(call, &status);
+		rpc_status_fini(&status);
+		return;
+	}
+	result.rank    = 1;
+	result.state   = (char *)"ready";
+	resp.results   = &list;
+	resp.n_results = 1;
+	rpc_call_reply(call, &resp.base);
+}
+
+/* Rank 0 is on a host that does not listen. */
+static void
+expect_start(unsigned refusals, uint64_t deadline_ms, const char *expected)
+{
+	static const struct rpc_method_handler handler   = {"StartRanks", start_after_refusals};
+	struct ctl_rank_target                 targets[] = {{0, "127.0.0.1:1"}, {1}};
+	struct fixture                         f         = {0};
+	struct ranks_outcome                   o         = {0};
+	_cleanup_(freep) char                 *address   = NULL;
+	struct ctl_client                     *c;
+	struct ctl_ranks_opts                  opts = {.op          = CTL_RANKS_START,
+						       .targets     = targets,
+						       .n_targets   = ARRAY_SIZE(targets),
+						       .deadline_ms = deadline_ms,
+						       .on_done     = ranks_done,
+						       .arg         = &o};
+
+	fixture_start(&f, 0, false, NULL);
+	assert_int_equal(
+	    rpc_server_add_handlers(f.server, &ctl__ctl_svc__descriptor, &handler, 1, &refusals),
+	    0);
+	targets[1].addr = address = address_of(&f);
+	c                         = client_of(&f, address);
+	assert_int_equal(ctl_ranks_start(c, &opts, NULL), 0);
+	fixture_wait(&f, &o.n, 1);
+	assert_string_equal(o.text, expected);
+	free(o.text);
+	(void)ctl_client_free(c);
+	fixture_stop(&f);
+}
+
+static void
+test_a_passing_refusal_is_repeated_while_there_is_time(void **state)
+{
+	expect_start(2, 0, "0 start unresponsive 1;1 start ready 0;");
+	expect_start(1000, 1000, "0 start unresponsive 1;1 start unresponsive 1;");
+}
+
 int
 main(void)
 {
@@ -614,6 +678,7 @@ main(void)
 	    cmocka_unit_test(test_no_host_is_refused_at_the_start),
 	    cmocka_unit_test(test_a_stop_without_an_answer_may_still_happen),
 	    cmocka_unit_test(test_ranks_of_a_host_that_fails_are_unresponsive),
+	    cmocka_unit_test(test_a_passing_refusal_is_repeated_while_there_is_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
