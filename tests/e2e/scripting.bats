@@ -104,8 +104,12 @@ has_no_leader() { [ -z "$(leader)" ]; }
 }
 
 # offers LINE: what bash inserts in the place of the last word. bash splits the words at = and :.
+# With $ALIAS, the line begins with an alias of that value.
 offers() {
-	COMP_LINE="$DMG $1" bash -c '. "$1"
+	local command=$DMG
+	[ -z "${ALIAS:-}" ] || command=other
+	COMP_LINE="$command $1" PATH=${DMG%/*}:$PATH bash -c 'BASH_ALIASES[other]=${ALIAS:-dmg}
+		. "$1"
 		COMP_POINT=${#COMP_LINE}
 		read -ra COMP_WORDS <<<"$(sed "s/[=:]/ & /g" <<<"$COMP_LINE")"
 		[[ $COMP_LINE != *" " ]] || COMP_WORDS+=("")
@@ -131,6 +135,18 @@ offers() {
 	[ "$(offers 'system mute RANK_N')" = RANK_NOT_JOINED ]
 	[ "$(offers 'system health --ignore=CLOCK_SKEW,VERS')" = CLOCK_SKEW,VERSION_MIXED ]
 	[ "$(offers 'pool qu')" = 'query query-targets' ]
+
+	# Aliases and variables choose the system, and Tab runs nothing else.
+	[ "$(ALIAS="dmg $config" offers 'pool query tan')" = tank ]
+	[ "$(HOME=$H ALIAS='DAOS_CONTROL_CONFIG=~/conf/control.yml dmg' offers 'pool query tan')" = tank ]
+	[ "$(DIR=$H offers "-o \"\${DIR}\"/conf/control.yml pool query tan")" = tank ]
+	[ "$(OPTIONS=$config offers "\$OPTIONS pool query tan")" = tank ]
+	export DAOS_CONTROL_CONFIG=$H/conf/control.yml
+	[ "$(ALIAS="dmg -o \"\$(touch $H/ran)\"" offers 'pool query tan')" = '' ]
+	[ "$(ALIAS="touch $H/ran" offers 'pool query tan')" = '' ]
+	[ "$(ALIAS="touch $H/ran" offers 'pool qu')" = 'query query-targets' ]
+	[ ! -e "$H/ran" ]
+	bash -c 'alias other="dmg -j"; . "$1"; complete -p other' - "$TOP/packaging/bash-completion/dmg"
 }
 
 @test "completion gives up on a server that hangs, and on a file that never opens" {
