@@ -399,11 +399,16 @@ report_conflict(struct health_run *run, const char *databases)
 	    run, HEALTH_REPLICA_DIVERGED,
 	    (struct health_finding){
 		.summary = summary,
-		.fix =
-		    FIX(CHOOSE_REPLICA,
-			"name a host that has the database to keep. The other replicas set their "
-			"copies aside, with the changes that only they have: " HARM_REPLICA_CHOOSE,
-			.hosts = "?")});
+		.fix     = FIXES(
+                    STEP(CHOOSE_REPLICA,
+			     "name a host that has the database to keep. The other replicas set their "
+				 "copies aside, with the changes that only they have: " HARM_REPLICA_CHOOSE,
+			     .hosts = "?"),
+                    STEP(
+                        START_SERVER,
+                        "If one of these replicas is down, start it first. If it is lost for good, "
+			    "see \"Settle a conflict\" in docs/recovery.md",
+                        .hosts = "?"))});
 }
 
 static void

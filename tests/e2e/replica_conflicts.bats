@@ -186,6 +186,24 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	wait_until 30 converged 3
 }
 
+@test "health reports a conflict with a replica that is down, until that replica is removed" {
+	new_hosts_system 3
+	each_host stop_server KILL
+	for i in 1 2; do on $i ms recover -f; done
+	for i in 1 2; do on $i start_server; done
+	for i in 1 2; do on $i wait_until 20 logged 'accepts no requests'; done
+	on 2 stop_server KILL
+	wait_until 30 dmg system set-attr v:meanwhile
+	[[ $(conflict) == *"$NET.1:$PORT has generation"*"$NET.2:$PORT is down, and had generation"* ]]
+	run -1 dmg system replica choose "$NET.1"
+	[[ $output == *"is down"*"system replica remove $NET.2"* ]]
+
+	dmg system replica remove "$NET.2"
+	on 1 wait_until 20 logged 'the conflict between the replicas has ended'
+	no_conflict() { ! conflict; }
+	wait_until 20 no_conflict
+}
+
 @test "a forgotten recovery replaces no later change, also after a restart of all servers" {
 	new_hosts_system 3
 	each_host stop_server KILL

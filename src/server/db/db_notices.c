@@ -1,6 +1,7 @@
 /* The texts of the lifecycle. A message that each poll would repeat is logged once. */
 #include "server/db/db_notices.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,6 +16,13 @@
 #define POOLS_NAMED        3
 #define LOST_EVENTS_MAX    100
 
+/* A replica whose copy was in a conflict with this one when a poll last compared them. */
+struct seen_conflict {
+	char address[SYS_ADDR_SIZE];
+	char copy[SRV_CONTENT_TEXT_SIZE + 128];
+	bool is_silent; /* The latest poll has shown no copy of it. */
+};
+
 struct srv_db_notices {
 	srv_db_event_cb on_event;
 	void           *arg;
@@ -24,7 +32,11 @@ struct srv_db_notices {
 	uint64_t        takeover_ms;          /* since when */
 	const char     *reason, *keep_reason; /* the last that were logged */
 	struct strbuf   conflict;
-	struct strbuf   superseded;
+	/* They outlast the other replica's outage, for health. The lifecycle does not read them. */
+	struct seen_conflict seen[SRV_PEERS_MAX];
+	size_t               n_seen;
+	uint64_t             seen_by; /* this replica's generation */
+	struct strbuf        superseded;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
 	bool is_contradicted;            /* until the copy is set aside, or has a leader again */
 	enum { SOUND, FAILING } condition;
@@ -120,6 +132,54 @@ add_group(struct srv_db *s, const struct srv_poll_result *r, const struct srv_co
 	add_copy(b, newest, content);
 }
 
+/* Silence settles nothing. A replica that is removed is no longer polled. */
+static bool
+is_still_unsettled(const struct srv_life *l, const struct srv_poll_result *r, const char *address)
+{
+	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
+		if (str_eq(p->address, address))
+			return p->copy == NULL && srv_life_find(l, p->host)->had_data;
+	return false;
+}
+
+static void
+remember_conflicts(struct srv_db *s, const struct srv_poll_result *r)
+{
+	struct srv_db_notices *n = s->notices;
+
+	for (size_t i = n->n_seen; i-- > 0;) {
+		n->seen[i].is_silent = true;
+		if (!is_still_unsettled(&s->life, r, n->seen[i].address))
+			n->seen[i] = n->seen[--n->n_seen];
+	}
+	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
+		_cleanup_(strbuf_fini) struct strbuf copy = STRBUF_INIT;
+		struct seen_conflict                *seen;
+
+		if (p->copy == NULL || !srv_life_find(&s->life, p->host)->in_conflict)
+			continue;
+		assert(n->n_seen < ARRAY_SIZE(n->seen)); /* each has a report of its own */
+		seen            = &n->seen[n->n_seen++];
+		seen->is_silent = false;
+		add_copy(&copy, p->copy, srv_poll_find(&s->poll, p->address)->status->content);
+		(void)snprintf(seen->address, sizeof(seen->address), "%s", p->address);
+		(void)snprintf(seen->copy, sizeof(seen->copy), "%s", strbuf_str(&copy));
+	}
+	n->seen_by = s->life.generation.id;
+}
+
+/* The conflicts of one copy do not apply to the next. */
+static void
+forget_conflicts_of_former_copy(struct srv_db *s)
+{
+	struct srv_db_notices *n = s->notices;
+
+	if (s->life.state != SRV_LIFE_SETTING_ASIDE && s->life.state != SRV_LIFE_BLANK &&
+	    s->life.generation.id == n->seen_by)
+		return;
+	n->n_seen = 0;
+}
+
 static void
 describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 {
@@ -127,7 +187,8 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 	bool           was_one = b->len > 0;
 
 	strbuf_reset(b);
-	if (!srv_life_has_conflict(&s->life)) {
+	remember_conflicts(s, r);
+	if (s->notices->n_seen == 0) {
 		if (was_one)
 			log_notice("the conflict between the replicas has ended");
 		return;
@@ -135,6 +196,10 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 	for (size_t i = 0; i < r->n_copies; i++)
 		if (i == 0 || srv_life_find(&s->life, r->copies[i].host)->in_conflict)
 			add_group(s, r, &r->copies[i], b);
+	for (size_t i = 0; i < s->notices->n_seen; i++)
+		if (s->notices->seen[i].is_silent)
+			strbuf_addf(b, "; %s is down, and had %s", s->notices->seen[i].address,
+				    s->notices->seen[i].copy);
 	if (!was_one)
 		report(
 		    s, "database_conflict", true,
@@ -149,7 +214,16 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 const char *
 srv_db_conflict(const struct srv_db *s)
 {
-	return srv_life_has_conflict(&s->life) ? strbuf_str(&s->notices->conflict) : "";
+	return s->notices->n_seen > 0 ? strbuf_str(&s->notices->conflict) : "";
+}
+
+const char *
+srv_notice_silent_conflict(const struct srv_db *s)
+{
+	for (size_t i = 0; i < s->notices->n_seen; i++)
+		if (s->notices->seen[i].is_silent)
+			return s->notices->seen[i].address;
+	return NULL;
 }
 
 /* One of the hosts because of which the copy is superseded; NULL if it is not. */
@@ -552,6 +626,7 @@ srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_lif
 		const struct srv_life_actions *a)
 {
 	trace_step(s, from, a);
+	forget_conflicts_of_former_copy(s);
 	if (e->type == SRV_LIFE_POLLED && a->notice != SRV_NOTICE_NONE)
 		report_poll(s, e, a);
 	if (a->conflicts_known) {

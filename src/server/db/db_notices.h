@@ -21,6 +21,8 @@ void srv_notice_opened(struct srv_db *s);
 void srv_notice_failure(struct srv_db *s, struct fault *f);
 /* A leader contradicts these committed entries. They are reported if the copy is set aside. */
 void srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n);
+/* The address of a replica that went down during a conflict with this one, or NULL. Borrowed. */
+const char *srv_notice_silent_conflict(const struct srv_db *s);
 
 #define SRV_CONTENT_TEXT_SIZE 160
 /* "3 ranks, 2 pools (tank, scratch)". Returns buf. */

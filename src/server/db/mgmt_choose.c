@@ -9,6 +9,7 @@
 #include "common/advice.h"
 #include "common/log.h"
 #include "server/db/driver.h"
+#include "server/db/db_notices.h"
 #include "server/db/db_private.h"
 #include "server/request/call.h"
 
@@ -123,12 +124,34 @@ has_something_to_settle(const struct srv_life *l)
 	return srv_life_is_open(l) && l->split_brain.exists;
 }
 
+/* Only a running replica can discard its copy. */
+static void
+refuse_while_down(struct rpc_call *call, const char *address)
+{
+	struct fault f = FAULT_INIT;
+
+	(void)fault_plain(&f, -EHOSTUNREACH,
+			  "no database was chosen: replica %s, which has the other one, is down",
+			  address);
+	fault_advise(&f, ADVICE(START_SERVER, .hosts = address),
+		     "start daos_server there, and repeat the command");
+	fault_advise(&f, ADVICE(REMOVE_REPLICA, .hosts = address),
+		     "Only if that host is lost for good: " CMD_HARM(
+			 REMOVE_REPLICA, "dmg system replica remove " ARG),
+		     address);
+	srv_call_fail(call, -EHOSTUNREACH, &f);
+}
+
 static void
 refuse(const struct srv_db *s, struct rpc_call *call)
 {
 	struct fault f        = FAULT_INIT;
 	bool         has_copy = srv_life_is_open(&s->life) && !srv_db_is_blank(s);
 
+	if (has_copy && srv_notice_silent_conflict(s) != NULL) {
+		refuse_while_down(call, srv_notice_silent_conflict(s));
+		return;
+	}
 	(void)fault_plain(&f, -ENOENT, "no database was chosen: this host %s",
 			  has_copy ? "knows of no conflict between the replicas"
 				   : "has no system database open");

@@ -230,6 +230,7 @@ change_done(struct change *c)
 			voters[resp.n_replicas++] = info.servers[i].address;
 	resp.replicas = voters;
 	log_notice("replica %s was %s by command", c->address, c->add ? "added" : "removed");
+	srv_driver_send(c->s, SRV_LIFE_NUDGE); /* a removal can end a conflict */
 	if (c->call != NULL)
 		rpc_call_reply(c->call, &resp.base);
 	else
