@@ -33,7 +33,7 @@ static const struct relation {
 	   HEALTH_POOL_UNAVAILABLE),
     CAUSES(HEALTH_RANK_NOT_JOINED, HEALTH_POOL_HELD, HEALTH_POOL_DEGRADED, HEALTH_POOL_UNAVAILABLE),
     CAUSES(HEALTH_RANK_ADMIN_EXCLUDED, HEALTH_POOL_DEGRADED, HEALTH_POOL_UNAVAILABLE),
-    CAUSES(HEALTH_SYSTEM_STOPPED, HEALTH_POOL_UNCHECKED),
+    CAUSES(HEALTH_SYSTEM_STOPPED, HEALTH_RANK_NOT_JOINED, HEALTH_POOL_UNCHECKED),
 };
 
 /*
@@ -188,6 +188,15 @@ cause_of_replica(const struct health_run *run, const struct candidates *c, const
 	return cause;
 }
 
+/* A stop of the system must not hide a rank that needs more than a start. */
+static bool
+accounts_for(const struct health_item *cause, const struct health_item *effect)
+{
+	if (cause->check != HEALTH_SYSTEM_STOPPED || effect->check != HEALTH_RANK_NOT_JOINED)
+		return true;
+	return str_eq(effect->steps[0].text, RUN_START_RANKS);
+}
+
 /* The cause of the effect's first rank, provided that all its ranks have one. */
 static const struct health_item *
 find_cause(const struct health_run *run, const struct candidates *c,
@@ -198,7 +207,9 @@ find_cause(const struct health_run *run, const struct candidates *c,
 	if (rank_set_empty(&effect->ranks))
 		return cause_of_host(c, effect->host) ?: cause_of_replica(run, c, effect->host);
 	slot = cause_of_rank(run, c, effect->ranks.v[0].lo);
-	return slot != NULL && health_ranks_within(&effect->ranks, &c->ranks) ? *slot : NULL;
+	if (slot == NULL || !health_ranks_within(&effect->ranks, &c->ranks))
+		return NULL;
+	return accounts_for(*slot, effect) ? *slot : NULL;
 }
 
 /* A warning is muted together with its causes. An error never is. */

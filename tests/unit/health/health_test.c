@@ -232,6 +232,34 @@ ranks_that_cannot_be_asked_are_not_called_stopped(void **state)
 			    "no rank is running on the hosts that answer");
 }
 
+/* The ids of the problems that have no cause. */
+static const char *
+root_causes(void)
+{
+	static char text[256];
+	size_t      len = 0;
+
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		if (p->cause == HEALTH_NO_PROBLEM)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+						len > 0 ? " " : "", p->id);
+	return text;
+}
+
+static void
+a_stopped_system_is_one_problem_unless_a_rank_needs_more(void **state)
+{
+	for (unsigned rank = 0; rank < RANKS; rank++) {
+		s.ranks[rank].state   = TEXT("stopped");
+		s.engines[rank].state = HEALTH__ENGINE__STATE__STOPPED;
+	}
+	s.pool.status = NULL;
+	assert_string_equal(root_causes(), "SYSTEM_STOPPED");
+	s.engines[70].state = HEALTH__ENGINE__STATE__FAILED;
+	assert_string_equal(root_causes(), "SYSTEM_STOPPED RANK_NOT_JOINED");
+}
+
 static void
 a_retired_host_may_be_away(void **state)
 {
@@ -2430,6 +2458,7 @@ main(void)
 	    CASE(many_different_problems_are_limited_and_no_host_is_dropped),
 	    CASE(missing_facts_are_problems),
 	    CASE(ranks_that_cannot_be_asked_are_not_called_stopped),
+	    CASE(a_stopped_system_is_one_problem_unless_a_rank_needs_more),
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(only_an_abandoned_operation_is_a_problem),
