@@ -162,6 +162,8 @@ add_reservation(struct ctl_overview *o, const Admin__Reservation *r)
 				      .ranks    = r->ranks,
 				      .progress = ""};
 
+	if (reservation_is_power_on(r) && !str_empty(r->reason))
+		row.outage = r->reason;
 	if (reservation_is_plan(r))
 		row.progress = ctl_arena_take(o->memory, str_format("at %zu of %zu ranks",
 								    count_ranks(r->restarted),

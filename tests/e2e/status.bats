@@ -33,6 +33,11 @@ shows() {
 	"$DMG" -o "$H/conf/eve.yml" -j system status | jq -e '.response | .ranks.states == {joined: 3} and .pools.total == 1
 		and (.replicas | length) == 3 and .versions[0].hosts == 3 and .rebuilds == []'
 
+	dmg system stop
+	wait_until 30 shows '^Health: +ERROR, 1 problem$' SYSTEM_STOPPED '^Maintenance: +the system was stopped'
+	dmg system start --wait
+	wait_until 30 shows '^Health: +OK$'
+
 	dmg system maintenance enter "$NET.3" --allow-unavailable
 	wait_until 30 shows '^Health: +WARN, 1 problem$' HOST_MAINTENANCE '^Ranks: .*1 maintenance' '^Pools: +1 Held' \
 		'^Maintenance: .* reserved; ranks [0-2]$' 'run dmg system health$'

@@ -238,6 +238,22 @@ add_capacity(struct screen *s, const struct ctl_overview *o)
 }
 
 static void
+add_reservation(struct strbuf *line, const struct ctl_maintenance *m)
+{
+	if (m->outage == NULL)
+		strbuf_addf(line, "%s %s", str_empty(m->host) ? m->kind : m->host, m->state);
+	else if (str_eq(m->state, "reserved"))
+		strbuf_add(line, m->outage);
+	else
+		strbuf_addf(line, "%s, %s", m->outage, m->state);
+	if (!str_empty(m->progress))
+		strbuf_addf(line, ", %s", m->progress);
+	if (!str_empty(m->ranks))
+		strbuf_addf(line, "; %sranks %s", m->outage != NULL ? "waiting for " : "",
+			    m->ranks);
+}
+
+static void
 add_work(struct screen *s, const struct ctl_overview *o)
 {
 	s->label = "Rebuild:";
@@ -250,11 +266,7 @@ add_work(struct screen *s, const struct ctl_overview *o)
 	}
 	s->label = "Maintenance:";
 	for (size_t i = 0; has_room(s, i, o->maintenance.n, MAINTENANCE_LINES); i++) {
-		const struct ctl_maintenance *m = &o->maintenance.v[i];
-
-		strbuf_addf(&s->line, "%s %s%s%s%s%s", str_empty(m->host) ? m->kind : m->host,
-			    m->state, str_empty(m->progress) ? "" : ", ", m->progress,
-			    str_empty(m->ranks) ? "" : "; ranks ", m->ranks);
+		add_reservation(&s->line, &o->maintenance.v[i]);
 		end_line(s);
 	}
 }
