@@ -25,6 +25,9 @@ await withBrowser(new URL(link).origin, async (context) => {
     if (tier && process.env.IS_IDLE) await see(page, `${row} .tier`, `${Math.floor(100 * (1 - tier.free / tier.size))}%`);
   }
   if (process.env.IS_IDLE) await see(page, '#pool-capacity', process.env.CAPACITY);
+  if (name === 'held' && status.capacity.pools < status.pools.total) {
+    await see(page, '#pool-capacity', new RegExp(`unknown for \\d+ of ${status.pools.total} pools`));
+  }
   if (status.ranks.conditions.maintenance && status.replicas.some(({ up }) => !up)) {
     await see(page, '.replicas .badge.planned', 'Maintenance');
   }

@@ -173,13 +173,11 @@ write_pool_summaries(struct cli_json *j, const struct ctl_overview *o)
 	cli_json_array_end(j);
 	cli_json_key(j, "capacity");
 	cli_json_array(j);
-	for (size_t i = 0; i < CTL_TIERS; i++) {
+	for (size_t i = 0; i < DMG_CAPACITY_LINES; i++) {
 		struct strbuf line = STRBUF_INIT;
 
-		if (o->tiers[i].fullest_pool == NULL)
-			continue;
-		dmg_add_capacity(&line, o, i);
-		write_text(j, &line);
+		if (dmg_add_capacity(&line, o, i))
+			write_text(j, &line);
 	}
 	cli_json_array_end(j);
 }

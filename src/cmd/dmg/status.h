@@ -10,5 +10,10 @@ int dmg_system_status(struct cli_call *call, void *args, struct cli_error *e);
  * Only a command, or a word of that problem, can be wider than `width`.
  */
 void dmg_add_status(struct strbuf *out, const struct ctl_overview *o, unsigned width);
-/* The line about the pools' space in a tier that some pool has. It does not escape. */
-void dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t tier);
+
+#define DMG_CAPACITY_LINES (1 + CTL_TIERS)
+/*
+ * A line about the pools' space: first how many pools the figures leave out, then each tier. Returns
+ * false if that line does not apply. It does not escape.
+ */
+bool dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t line);

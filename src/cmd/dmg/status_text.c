@@ -209,13 +209,11 @@ add_pools(struct screen *s, const struct ctl_overview *o)
 	vec_foreach (&o->pool_conditions.list, group)
 		strbuf_addf(&s->line, "%s%zu %s", group == o->pool_conditions.list.v ? "" : ", ",
 			    group->count, group->word);
-	if (o->n_without_space > 0)
-		strbuf_addf(&s->line, "; capacity unknown for %zu", o->n_without_space);
 	end_line(s);
 }
 
-void
-dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t tier)
+static void
+add_tier(struct strbuf *out, const struct ctl_overview *o, size_t tier)
 {
 	const struct ctl_tier_space *t = &o->tiers[tier];
 
@@ -225,16 +223,27 @@ dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t tier)
 		    t->fullest_percent, t->fullest_pool);
 }
 
+bool
+dmg_add_capacity(struct strbuf *out, const struct ctl_overview *o, size_t line)
+{
+	if (line > 0 && o->tiers[line - 1].fullest_pool != NULL)
+		add_tier(out, o, line - 1);
+	else if (line == 0 && o->n_without_space > 0)
+		strbuf_addf(out, "unknown for %zu of %zu pool%s%s", o->n_without_space, o->n_pools,
+			    o->n_pools == 1 ? "" : "s",
+			    o->n_with_space > 0 ? "; for the rest:" : "");
+	else
+		return false;
+	return true;
+}
+
 static void
 add_capacity(struct screen *s, const struct ctl_overview *o)
 {
 	s->label = "Capacity:";
-	for (size_t i = 0; i < CTL_TIERS; i++) {
-		if (o->tiers[i].fullest_pool == NULL)
-			continue;
-		dmg_add_capacity(&s->line, o, i);
-		end_line(s);
-	}
+	for (size_t i = 0; i < DMG_CAPACITY_LINES; i++)
+		if (dmg_add_capacity(&s->line, o, i))
+			end_line(s);
 }
 
 static void

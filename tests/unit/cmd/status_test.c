@@ -71,6 +71,9 @@ everything_at_once_fits_24_lines_of_80_columns(void **state)
 	o.health.problems   = problems;
 	o.health.n_problems = ARRAY_SIZE(problems);
 	o.tiers[0] = o.tiers[1] = (struct ctl_tier_space){2, 1, LONG, 50};
+	o.n_pools               = MANY;
+	o.n_with_space          = MANY - 1;
+	o.n_without_space       = 1;
 	for (size_t i = 0; i < MANY; i++)
 		add_one_of_each(&o);
 	dmg_add_status(&out, &o, 80);
@@ -81,6 +84,8 @@ everything_at_once_fits_24_lines_of_80_columns(void **state)
 	assert_non_null(strstr(strbuf_str(&out), "  run ...\n"));
 	assert_non_null(strstr(strbuf_str(&out), "busy, 77 objects so far"));
 	assert_non_null(strstr(strbuf_str(&out), "and 2047 more\n"));
+	assert_non_null(
+	    strstr(strbuf_str(&out), "Capacity:    unknown for 1 of 2048 pools; for the rest:\n"));
 	assert_null(strstr(strbuf_str(&out), "\xc3."));
 }
 
