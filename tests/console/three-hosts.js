@@ -133,8 +133,14 @@ await withBrowser(origin, async (context) => {
   await step('without quorum, the ranks are not shown as current', async () => {
     for (const pid of servers.slice(1)) process.kill(pid, 'SIGKILL');
     await see(page, '.problems li', 'MS_NO_QUORUM');
-    await see(page, '#connection', 'No leader');
+    await see(page, '#connection .bad', 'No leader');
     await see(page, '#ranks[data-state=old] .note', /\w/);
+    await page.locator('#ranks .cell.bad').first().waitFor();
+    const isRed = (cell) => {
+      const [red, green] = getComputedStyle(cell).backgroundColor.match(/\d+/g).map(Number);
+      return red > 2 * green && getComputedStyle(cell.closest('.content')).filter === 'none';
+    };
+    assert.ok(await page.$eval('#ranks .cell.bad', isRed));
     await see(page, '.problems .command', 'systemctl start daos_server');
     assert.equal(await page.locator('.problems .command', { hasText: 'ms recover' }).count(), 0);
     await checkLayout(page, 'no-quorum');

@@ -13,6 +13,7 @@ await withBrowser(new URL(link).origin, async (context) => {
   const page = await context.newPage();
   await page.goto(link);
   await see(page, '#verdict', new RegExp(`^${status.health.status} ${process.env.PROBLEMS || 'No check'}`));
+  await see(page, `#connection .${{ OK: 'ok', WARN: 'warn', ERROR: 'bad' }[status.health.status]}`, 'Live');
   for (const [condition, n] of Object.entries(status.ranks.conditions)) {
     await see(page, '#legend li', new RegExp(`^${n} ${condition}$`, 'i'));
     assert.equal(await page.locator(`.cell.${TONES[condition]}`).count(), n);

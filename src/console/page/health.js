@@ -7,6 +7,8 @@ import { List } from './list.js';
 const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad' };
 const COPIED_MS = 1500;
 
+export const toneOf = (severity) => TONES[severity] ?? 'bad';
+
 async function copy(event, text) {
   const target = event.currentTarget;
   try {
@@ -64,7 +66,7 @@ function renderCheck({ id, index }) {
 function renderProblem(problem, isEffect) {
   const { severity, muted_until: until, fix } = problem;
   return el(isEffect ? 'li.effect' : 'li',
-    until ? badge('none', 'Muted') : badge(TONES[severity] ?? 'bad', severity),
+    until ? badge('none', 'Muted') : badge(toneOf(severity), severity),
     el('div',
       el('p.subject', renderCheck(problem), ' ', el('span.muted', subjectOf(problem))),
       el('p', plainError(problem.summary)),
@@ -97,7 +99,7 @@ export function createHealth(root) {
 
   const list = new List(root, { rows: 6, render: (shown) => el('ul.problems', shown.map(renderCause)) });
   return ({ status, count: counted, problems, fixes }) => {
-    fill(root.querySelector('#verdict'), el(`div.verdict.${TONES[status] ?? 'bad'}`,
+    fill(root.querySelector('#verdict'), el(`div.verdict.${toneOf(status)}`,
       el('span.emblem', el('span.mark')),
       el('p', el('strong', status), ' ', el('span.muted', counted || 'No check found a problem'))));
     causes = fold(problems, fixes);

@@ -4,7 +4,7 @@ import { getStatus, hasSession, signIn, Unauthorized } from './api.js';
 import { createDevices } from './devices.js';
 import { badge, el, fill } from './dom.js';
 import { createEvents } from './events.js';
-import { createHealth } from './health.js';
+import { createHealth, toneOf } from './health.js';
 import { createCapacity, createOverview } from './overview.js';
 import { createPools } from './pools.js';
 import { createRanks } from './ranks.js';
@@ -73,9 +73,11 @@ function pageState() {
       : { tone: 'bad', name: 'Unreachable', title: 'The system is unreachable', text };
   }
   if (document.hidden) return { tone: 'none', name: 'Paused' };
-  if (ranks.status.notice) return { tone: 'warn', name: 'No leader' };
+  if (ranks.status.notice) return { tone: 'bad', name: 'No leader' };
   if (ranks.root.dataset.state !== 'current') return { tone: 'busy', name: 'Waiting' };
-  return { tone: 'ok', name: 'Live' };
+  // The header stays in view, so it must not look better than the system is.
+  if (health.root.dataset.state !== 'current') return { tone: 'none', name: 'Live' };
+  return { tone: toneOf(report.status), name: report.status === 'OK' ? 'Live' : `Live · ${report.status}` };
 }
 
 function drawState() {

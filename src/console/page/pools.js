@@ -7,6 +7,7 @@ import { List } from './list.js';
 const TIER_NAMES = { SCM: 'SCM', NVME: 'NVMe' };
 const MD_ON_SSD_NAMES = { SCM: 'Meta', NVME: 'Data' };
 const TONES = { Ready: 'ok', Creating: 'busy', Destroying: 'busy', Held: 'planned', Unavailable: 'bad' };
+const GRAVITY = ['ok', 'busy', 'planned', 'warn', 'bad']; // only the first rows are shown
 const FULLNESS = new Map([['POOL_FULL', ['bad', 'Full']], ['POOL_NEARLY_FULL', ['warn', 'Nearly full']]]);
 
 /** [tone, text] for the pool's condition, and for everything else that is not as usual. */
@@ -72,8 +73,8 @@ export function createPools(root) {
       fullest: summaries.get(pool.uuid)?.fullest_percent ?? [],
       fullness: fullness.get(pool.label || pool.uuid),
     }));
-    const usual = (pool) => Number(badges(pool).every(([tone]) => tone === 'ok'));
-    pools.sort((a, b) => usual(a) - usual(b));
+    const gravity = new Map(pools.map((pool) => [pool, Math.max(...badges(pool).map(([tone]) => GRAVITY.indexOf(tone)))]));
+    pools.sort((a, b) => gravity.get(b) - gravity.get(a));
     fill(root.querySelector('.summary'), pools.length > 0 && number(pools.length));
     list.show(pools, 'The system has no pools.');
   }
