@@ -81,6 +81,7 @@ add_device() {
 
 	dmg pool exclude tank --ranks "$rank"
 	dmg pool exclude vat --ranks "$rank"
+	scenario similar-pools
 	on 3 start_server
 	wait_until 60 advises_only "dmg system reintegrate --ranks $rank"
 	wait_until 60 commands_show TargetsExcluded joined=3

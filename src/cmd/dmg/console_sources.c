@@ -93,7 +93,7 @@ write_fix(struct cli_json *j, struct strbuf *lines)
 	j->names_hosts = true;
 }
 
-/* The page shows causes first, then their errors, their warnings on request, and no similar fix. */
+/* The page shows causes first, then their errors, and their warnings on request. */
 static unsigned
 prominence(const struct daosctl_health_report *report, size_t i)
 {
@@ -102,6 +102,18 @@ prominence(const struct daosctl_health_report *report, size_t i)
 	if (daosctl_health_cause(report, i) == DAOSCTL_HEALTH_NONE)
 		return 3;
 	return report->problems[i].severity == DAOSCTL_HEALTH_ERROR ? 2 : 1;
+}
+
+/* The fix of the first of several similar problems may name only that problem's pool. */
+static void
+add_own_fix(const struct daosctl_health_report *report, size_t i, struct strbuf *out)
+{
+	_cleanup_(dmg_fixes_fini) struct dmg_fixes alone = {.report = report};
+	size_t                                     first = daosctl_health_similar_to(report, i);
+
+	if (first != DAOSCTL_HEALTH_NONE &&
+	    !str_eq(report->problems[i].fix, report->problems[first].fix))
+		dmg_fixes_add(&alone, &(struct diag_layout){.out = out}, i);
 }
 
 static void
@@ -120,6 +132,7 @@ write_fixes(struct cli_json *j, const struct daosctl_health_report *report)
 				dmg_fixes_add(&fixes, &(struct diag_layout){.out = &lines[i]}, i);
 	cli_json_array(j);
 	for (size_t i = 0; i < report->n_problems; i++) {
+		add_own_fix(report, i, &lines[i]);
 		write_fix(j, &lines[i]);
 		strbuf_fini(&lines[i]);
 	}

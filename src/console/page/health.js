@@ -28,9 +28,9 @@ function renderCommand(command, key) {
     button(`copy-${key}`, 'Copy', (event) => copy(event, command)));
 }
 
-function renderFix(lines, index) {
+function renderFix(lines, index, remark) {
   return el('div.fix', lines.map(({ text, is_command: isCommand }, i) => (
-    isCommand ? renderCommand(text, `${index}-${i}`) : el('p.advice', text))));
+    isCommand ? renderCommand(text, `${index}-${i}`) : el('p.advice', text))), remark);
 }
 
 const POOLS_NAMED = 20;
@@ -63,7 +63,8 @@ function renderCheck({ id, index }) {
   return el('a', { href: `checks.html#${id.toLowerCase()}`, target: '_blank', 'data-key': `check-${index}` }, el('code', id));
 }
 
-function renderProblem(problem, isEffect) {
+/** `remark` follows the fix. */
+function renderProblem(problem, isEffect, remark) {
   const { severity, muted_until: until, fix } = problem;
   return el(isEffect ? 'li.effect' : 'li',
     until ? badge('none', 'Muted') : badge(toneOf(severity), severity),
@@ -72,28 +73,41 @@ function renderProblem(problem, isEffect) {
       el('p', plainError(problem.summary)),
       renderSimilar(problem.similar),
       until && el('p.muted', `${severity}, muted until ${time(until)}`)),
-    fix && renderFix(fix, problem.index));
+    fix && renderFix(fix, problem.index, remark));
 }
 
 export function createHealth(root) {
-  const expanded = new Set(); // the causes whose warnings are shown
+  const expanded = new Set(); // the keys of the buttons that show more
   let causes = [];
+
+  function renderToggle(key) {
+    return button(key, expanded.has(key) ? 'Hide' : 'Show', () => {
+      if (!expanded.delete(key)) expanded.add(key);
+      list.show(causes, '');
+    });
+  }
+
+  /** A similar problem has a fix only if that differs from the first one's. */
+  function renderWithSimilar(problem, isEffect) {
+    const key = `similar-${problem.id} ${subjectOf(problem)}`;
+    const others = problem.similar.filter(({ fix }) => fix?.length > 0);
+    const remark = others.length > 0 && el('p.scope',
+      el('strong', `This fix is only for pool ${problem.pool}.`), ` Fixes for ${count(others.length, 'more pool')}: `,
+      renderToggle(key));
+    return [renderProblem(problem, isEffect, remark), expanded.has(key) && others.map((other) => renderProblem(other, true))];
+  }
 
   /** Errors among the effects are always shown. */
   function renderCause(cause) {
-    const key = `${cause.id} ${subjectOf(cause)}`;
-    const open = expanded.has(key);
+    const key = `effects-${cause.id} ${subjectOf(cause)}`;
     const warnings = cause.effects.filter(({ severity }) => severity !== 'ERROR');
-    const toggle = () => {
-      if (!expanded.delete(key)) expanded.add(key);
-      list.show(causes, '');
-    };
     return [
-      renderProblem(cause, false),
+      renderWithSimilar(cause, false),
       warnings.length > 0 && el('li.result',
         el('span.muted', 'As a result: ', el('code', [...new Set(warnings.map(({ id }) => id))].join(', '))),
-        button(`effects-${key}`, open ? 'Hide' : 'Show', toggle)),
-      cause.effects.filter((effect) => open || effect.severity === 'ERROR').map((effect) => renderProblem(effect, true)),
+        renderToggle(key)),
+      cause.effects.filter((effect) => expanded.has(key) || effect.severity === 'ERROR')
+        .map((effect) => renderWithSimilar(effect, true)),
     ];
   }
 
