@@ -44,10 +44,11 @@ await withBrowser(new URL(link).origin, async (context) => {
     await checkLayout(page, 'large');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
-    await see(page, '#devices .summary', 'on 1 host');
+    await see(page, '#devices .summary', 'on 0 of 1,025 hosts');
     await see(page, '#device-errors', '127.1.1.70'); // simulated hosts have no devices to list
     await page.getByRole('button', { name: 'Read all' }).click();
-    await see(page, '#devices .summary', 'on 1,025 hosts');
+    await see(page, '#device-errors', /127\.1\.[2-4]\./);
+    await see(page, '#devices .summary', /on [01] of 1,025 hosts/);
   });
 
   await step('the search finds ranks by number and by state', async () => {

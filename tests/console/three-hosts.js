@@ -98,6 +98,10 @@ await withBrowser(origin, async (context) => {
     await page.getByRole('button', { name: 'Devices of this host' }).click();
     await page.getByLabel('Filter devices').fill('');
     await see(page, '#devices tbody tr:first-child', 'Evicted');
+    await see(page, '#devices .summary', /on [12] of 3 hosts, without \d stopped rank/);
+    await see(page, '#device-errors .none', 'Not read');
+    assert.doesNotMatch(await page.innerText('#device-errors'), /dRPC/);
+    await see(page, '#capacity .summary', /^of [12] of 3 hosts$/);
   });
 
   await step('a problem links to the meaning and the remedy of its check', async () => {

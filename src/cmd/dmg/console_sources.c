@@ -312,6 +312,8 @@ read_pools(struct dmg_console_reader *reader, struct console_read *read, struct 
 struct device_hosts {
 	struct hostset *all;
 	char           *requested; /* the host of the rank that the page named, or NULL */
+	size_t          n_ranks;   /* without those that an administrator has excluded */
+	size_t          n_stopped; /* of those */
 };
 
 static void
@@ -335,6 +337,11 @@ find_device_hosts(struct daosctl *c, const char *request, struct device_hosts *h
 		rank = DAOSCTL_RANK_NIL;
 	r = hostset_new(&hosts->all);
 	for (size_t i = 0; r != -ENOMEM && i < resp.n_members; i++) {
+		enum daosctl_member_state state = resp.members[i].state;
+
+		hosts->n_ranks += state != DAOSCTL_STATE_ADMIN_EXCLUDED;
+		hosts->n_stopped +=
+		    state == DAOSCTL_STATE_STOPPED || state == DAOSCTL_STATE_ERRORED;
 		r = hostset_insert(hosts->all, resp.members[i].addr, NULL);
 		if (r == 0 && resp.members[i].rank == rank && hosts->requested == NULL) {
 			hosts->requested = strdup(resp.members[i].addr);
@@ -364,7 +371,7 @@ write_devices(const struct daosctl_options *options, const char *hosts, struct c
 		r = daosctl_smd_query(c, &req, &resp, e);
 	}
 	if (r == 0) {
-		cli_json_set_u64(j, "hosts_read", daosctl_host_count(c));
+		cli_json_set_u64(j, "hosts_read", daosctl_host_count(c) - resp.errors.n_hosts);
 		cli_json_key(j, "result");
 		show_smd_json(j, &resp);
 		daosctl_storage_resp_fini(&resp);
@@ -395,6 +402,7 @@ read_devices(struct dmg_console_reader *reader, struct console_read *read, struc
 	read->interval_ms = on_demand ? 0 : n > 0 ? DEVICES_MS : RETRY_MS;
 	cli_json_object(&read->json);
 	cli_json_set_u64(&read->json, "hosts", n);
+	cli_json_set_u64(&read->json, "ranks_stopped", hosts.n_stopped);
 	cli_json_set_bool(&read->json, "on_demand", on_demand);
 	if (all != NULL || hosts.requested != NULL)
 		r = write_devices(&reader->all->options, all ?: hosts.requested, &read->json, e);
@@ -486,6 +494,18 @@ add_space(const struct daosctl_host_storage *hosts, struct space *scm, struct sp
 	}
 }
 
+/* A host also answers for an engine that does not run, but without its sizes. */
+static size_t
+count_measured_engines(const struct daosctl_storage *s)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->n_scm_namespaces; i++)
+		n += s->scm_namespaces[i].mount != NULL &&
+		     s->scm_namespaces[i].mount->total_bytes > 0;
+	return n;
+}
+
 static void
 write_space(struct cli_json *j, const char *key, struct space space)
 {
@@ -523,8 +543,8 @@ read_capacity(struct dmg_console_reader *reader, struct console_read *read, stru
 	_cleanup_(device_hosts_fini) struct device_hosts                 hosts = {0};
 	_cleanup_(daosctl_storage_resp_fini) struct daosctl_storage_resp resp  = {0};
 	struct space                                                     scm = {0}, nvme = {0};
-	size_t                                                           n, n_read       = 0;
-	int r = find_device_hosts(reader->control, NULL, &hosts, e);
+	size_t n, n_read = 0, n_ranks_read = 0;
+	int    r = find_device_hosts(reader->control, NULL, &hosts, e);
 
 	if (r != 0)
 		return r;
@@ -533,12 +553,17 @@ read_capacity(struct dmg_console_reader *reader, struct console_read *read, stru
 	if (r != 0)
 		return r;
 	for (size_t i = 0; i < resp.n_hosts; i++) {
+		size_t engines = count_measured_engines(&resp.hosts[i].storage);
+
 		add_space(&resp.hosts[i], &scm, &nvme);
-		n_read += resp.hosts[i].n_hosts;
+		n_read += engines > 0 ? resp.hosts[i].n_hosts : 0;
+		n_ranks_read += engines * resp.hosts[i].n_hosts;
 	}
 	cli_json_object(&read->json);
 	cli_json_set_u64(&read->json, "hosts", n);
 	cli_json_set_u64(&read->json, "hosts_read", n_read);
+	cli_json_set_u64(&read->json, "ranks", hosts.n_ranks);
+	cli_json_set_u64(&read->json, "ranks_read", n_ranks_read);
 	write_space(&read->json, "scm", scm);
 	write_space(&read->json, "nvme", nvme);
 	cli_json_object_end(&read->json);

@@ -1,7 +1,7 @@
 // The devices section. dmg reads the devices of a large system only when the user asks.
 
 import { badge, button, el, fill } from './dom.js';
-import { count, number, plainError, size } from './format.js';
+import { count, number, plainError, share, size } from './format.js';
 import { List } from './list.js';
 
 const STATES = {
@@ -62,12 +62,19 @@ function renderTable(devices) {
 }
 
 const HOST_ERRORS_SHOWN = 5;
+const NO_ENGINE = 'instance not started or not responding on dRPC';
+
+/** Health says whether an engine that does not run is a problem. */
+function renderHostError([text, hosts]) {
+  return text.includes(NO_ENGINE)
+    ? el('li', badge('none', 'Not read'), el('strong', hosts), 'No engine is ready there, and only an engine lists its devices.')
+    : el('li', badge('warn', 'Not read'), el('strong', hosts), plainError(text));
+}
 
 function renderHostErrors(hostErrors) {
   const errors = Object.entries(hostErrors);
   return [
-    errors.slice(0, HOST_ERRORS_SHOWN)
-      .map(([text, hosts]) => el('li', badge('warn', 'Not read'), el('strong', hosts), plainError(text))),
+    errors.slice(0, HOST_ERRORS_SHOWN).map(renderHostError),
     errors.length > HOST_ERRORS_SHOWN && el('li', `${count(errors.length - HOST_ERRORS_SHOWN, 'more error')}; `,
       el('code', 'dmg storage query list-devices'), ' shows all.'),
   ];
@@ -90,7 +97,10 @@ export function createDevices(root, request) {
     devices.sort((a, b) => urgency(b) - urgency(a) || a.rank - b.rank);
     onDemand = data.on_demand;
 
-    fill(root.querySelector('.summary'), data.result && `${number(devices.length)} on ${count(data.hosts_read, 'host')}`);
+    fill(root.querySelector('.summary'), data.result && [
+      `${number(devices.length)} on ${share(data.hosts_read, data.hosts, 'host')}`,
+      data.ranks_stopped > 0 && `, without ${count(data.ranks_stopped, 'stopped rank')}`,
+    ]);
     fill(root.querySelector('#device-scope'), onDemand && [
       el('p', 'To spare a large system, devices are read only on request. Select a rank to read one host.'),
       button('all', `Read all ${count(data.hosts, 'host')}`, () => request('all')),

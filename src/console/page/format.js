@@ -5,6 +5,9 @@ export const number = (n) => n.toLocaleString('en-US');
 /** "1 rank", "2,048 ranks" */
 export const count = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
 
+/** "3 of 4 hosts", or "4 hosts" if that is all */
+export const share = (part, whole, noun) => `${part < whole ? `${number(part)} of ` : ''}${count(whole, noun)}`;
+
 /** In decimal units, as dmg prints sizes: "1.6 TB". */
 export function size(bytes) {
   const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'];

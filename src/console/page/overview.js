@@ -1,7 +1,7 @@
 // The system at a glance: its name, version and replicas, and the storage of its hosts.
 
 import { badge, el, facts, fill } from './dom.js';
-import { count, number, size } from './format.js';
+import { share, size } from './format.js';
 
 function renderReplica({ address, up }, leader, inMaintenance) {
   const down = inMaintenance.includes(address) ? badge('planned', 'Maintenance') : badge('bad', 'Down');
@@ -37,9 +37,13 @@ export function createOverview(root) {
 }
 
 export function createCapacity(root) {
-  return ({ hosts, hosts_read: read, scm, nvme }) => {
+  return ({ hosts, hosts_read: hostsRead, ranks, ranks_read: ranksRead, scm, nvme }) => {
     const total = scm.total + nvme.total;
-    fill(root.querySelector('.summary'), read < hosts && `of ${number(read)} of ${count(hosts, 'host')}`);
+    const parts = [
+      hostsRead < hosts && share(hostsRead, hosts, 'host'),
+      ranksRead < ranks && (ranks !== hosts || ranksRead !== hostsRead) && share(ranksRead, ranks, 'rank'),
+    ].filter(Boolean);
+    fill(root.querySelector('.summary'), parts.length > 0 && `of ${parts.join(', ')}`);
     fill(root.querySelector('.content'), facts(total === 0 ? { Total: 'Unknown' } : {
       Total: size(total),
       SCM: size(scm.total),
