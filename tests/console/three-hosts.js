@@ -84,6 +84,20 @@ await withBrowser(origin, async (context) => {
     await page.reload();
   });
 
+  await step('a burst of events takes one row for each id, and hides no command', async () => {
+    const event = (kind, id, i) => ({ kind, id, severity: 'notice', subject: `pool p${i}`, time: new Date(1e12 + i).toISOString() });
+    const burst = Array.from({ length: 20 }, (_, i) => event('ras', i % 2 ? 'swim_rank_dead' : 'pool_replicas_updated', i + 2));
+    const events = [event('admin', 'system_stop', 0), event('admin', 'system_stop', 1), ...burst];
+    await page.route(/api\/events/, (route) => route.fulfill({ body: JSON.stringify({ events }) }));
+    await page.reload();
+    await see(page, '.events li', '9 more events of this kind');
+    assert.deepEqual(await page.locator('.events code').allInnerTexts(), ['swim_rank_dead', 'pool_replicas_updated', 'system_stop', 'system_stop']);
+    await page.locator('.events button').first().click();
+    assert.equal(await page.locator('.events li').count(), 13);
+    await page.unrouteAll({ behavior: 'wait' });
+    await page.reload();
+  });
+
   await step('a faulty device and a stopped rank appear without a reload', async () => {
     await see(page, '#verdict strong', /^OK$/);
     const { response } = JSON.parse((await dmg('-j', 'storage', 'query', 'list-devices', '--rank=1')).stdout);

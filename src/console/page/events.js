@@ -1,21 +1,43 @@
 // The events section: the newest entries of the system's history, newest first.
 
-import { badge, el } from './dom.js';
+import { badge, button, el } from './dom.js';
 import { count, time } from './format.js';
 import { List } from './list.js';
 
 const TONES = { error: 'bad', warning: 'warn' };
+const BURST_MS = 5 * 60 * 1000;
 
 const context = ({ subject, caller }) => [subject, caller].filter(Boolean).join(' · ');
 
-function renderEvent(event) {
+/**
+ * One failure makes every pool and several ranks report. Such events of one id become one row, which
+ * is an array with the newest first. Each command of an administrator keeps its own row.
+ */
+function foldBursts(events) {
+  const rows = [];
+  const latest = new Map();
+  for (const event of events) {
+    const key = `${event.id} ${event.severity} ${event.result}`;
+    const row = event.kind !== 'admin' && latest.get(key);
+    if (row && Date.parse(row[0].time) - Date.parse(event.time) < BURST_MS) {
+      row.push(event);
+    } else {
+      rows.push([event]);
+      latest.set(key, rows.at(-1));
+    }
+  }
+  return rows;
+}
+
+function renderEvent(event, remark) {
   const tone = TONES[event.severity];
   return el('li',
     el('p.event-title', el('code', event.id),
       (tone || event.result === 'failed') && badge(tone ?? 'warn', event.result === 'failed' ? 'failed' : event.severity),
       el('time', { datetime: event.time, title: event.time }, time(event.time))),
     event.message && el('p', event.message),
-    el('p.muted', context(event)));
+    el('p.muted', context(event)),
+    remark);
 }
 
 // The filter searches only the events that the page has, so the page says which those are.
@@ -26,15 +48,35 @@ function describeExtent({ events, complete_since: since, complete_seq: seq }) {
 }
 
 export function createEvents(root) {
+  const expanded = new Set();
+  let events = [];
+
+  const draw = () => list.show(events, 'No events yet.');
+
+  function renderRow([newest, ...earlier]) {
+    if (earlier.length === 0) return renderEvent(newest);
+    const key = `${newest.id} ${earlier.at(-1).time}`;
+    const toggle = button(key, expanded.has(key) ? 'Hide' : 'Show', () => {
+      if (!expanded.delete(key)) expanded.add(key);
+      draw();
+    });
+    return [
+      renderEvent(newest, el('p.scope', `${count(earlier.length, 'more event')} of this kind `, toggle)),
+      expanded.has(key) && earlier.map((event) => renderEvent(event)),
+    ];
+  }
+
   const list = new List(root, {
     rows: 8,
     text: (event) => `${event.id} ${event.severity} ${event.kind} ${event.result} ${event.message} ${context(event)}`,
-    render: (events) => el('ol.events', events.map(renderEvent)),
+    fold: foldBursts,
+    render: (rows) => el('ol.events', rows.map(renderRow)),
   });
   const extent = el('p.muted.extent');
   list.root.after(extent);
   return (data) => {
-    list.show([...data.events ?? []].reverse(), 'No events yet.');
+    events = [...data.events ?? []].reverse();
+    draw();
     extent.textContent = describeExtent(data);
   };
 }

@@ -10,9 +10,12 @@ export class List {
   #empty = '';
   #extraRows = 0;
 
-  /** `text(item)` is what the filter searches, if the section has one. `render(items)` makes the rows. */
-  constructor(section, { rows, text = () => '', render }) {
-    Object.assign(this, { rows, text, render });
+  /**
+   * `text(item)` is what the filter searches, if the section has one. `fold(items)` may combine the
+   * items that it finds into fewer rows, which `render(rows)` draws.
+   */
+  constructor(section, { rows, text = () => '', fold = (items) => items, render }) {
+    Object.assign(this, { rows, text, fold, render });
     this.root = section.querySelector('.list');
     this.filter = section.querySelector('input');
     this.filter?.addEventListener('input', () => this.setFilter(this.filter.value));
@@ -34,7 +37,7 @@ export class List {
 
   #draw() {
     const matches = matcher(this.filter?.value ?? '');
-    const found = this.#items.filter((item) => matches(this.text(item)));
+    const found = this.fold(this.#items.filter((item) => matches(this.text(item))));
     const shown = found.slice(0, this.rows + this.#extraRows);
     const empty = this.#items.length > 0 ? 'Nothing matches the filter.' : this.#empty;
     const toggle = () => {
