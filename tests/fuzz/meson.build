@@ -3,7 +3,7 @@ fuzz_engine = get_option('fuzz')
 foreach p : [
   ['ace', ['common'], []],
   ['agent_call', ['agent', 'proto', 'control', 'rpc', 'security', 'config', 'drpc', 'common', 'loop'], ['protobuf-c']],
-  ['agent_yml', ['agent', 'proto', 'security', 'config', 'hw', 'common'], []],
+  ['agent_yml', ['agent', 'loop', 'proto', 'security', 'config', 'hw', 'common'], []],
   ['corrections_report', ['common'], []],
   ['drpc_call', ['proto', 'drpc', 'common', 'loop'], ['protobuf-c']],
   ['drpc_frame', ['proto', 'drpc', 'common', 'loop'], []],
