@@ -4,6 +4,7 @@
  */
 #include "agent/links_private.h"
 
+#include <assert.h>
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <netpacket/packet.h>
@@ -66,9 +67,11 @@ add_entry(struct agent_links *links, const struct ifaddrs *a)
 	}
 	if (a->ifa_addr == NULL)
 		return 0;
-	link        = &links->v.v[i];
-	state       = state_of(a);
-	link->state = MAX(link->state, state);
+	assert(links->v.v != NULL);
+	link  = &links->v.v[i];
+	state = state_of(a);
+	if (state > link->state)
+		link->state = state;
 	if (a->ifa_addr->sa_family == AF_PACKET) {
 		memcpy(&hardware, a->ifa_addr, sizeof(hardware));
 		link->index = hardware.sll_ifindex;
