@@ -91,6 +91,8 @@ struct cli_option {
 	int (*parse)(const char *value, void *target, struct strbuf *why);
 	/* CLI_CUSTOM: only `=` gives a value; without one, parse() gets NULL. */
 	bool value_is_optional;
+	/* CLI_CUSTOM: parse() keeps earlier values, so a repetition gets no notice. */
+	bool accumulates;
 	cli_complete_fn complete; /* NULL: the choices, if any */
 };
 #define CLI_OPTIONS_END                                                                            \
@@ -181,6 +183,7 @@ struct cli_call {
 	bool                      json;
 	bool                      wrote_json; /* the envelope is out */
 	struct cli_words          extra;      /* words no table row took */
+	struct strbuf             notices;    /* of the parser, escaped; each ends in a newline */
 	void                     *context;    /* the program's own */
 };
 

@@ -10,7 +10,14 @@
 #include <string.h>
 
 #include "cli/cli_private.h"
+#include "common/escape.h"
+#include "common/repeated_option.h"
 #include "common/vec.h"
+
+struct given_option {
+	const struct cli_option *option;
+	const char              *value; /* NULL: none */
+};
 
 struct parser {
 	const struct cli_app  *app;
@@ -21,7 +28,7 @@ struct parser {
 	char *const           *next; /* words not read yet */
 	char *const           *end;
 	const struct cli_word *word; /* next row for a word that is no command */
-	VEC(const struct cli_option *) seen;
+	VEC(struct given_option) seen;
 	bool help;
 	bool help_word; /* `help` stood for a command; the command that it asks about may follow */
 	bool unknown_command;
@@ -142,7 +149,7 @@ store_value(struct parser *p, const struct cli_option *o, void *base, const char
 		strbuf_addf(&after, ": %s", strbuf_str(&why));
 		return fail_option(p, o, "invalid argument for flag", strbuf_str(&after));
 	}
-	return vec_push(&p->seen, o);
+	return vec_push(&p->seen, (struct given_option){o, value});
 }
 
 /*
@@ -350,13 +357,29 @@ read_words(struct parser *p)
 	return r;
 }
 
-static bool
-was_seen(struct parser *p, const struct cli_option *o)
+/* NULL if the option is not given. */
+static const struct given_option *
+last_given(const struct parser *p, const struct cli_option *o)
 {
-	for (size_t i = 0; i < p->seen.n; i++)
-		if (p->seen.v[i] == o)
-			return true;
-	return false;
+	for (size_t i = p->seen.n; i-- > 0;)
+		if (p->seen.v[i].option == o)
+			return &p->seen.v[i];
+	return NULL;
+}
+
+/* A value that is only repeated has its effect. */
+static int
+note_ignored_values(struct parser *p)
+{
+	vec_foreach (&p->seen, given) {
+		const struct cli_option *o = given->option;
+
+		if (given->value != NULL && !o->accumulates &&
+		    !str_eq(given->value, last_given(p, o)->value))
+			escape_addf(&p->call->notices, REPEATED_OPTION_NOTICE "\n",
+				    o->long_name ?: (char[]){o->short_name, '\0'}, given->value);
+	}
+	return strbuf_error(&p->call->notices);
 }
 
 static int
@@ -389,7 +412,7 @@ check_required_options(struct parser *p)
 		for (; o != NULL && !cli_option_is_end(o) && r == 0; o++) {
 			struct strbuf name = STRBUF_INIT;
 
-			if (!o->required || was_seen(p, o))
+			if (!o->required || last_given(p, o) != NULL)
 				continue;
 			strbuf_add_char(&name, '`');
 			cli_option_name(o, &name);
@@ -486,6 +509,8 @@ cli_parse(const struct cli_app *app, int argc, char *const *argv, unsigned width
 	if (r == 0 && cli_command_has_children(app, call->command))
 		r = cli_refuse_command(app, call->command,
 				       call->extra.n > 0 ? call->extra.v[0] : NULL, e);
+	if (r == 0)
+		r = note_ignored_values(&p);
 	vec_fini(&p.seen);
 	if (r != 0) {
 		drop_args(&p);
@@ -503,6 +528,7 @@ cli_call_fini(struct cli_call *call)
 {
 	free(call->globals);
 	free(call->extra.v);
+	strbuf_fini(&call->notices);
 	*call = (struct cli_call){0};
 }
 

@@ -11,7 +11,7 @@ import signal
 import sys
 import tempfile
 from pathlib import Path
-from typing import List
+from typing import Any, List, Optional
 
 import installation
 import result
@@ -24,10 +24,26 @@ from sandbox import STOP_SIGNALS
 DER_MISC = -1025  # the status of dmg's errors without a code
 
 
+class LastValue(argparse.Action):
+    """Stores a value like the default action, and names the earlier one that it replaces."""
+
+    earlier: Any = None
+
+    def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, values: Any,
+                 option_string: Optional[str] = None) -> None:
+        if self.earlier not in (None, values):
+            print(f'NOTICE: {option_string} is given more than once and only the last counts, '
+                  f'so "{self.earlier}" is ignored', file=sys.stderr)
+        self.earlier = values
+        setattr(namespace, self.dest, values)
+
+
 def parse(release: str, words: List[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="daos_qualify", description=__doc__, allow_abbrev=False)
-    parser.add_argument("--engine", metavar="PATH", help="daos_engine or its wrapper script (default: found on PATH)")
-    parser.add_argument("--output", metavar="FILE", type=Path, default=Path("engine_qualification.json"),
+    parser.add_argument("--engine", metavar="PATH", action=LastValue,
+                        help="daos_engine or its wrapper script (default: found on PATH)")
+    parser.add_argument("--output", metavar="FILE", type=Path, action=LastValue,
+                        default=Path("engine_qualification.json"),
                         help="the file for the result, which must not exist (default: %(default)s)")
     parser.add_argument("-j", "--json", action="store_true", help="print the result as JSON instead of a table")
     parser.add_argument("--version", action="version", version=f"%(prog)s {release}")

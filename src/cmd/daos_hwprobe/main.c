@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/fd_io.h"
+#include "common/repeated_option.h"
 #include "common/version.h"
 #include "fabric_scan.h"
 #include "topology.h"
@@ -33,6 +34,14 @@ usage(FILE *out)
 	    "  -h, --help           print this text and leave\n");
 }
 
+static void
+take_value(const char *name, const char **target)
+{
+	if (*target != NULL && !str_eq(*target, optarg))
+		fprintf(stderr, "NOTICE: " REPEATED_OPTION_NOTICE "\n", name, *target);
+	*target = optarg;
+}
+
 /* 0: go on; 1: leave with success; -1: leave with an error. */
 static int
 parse(int argc, char **argv, struct scan_opts *o)
@@ -49,7 +58,7 @@ parse(int argc, char **argv, struct scan_opts *o)
 	while ((c = getopt_long(argc, argv, "p:alt:Vh", options, NULL)) != -1) {
 		switch (c) {
 		case 'p':
-			o->provider = optarg;
+			take_value("provider", &o->provider);
 			break;
 		case 'a':
 			o->any_layer = true;
@@ -58,7 +67,7 @@ parse(int argc, char **argv, struct scan_opts *o)
 			o->with_loopback = true;
 			break;
 		case 't':
-			o->topology = optarg;
+			take_value("topology", &o->topology);
 			if (str_eq(optarg, "json") || str_eq(optarg, "text") ||
 			    str_eq(optarg, "numa"))
 				break;

@@ -155,6 +155,9 @@ set_hosts(struct daosctl *c, const struct cli_call *call, void *args, struct cli
 	if (g->hosts != NULL) {
 		if (!takes || traits->one_host)
 			return cli_error_set(e, -EINVAL, "unknown flag `l'/`host-list'");
+		if (*hosts != NULL && !str_eq(*hosts, g->hosts))
+			cli_notice("--host-list is given before and after the command and only the "
+				   "first counts, so \"%s\" is ignored", *hosts);
 		*hosts = g->hosts;
 	}
 	if (takes && *hosts != NULL) /* an empty list is refused: it never selects other hosts */

@@ -142,7 +142,7 @@ static const struct cli_option pool_create_options[] = {
      .help = "File with the access control list", .value_name = "FILE"},
     {'P', "properties", CLI_CUSTOM, offsetof(struct dmg_pool_create_args, properties), .bare = true,
      .parse = dmg_parse_new_pool_settings, .help = "Properties, KEY:VALUE[,...]; may be repeated",
-     .complete = dmg_complete_pool_settings},
+     .accumulates = true, .complete = dmg_complete_pool_settings},
     CLI_OPTIONS_END,
 };
 

@@ -4,6 +4,7 @@
 #include <getopt.h>
 #include <string.h>
 
+#include "common/repeated_option.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -195,6 +196,22 @@ default_targets(void)
 		   : 1;
 }
 
+/* `given` has the latest value of each row. Rows with the same field are one option. */
+static void
+note_ignored_value(const struct option_row *row, const char *value, const char **given, FILE *err)
+{
+	if (row->kind == KIND_FLAG)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		if (given[i] == NULL || rows[i].offset != row->offset)
+			continue;
+		if (!str_eq(given[i], value))
+			fprintf(err, "NOTICE: " REPEATED_OPTION_NOTICE "\n", row->name, given[i]);
+		given[i] = NULL;
+	}
+	given[row - rows] = value;
+}
+
 int
 eng_options_parse(int argc, char **argv, FILE *out, FILE *err, struct eng_options *ret)
 {
@@ -206,6 +223,7 @@ eng_options_parse(int argc, char **argv, FILE *out, FILE *err, struct eng_option
 				.targets       = default_targets(),
 				.numa_node     = -1,
 				.storage_tiers = 2};
+	const char        *given[ARRAY_SIZE(rows)] = {0};
 	int                c, r;
 
 	fill_getopt(letters, longs);
@@ -226,6 +244,7 @@ eng_options_parse(int argc, char **argv, FILE *out, FILE *err, struct eng_option
 			eng_options_usage(argv[0], out);
 			return 1;
 		}
+		note_ignored_value(row, optarg, given, err);
 		r = store(row, optarg, &o, out, err);
 		if (r < 0)
 			return r;
