@@ -183,6 +183,7 @@ struct cli_call {
 	bool                      json;
 	bool                      wrote_json; /* the envelope is out */
 	struct cli_words          extra;      /* words no table row took */
+	char                     *joined;     /* "--wait=30m" if "--wait 30m" was typed; owned */
 	struct strbuf             notices;    /* of the parser, escaped; each ends in a newline */
 	void                     *context;    /* the program's own */
 };

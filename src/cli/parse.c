@@ -176,6 +176,20 @@ unquote(const char *value)
 	return value + 1;
 }
 
+/* The next word stays a word, because a pool may be called 30m. A word too many gets a hint. */
+static void
+note_detached_value(struct parser *p, const struct cli_option *o)
+{
+	_cleanup_(strbuf_fini) struct strbuf why     = STRBUF_INIT;
+	_cleanup_(freep) char               *scratch = NULL;
+
+	if (p->next == p->end || p->args == NULL || p->call->joined != NULL)
+		return;
+	scratch = calloc(1, cli_path_last(&p->path)->args_size + p->app->globals_size);
+	if (scratch != NULL && o->parse(*p->next, scratch + o->offset, &why) == 0)
+		p->call->joined = str_format("--%s=%s", o->long_name, *p->next);
+}
+
 /* value: joined to the option, or NULL; may_take: the next word may be the value. */
 static int
 take_option(struct parser *p, const struct cli_option *o, void *base, const char *value,
@@ -192,8 +206,10 @@ take_option(struct parser *p, const struct cli_option *o, void *base, const char
 			return fail_option(p, o, "bool flag", " cannot have an argument");
 		return store_value(p, o, base, NULL);
 	}
-	if (value == NULL && o->value_is_optional)
+	if (value == NULL && o->value_is_optional) {
+		note_detached_value(p, o);
 		return store_value(p, o, base, NULL);
+	}
 	if (value == NULL) {
 		if (!may_take || p->next == p->end)
 			return fail_option(p, o, "expected argument for flag", "");
@@ -528,6 +544,7 @@ cli_call_fini(struct cli_call *call)
 {
 	free(call->globals);
 	free(call->extra.v);
+	free(call->joined);
 	strbuf_fini(&call->notices);
 	*call = (struct cli_call){0};
 }
@@ -541,5 +558,8 @@ cli_refuse_extra(const struct cli_call *call, struct cli_error *e)
 		return 0;
 	for (size_t i = 0; i < call->extra.n; i++)
 		strbuf_addf(&text, "%s%s", i == 0 ? "" : " ", call->extra.v[i]);
-	return cli_error_set(e, -EINVAL, "unexpected arguments: %s", strbuf_str(&text));
+	(void)cli_error_set(e, -EINVAL, "unexpected arguments: %s", strbuf_str(&text));
+	if (call->joined != NULL)
+		e->resolution = str_format("join the option and its value: %s", call->joined);
+	return -EINVAL;
 }

@@ -116,8 +116,8 @@ static const struct cli_option format_options[] = {
     HOST_LIST(struct dmg_format_args),
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_format_args, verbose),
      .help = "Show the result of each device"},
-    {0, "wait", CLI_BOOL, offsetof(struct dmg_format_args, wait),
-     .help = "Return when the engines have joined"},
+    WAIT_OPTION(struct dmg_format_args, wait,
+		"Return when the engines have joined; fail after TIMEOUT (default: 10m)"),
     {0, "force", CLI_BOOL, offsetof(struct dmg_format_args, force),
      .help = "Also format engines that have data: kills them and destroys all pool data and "
 	     "the system database on the hosts"},
@@ -182,8 +182,8 @@ static const struct cli_option start_options[] = {
     RANKS_OPTION,
     RANK_HOSTS_OPTION,
     IGNORE_OPTION,
-    {0, "wait", CLI_BOOL, offsetof(struct dmg_system_args, wait),
-     .help = "Return when the ranks have joined"},
+    WAIT_OPTION(struct dmg_system_args, wait,
+		"Return when the ranks have joined; fail after TIMEOUT (default: 10m)"),
     CLI_OPTIONS_END,
 };
 

@@ -136,28 +136,35 @@ struct dmg_network_args {
 	const char *provider;
 };
 
+struct dmg_wait {
+	bool     is_wanted;
+	uint64_t timeout_ms; /* 0: none was given */
+};
+int dmg_parse_wait(const char *value, void *target, struct strbuf *why);
+/* The row of --wait[=TIMEOUT], for a struct dmg_wait. */
+// clang-format off
+#define WAIT_OPTION(type_, member_, help_) \
+    {0, "wait", CLI_CUSTOM, offsetof(type_, member_), .kind = "duration", .value_name = "TIMEOUT", \
+     .parse = dmg_parse_wait, .value_is_optional = true, .help = help_}
+// clang-format on
+
 struct dmg_format_args {
-	const char *hosts;
-	bool        verbose, force, replace, dry_run, wait, discard_database;
+	const char     *hosts;
+	bool            verbose, force, replace, dry_run, discard_database;
+	struct dmg_wait wait;
 };
 
 struct dmg_leader_args {
 	bool down;
 };
 
-/* --wait[=TIMEOUT] of the commands that start a rebuild */
-struct dmg_rebuild_wait {
-	bool     is_wanted;
-	uint64_t timeout_ms; /* 0: none */
-};
-
 /* query, stop and start, exclude */
 struct dmg_system_args {
 	const char *ranks, *rank_hosts;
 	uint32_t    states;
-	bool        verbose, not_ok, force, full, ignore_admin_excluded, wait;
+	bool        verbose, not_ok, force, full, ignore_admin_excluded;
 
-	struct dmg_rebuild_wait rebuild;
+	struct dmg_wait wait, rebuild; /* for ranks to join; for their data to move */
 };
 /* Refuses ranks and hosts together. */
 int                        dmg_check_filter(const struct dmg_system_args *a, struct cli_error *e);

@@ -8,7 +8,7 @@ struct dmg_extend_args {
 	const char            *pools;
 	bool                   dry_run;
 
-	struct dmg_rebuild_wait rebuild;
+	struct dmg_wait rebuild;
 };
 
 extern const struct cli_option dmg_extend_options[];

@@ -13,6 +13,8 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/ranks.h"
+#include "common/time_parse.h"
+#include "config/duration.h"
 #include "config_file.h"
 #include "control/hostlist_names.h"
 #include "dmg.h"
@@ -118,6 +120,25 @@ dmg_parse_hosts(const char *value, void *target, struct strbuf *why)
 		strbuf_add(why, f.set ? f.description : strerror(-r));
 	else
 		*(const char **)target = value;
+	return r;
+}
+
+/* Go's durations, and the days and weeks that the other options of dmg take. */
+int
+dmg_parse_wait(const char *value, void *target, struct strbuf *why)
+{
+	struct dmg_wait wait = {.is_wanted = true};
+	int             r    = value != NULL ? cfg_duration_parse(value, &wait.timeout_ms) : 0;
+
+	if (r == -EINVAL)
+		r = time_parse_duration(value, &wait.timeout_ms);
+	if (r == -ERANGE)
+		strbuf_add(why,
+			   value[0] == '-' ? "the timeout is negative" : "the timeout is too long");
+	else if (r != 0)
+		strbuf_add(why, "give a number and a unit, as in 90s, 30m or 2h");
+	else
+		*(struct dmg_wait *)target = wait;
 	return r;
 }
 

@@ -32,7 +32,7 @@ struct dmg_pool_args {
 	const char   *ranks, *targets;
 	bool          recursive, force;
 
-	struct dmg_rebuild_wait rebuild;
+	struct dmg_wait rebuild;
 };
 
 struct dmg_pool_query_args {

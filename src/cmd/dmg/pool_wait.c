@@ -1,35 +1,18 @@
 /* Connects the option to the wait of the control library, and that to the progress line. */
 #include "pool_wait.h"
 
-#include "config/duration.h"
 #include "pool.h"
 #include "wait.h"
 
-int
-dmg_parse_rebuild_wait(const char *value, void *target, struct strbuf *why)
-{
-	struct dmg_rebuild_wait wait = {.is_wanted = true};
-	int                     r = value != NULL ? cfg_duration_parse(value, &wait.timeout_ms) : 0;
-
-	if (r == -ERANGE)
-		strbuf_add(why,
-			   value[0] == '-' ? "the timeout is negative" : "the timeout is too long");
-	else if (r != 0)
-		strbuf_add(why, "give a number and a unit, as in 90s, 30m or 2h");
-	else
-		*(struct dmg_rebuild_wait *)target = wait;
-	return r;
-}
-
 uint32_t
-dmg_version_before(struct cli_call *call, const struct dmg_rebuild_wait *wait, const char *pool)
+dmg_version_before(struct cli_call *call, const struct dmg_wait *wait, const char *pool)
 {
 	return wait->is_wanted ? ctl_pool_map_version(dmg_control(call), pool) : 0;
 }
 
 int
-dmg_await_rebuild(struct cli_call *call, const struct dmg_rebuild_wait *wait,
-		  struct ctl_rebuild_wait req, struct cli_error *e)
+dmg_await_rebuild(struct cli_call *call, const struct dmg_wait *wait, struct ctl_rebuild_wait req,
+		  struct cli_error *e)
 {
 	struct daosctl_error error;
 	int                  r;

@@ -5,19 +5,14 @@
 #include "dmg.h"
 
 /* For a struct of arguments with a member `rebuild`. */
-// clang-format off
-#define REBUILD_WAIT_OPTION(type_) \
-    {0, "wait", CLI_CUSTOM, offsetof(type_, rebuild), .kind = "duration", .value_name = "TIMEOUT", \
-     .parse = dmg_parse_rebuild_wait, .value_is_optional = true, \
-     .help = "Return when the rebuild has ended; fail after TIMEOUT, as in 30m or 2h"}
-// clang-format on
+#define REBUILD_WAIT_OPTION(type_)                                                                 \
+	WAIT_OPTION(type_, rebuild,                                                                \
+		    "Return when the rebuild has ended; fail after TIMEOUT, as in 30m or 2h")
 
-int dmg_parse_rebuild_wait(const char *value, void *target, struct strbuf *why);
 /* Call it before the change of one pool. It gives `version_before`, and asks only for a wait. */
-uint32_t dmg_version_before(struct cli_call *call, const struct dmg_rebuild_wait *wait,
-			    const char *pool);
+uint32_t dmg_version_before(struct cli_call *call, const struct dmg_wait *wait, const char *pool);
 /* Does nothing unless the wait is wanted. The timeout and the progress of `req` are set here. */
-int dmg_await_rebuild(struct cli_call *call, const struct dmg_rebuild_wait *wait,
+int dmg_await_rebuild(struct cli_call *call, const struct dmg_wait *wait,
 		      struct ctl_rebuild_wait req, struct cli_error *e);
 /*
  * Prints the results and gives the command's error. `waited` is the result of the wait: its error

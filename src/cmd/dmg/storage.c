@@ -99,7 +99,8 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
-	if (a->wait && resp.errors.n == 0)
+	daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
+	if (a->wait.is_wanted && resp.errors.n == 0)
 		late = daosctl_storage_format_wait(dmg_control(call), &req, &resp, &error);
 	if (late != 0)
 		(void)dmg_error(e, late, &error);

@@ -564,7 +564,8 @@ dmg_system_start(struct cli_call *call, void *args, struct cli_error *e)
 		} else {
 			int late = 0;
 
-			if (a->wait && str_empty(resp.failed_ranks))
+			daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
+			if (a->wait.is_wanted && str_empty(resp.failed_ranks))
 				late = daosctl_system_start_wait(dmg_control(call), &req, &resp,
 								 &error);
 			if (late != 0)
