@@ -3,6 +3,7 @@
  */
 #include "control/format.h"
 
+#include <daos_control/health.h>
 #include <daos_control/system.h>
 
 #include "common/advice.h"
@@ -317,6 +318,23 @@ ctl_format_check_running(struct daosctl *c, const struct daosctl_storage_format_
 	if (e != NULL)
 		*e = why;
 	return r;
+}
+
+int
+ctl_format_await_earlier(struct daosctl *c, const struct daosctl_storage_format_req *req,
+			 struct daosctl_error *e)
+{
+	size_t                                        n     = daosctl_host_count(c);
+	_cleanup_(freep) struct daosctl_host_storage *hosts = calloc(n + 1, sizeof(*hosts));
+
+	if (hosts == NULL)
+		return ctl_error_set(e, -ENOMEM, "out of memory");
+	/* The number of engines counts only for upstream's server, which does not report it. */
+	for (size_t i = 0; i < n; i++)
+		hosts[i] = (struct daosctl_host_storage){
+		    .hosts = ctl_client_host(c->client, i), .n_hosts = 1, .storage.n_scm_mounts = 1};
+	return daosctl_storage_format_wait(
+	    c, req, &(struct daosctl_storage_resp){.hosts = hosts, .n_hosts = n}, e);
 }
 
 /* ---- results ---- */

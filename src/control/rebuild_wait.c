@@ -132,30 +132,46 @@ add_awaited(struct wait *w)
 	return 0;
 }
 
+/* A failure counts as a report, so a pool that the leader could not query is not awaited. */
+static int
+add_unreported_of_pool(struct wait *w, const struct daosctl_pool *listed,
+		       const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set rest    = RANK_SET_INIT;
+	const struct daosctl_pool_results       *changed = w->req->changed;
+	const char  *name = str_empty(listed->label) ? listed->uuid : listed->label;
+	struct pool *p;
+	int          r = rank_set_copy(&rest, ranks);
+
+	for (size_t i = 0; r == 0 && changed != NULL && i < changed->n; i++)
+		if (str_eq(changed->v[i].pool, name) || str_eq(changed->v[i].pool, listed->uuid))
+			r = rank_set_del(&rest, changed->v[i].rank);
+	if (r != 0 || rank_set_empty(&rest))
+		return r;
+	p = find_or_add_pool(w, name, listed->uuid);
+	return p != NULL ? rank_set_merge(&p->unreported, &rest) : -ENOMEM;
+}
+
 static int
 add_unreported(struct wait *w, struct daosctl_error *e)
 {
-	const struct daosctl_system_query_req query = {.filter = *w->req->unreported};
-	struct daosctl_system_query_resp      resp;
-	int                                   r = daosctl_pool_list(w->c, false, &w->all_pools, e)
-						      ?: daosctl_system_query(w->c, &query, &resp, e);
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	const struct daosctl_system_query_req    query = {.filter = *w->req->unreported};
+	struct daosctl_system_query_resp         resp;
+	int r = daosctl_pool_list(w->c, false, &w->all_pools, e)
+		    ?: daosctl_system_query_states(w->c, &query, &resp, e);
 
 	if (r != 0)
 		return r;
+	for (size_t i = 0; r == 0 && i < resp.n_members; i++)
+		r = rank_set_add(&ranks, resp.members[i].rank);
+	daosctl_system_query_resp_fini(&resp);
 	for (size_t i = 0; r == 0 && i < w->all_pools.n; i++) {
 		const struct daosctl_pool *listed = &w->all_pools.v[i];
-		struct pool               *p;
 
-		if (!str_eq(listed->state, "Ready"))
-			continue;
-		p = find_or_add_pool(w, str_empty(listed->label) ? listed->uuid : listed->label,
-				     listed->uuid);
-		r = p != NULL ? 0 : -ENOMEM;
-		for (size_t k = 0; r == 0 && k < resp.n_members; k++)
-			if (!rank_set_has(&p->ranks, resp.members[k].rank))
-				r = rank_set_add(&p->unreported, resp.members[k].rank);
+		if (str_eq(listed->state, "Ready"))
+			r = add_unreported_of_pool(w, listed, &ranks);
 	}
-	daosctl_system_query_resp_fini(&resp);
 	return r == 0 ? 0 : ctl_error_set(e, r, "out of memory");
 }
 

@@ -19,8 +19,8 @@ struct ctl_rebuild_wait {
 	size_t                         n_pools;
 	void (*on_failure)(const struct daosctl_error *e, bool is_destroyed, void *arg);
 	/*
-	 * A request for all pools that was sent twice reports only what its last copy did. Then this is
-	 * its filter, and every pool is asked about those ranks. Otherwise NULL.
+	 * A request for all pools does not report what an earlier one has begun. If there may have been
+	 * one, this is the filter, and the other pools are asked about those ranks too. Otherwise NULL.
 	 */
 	const struct daosctl_rank_filter *unreported;
 	const uint32_t                   *targets; /* of each rank; none: all */

@@ -6,14 +6,25 @@ load pools
 
 teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 
-@test "--wait returns with the embedded engine, which moves no data" {
+@test "--wait returns with the embedded engine, which moves no data, and can be repeated" {
 	new_system 3
+	run -0 dmg storage format --wait=1m
+	[[ $output == *'nothing was formatted'* ]]
+	run -1 dmg storage format
+	dmg system start --wait=1m
 	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0-1 tank
-	dmg pool extend tank --ranks 2 --wait=1m
-	for command in 'pool drain tank' 'pool reintegrate tank' 'pool exclude tank' 'system reintegrate' 'system drain'; do
-		# shellcheck disable=SC2086 # several words
-		dmg $command --ranks 2 --wait=1m
+	for command in 'pool extend tank' 'pool drain tank' 'pool reintegrate tank' 'pool exclude tank' 'system reintegrate' 'system drain'; do
+		for _ in first again; do
+			# shellcheck disable=SC2086 # several words
+			dmg $command --ranks 2 --wait=1m
+		done
 	done
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 1 silent
+	dmg system stop --ranks 1
+	run -1 dmg system reintegrate --ranks 2 --wait=1m
+	[[ $output == *'rank 2 failed on pool silent' ]]
+	run -1 dmg storage format --wait
+	[[ $output == *'invoked on a running system'* ]]
 }
 
 # target_is STATE VERSION REBUILD: what the scripted engine says about its pool from now on.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/acl.h"
+#include "common/der.h"
 #include "common/escape.h"
 #include "common/ranks.h"
 #include "common/vec.h"
@@ -143,6 +144,8 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	daosctl_set_timeout(c, 0);
 	r = daosctl_pool_extend(c, a->pool.s, a->ranks, &error);
+	if (r != 0 && a->rebuild.is_wanted && error.daos_status == -DER_ALREADY)
+		r = 0; /* an earlier command has added the ranks, and their data may still move */
 	if (enabled != NULL)
 		cli_notice("in the pool already, so not added: ranks %s", enabled);
 	if (disabled != NULL)

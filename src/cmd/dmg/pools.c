@@ -77,11 +77,11 @@ static int
 drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, struct cli_error *e)
 {
 	const char                 *what = reintegrate ? "system reintegrate" : "system drain";
-	struct daosctl_pool_results resp;
+	struct daosctl_pool_results resp = {0};
 	struct daosctl_error        error;
 	struct daosctl_rank_filter  filter = dmg_filter(a);
 	struct ctl_rebuild_wait     wait   = {.changed = &resp, .are_leaving = !reintegrate, .is_for_all_pools = true};
-	bool                        was_repeated;
+	bool                        was_repeated = false;
 	int                         r = dmg_check_filter(a, e);
 
 	if (r == 0 && str_empty(a->ranks) && str_empty(a->rank_hosts))
@@ -94,9 +94,13 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	    dmg_control(call),
 	    &(struct daosctl_system_drain_req){.filter = filter, .reintegrate = reintegrate},
 	    &resp, &was_repeated, &error);
-	if (r != 0)
+	if (r != 0 && (!a->rebuild.is_wanted || strstr(error.text, FOREIGN_NO_POOL_RANKS) == NULL))
 		return failed(e, r, &error, what);
-	wait.unreported = was_repeated ? &filter : NULL;
+	/*
+	 * The answer has only the pools that this request has changed. It lacks a pool that is still
+	 * taking a rank back, whereas a pool that is still draining one gets the request again.
+	 */
+	wait.unreported = r != 0 || was_repeated || reintegrate ? &filter : NULL;
 	r = show_drain(call, &resp, dmg_await_rebuild(call, &a->rebuild, wait, e), e);
 	daosctl_pool_results_fini(&resp);
 	return r == 0 ? 0 : failed(e, r, NULL, what);

@@ -4,6 +4,7 @@
 #include <daos_control/health.h>
 #include <string.h>
 
+#include "control/format.h"
 #include "dmg.h"
 
 typedef void (*print_fn)(const struct daosctl_storage_resp *r, struct strbuf *out);
@@ -75,6 +76,21 @@ show_format_plan(struct cli_call *call, const struct daosctl_storage_format_req 
 	return r;
 }
 
+/* A format with --wait is repeated. If an engine will not join as it is, the refusal stands. */
+static int
+await_earlier_format(struct cli_call *call, const struct daosctl_storage_format_req *req,
+		     const struct daosctl_error *refusal, int refused, struct cli_error *e)
+{
+	struct daosctl_error error;
+	int                  r = ctl_format_await_earlier(dmg_control(call), req, &error);
+
+	if (r != 0)
+		return r == -ETIMEDOUT ? dmg_error(e, r, &error) : dmg_error(e, refused, refusal);
+	cli_print_notice("nothing was formatted: these hosts are formatted already, and keep their data");
+	cli_print_envelope(call, show_storage_json, &(struct daosctl_storage_resp){0}, NULL);
+	return 0;
+}
+
 int
 dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -97,9 +113,12 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 	if (a->dry_run)
 		return show_format_plan(call, &req, e);
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
+	daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
+	if (r != 0 && a->wait.is_wanted && !a->force &&
+	    error.fault_code == FAULT_CLIENT_FORMAT_RUNNING_SYSTEM)
+		return await_earlier_format(call, &req, &error, r, e);
 	if (r != 0)
 		return dmg_error(e, r, &error);
-	daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
 	if (a->wait.is_wanted && resp.errors.n == 0)
 		late = daosctl_storage_format_wait(dmg_control(call), &req, &resp, &error);
 	if (late != 0)
