@@ -2,6 +2,7 @@
  * What is done to one pool without an answer worth showing, and to single ranks of it.
  */
 #include <daos_control/pool.h>
+#include <daos_control/system.h>
 #include <string.h>
 
 #include "common/deadline.h"
@@ -221,7 +222,8 @@ add_consent(union rank_req *m)
 /* One rank, for what is left of the time of all. *pool is empty until a request has resolved the label. */
 static void
 do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_pool_ranks_req *req,
-	struct uuid *pool, uint64_t end_ms, struct ctl_arena *a, struct daosctl_pool_result *ret)
+	struct uuid *pool, uint64_t end_ms, struct ctl_arena *a, struct daosctl_pool_result *ret,
+	struct rpc_status *ret_status)
 {
 	struct daosctl_error e   = {0};
 	uint64_t             now = loop_now_ms(c->loop);
@@ -245,12 +247,81 @@ do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_p
 						.take     = take_status,
 						.arg      = &status,
 						.ret_pool = pool,
+						.ret_status = ret_status,
 						.total_ms = deadline_limit_ms(end_ms, now)},
 			&e);
 	pool_ext_clear(&m.base);
 	ret->errored = r != 0 || status != 0;
 	ret->msg = ctl_arena_text(a, r == 0 && status != 0 ? der_format(status, text, sizeof(text))
 							   : e.text);
+}
+
+/* Gives the results that are still open, and whose ranks are in the set, a failure. */
+static void
+refuse_ranks(struct daosctl_pool_result *v, size_t n, const struct rank_set *ranks, const char *msg)
+{
+	for (size_t i = 0; i < n; i++)
+		if (v[i].msg == NULL && rank_set_has(ranks, v[i].rank)) {
+			v[i].errored = true;
+			v[i].msg     = msg;
+		}
+}
+
+/* The leader refuses a rank that is no member. If the query fails, it is asked for each. */
+static void
+refuse_unknown_ranks(struct daosctl *c, struct ctl_arena *a, struct daosctl_pool_result *v, size_t n)
+{
+	_cleanup_(rank_set_fini) struct rank_set members = RANK_SET_INIT, unknown = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text    = NULL;
+	struct daosctl_system_query_resp         system;
+	struct daosctl_error                     e;
+	struct fault                             f = FAULT_INIT;
+	int                                      r = 0;
+
+	if (daosctl_system_query_states(c, &(struct daosctl_system_query_req){0}, &system, &e) != 0)
+		return;
+	for (size_t i = 0; r == 0 && i < system.n_members; i++)
+		r = rank_set_add(&members, system.members[i].rank);
+	daosctl_system_query_resp_fini(&system);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (!rank_set_has(&members, v[i].rank))
+			r = rank_set_add(&unknown, v[i].rank);
+	text = r == 0 ? rank_set_text(&unknown) : NULL;
+	if (text == NULL)
+		return;
+	(void)fault_set(&f, FAULT_SERVER_POOL_INVALID_RANKS, "pool request contains invalid %s: %s",
+			rank_set_count(&unknown) == 1 ? "rank" : "ranks", text);
+	ctl_error_from_fault(&e, &f);
+	refuse_ranks(v, n, &unknown, ctl_arena_text(a, e.text));
+}
+
+/* Each rank takes a request, so a mistyped range or label must not be refused rank by rank. */
+static void
+do_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_pool_ranks_req *req,
+	 const struct rank_set *ranks, struct ctl_arena *a, struct daosctl_pool_result *v, size_t n)
+{
+	struct uuid pool          = {0};
+	bool        knows_members = false;
+	uint64_t    end_ms;
+
+	(void)loop_run_once(c->loop, false); /* for the clock */
+	end_ms = loop_now_ms(c->loop) + n * CTL_MS_TOTAL_MS;
+	for (size_t i = 0; i < n; i++) {
+		_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
+		size_t                                       left   = n - i - 1;
+
+		if (v[i].errored)
+			continue;
+		do_rank(c, op, req, &pool, end_ms, a, &v[i], &status);
+		if (status.detail == RPC_DETAIL_POOL_NOT_FOUND)
+			refuse_ranks(&v[i + 1], left, ranks, v[i].msg);
+		if (status.detail == RPC_DETAIL_FAULT &&
+		    status.fault.code == FAULT_SERVER_POOL_INVALID_RANKS && left > 0 &&
+		    !knows_members) {
+			knows_members = true;
+			refuse_unknown_ranks(c, a, &v[i + 1], left);
+		}
+	}
 }
 
 int
@@ -263,8 +334,6 @@ daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
 	struct fault                                 f     = FAULT_INIT;
 	struct daosctl_pool_result                  *v     = NULL;
 	size_t                                       n     = 0, total;
-	struct uuid                                  pool  = {0};
-	uint64_t                                     end_ms;
 	int                                          r = rank_set_parse(&ranks, req->ranks, &f);
 
 	if (r != 0) {
@@ -279,14 +348,12 @@ daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
 		v = ctl_arena_alloc(a, total, sizeof(*v));
 	if (v == NULL)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
-	(void)loop_run_once(c->loop, false); /* for the clock */
-	end_ms = loop_now_ms(c->loop) + total * CTL_MS_TOTAL_MS;
 	rank_set_foreach(&ranks, rank)
 	{
-		v[n] = (struct daosctl_pool_result){.pool = ctl_arena_text(a, req->pool),
-						    .rank = (uint32_t)rank};
-		do_rank(c, op, req, &pool, end_ms, a, &v[n++]);
+		v[n++] = (struct daosctl_pool_result){.pool = ctl_arena_text(a, req->pool),
+						      .rank = (uint32_t)rank};
 	}
+	do_ranks(c, op, req, &ranks, a, v, n);
 	if (ctl_arena_error(a) != 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	*ret = (struct daosctl_pool_results){.v = v, .n = n, .memory = TAKE_PTR(a)};
