@@ -1,4 +1,7 @@
-/* One table of causes. The first row that matches counts, because an error can quote another. */
+/*
+ * Tables of causes, which are tried in order. The first row that matches counts, because an error can
+ * quote another.
+ */
 #include "common/error_cause.h"
 
 #include <stdio.h>
@@ -12,9 +15,10 @@
 
 #define NOT_PERMITTED "not-permitted"
 #define POOL_BUSY     "pool-busy"
-#define POOL_WAITING  "pool-waiting-for-host"
+#define POOL_WAITING  CAUSE_POOL_WAITING
+#define UNAVAILABLE   "unavailable"
 
-/* Each condition that is set must hold. */
+/* A rule has one or two phrases, a fault code or a status. */
 struct rule {
 	const char *cause;
 	const char *phrase, *second_phrase;
@@ -23,10 +27,14 @@ struct rule {
 	bool        needs_pools;
 };
 
-static const struct rule rules[] = {
+/* Such an error has the status of the rebuild, not of a request. */
+static const struct rule rebuild_rules[] = {
     {"rebuild-timeout", .phrase = CAUSE_TEXT_REBUILD_TIMEOUT},
     {"rebuild-stopped", .phrase = CAUSE_TEXT_REBUILD_STOPPED},
     {"rebuild-failed", .phrase = CAUSE_TEXT_REBUILD_FAILED},
+};
+
+static const struct rule specific_rules[] = {
     {"no-quorum", .phrase = CAUSE_TEXT_NO_QUORUM},
     {"no-quorum", .phrase = CAUSE_TEXT_NO_LEADER},
     {NOT_PERMITTED, .phrase = FOREIGN_NO_PERMISSION},
@@ -40,8 +48,8 @@ static const struct rule rules[] = {
     {"no-such-pool", .phrase = FOREIGN_NO_SUCH_UUID},
     {"label-in-use", .fault_code = FAULT_SERVER_POOL_DUPLICATE_LABEL},
     {"pool-not-empty", .fault_code = FAULT_SERVER_POOL_HAS_CONTAINERS},
-    {"no-space", .daos_status = -DER_NOSPACE},
-    {"no-space", .phrase = CAUSE_TEXT_NO_SCM},
+    {CAUSE_NO_SPACE, .daos_status = -DER_NOSPACE},
+    {CAUSE_NO_SPACE, .phrase = CAUSE_TEXT_NO_SCM},
     {"too-many-creations", .phrase = CAUSE_TEXT_QUEUE_FULL},
     {POOL_BUSY, .fault_code = FAULT_SYSTEM_POOL_LOCKED},
     {POOL_BUSY, .daos_status = -DER_BUSY, .needs_pools = true},
@@ -55,32 +63,98 @@ static const struct rule rules[] = {
     {POOL_WAITING, CAUSE_TEXT_TIMED_OUT, CAUSE_TEXT_RANKS_ABSENT, .needs_pools = true},
 };
 
+/* These come last, because most only say how a request has ended. The text may go on to say why. */
+static const struct rule general_rules[] = {
+    {CAUSE_TIMED_OUT, .fault_code = FAULT_CLIENT_RPC_TIMEOUT},
+    {CAUSE_TIMED_OUT, .daos_status = -DER_TIMEDOUT},
+    {CAUSE_UNREACHABLE, .fault_code = FAULT_CLIENT_CONNECTION_NO_ROUTE},
+    {CAUSE_UNREACHABLE, .fault_code = FAULT_CLIENT_CONNECTION_REFUSED},
+    {CAUSE_UNREACHABLE, .fault_code = FAULT_CLIENT_CONNECTION_CLOSED},
+    {CAUSE_UNREACHABLE, .fault_code = FAULT_CLIENT_CONNECTION_TIMED_OUT},
+    {UNAVAILABLE, .fault_code = FAULT_SERVER_HARNESS_NOT_STARTED},
+    {UNAVAILABLE, .fault_code = FAULT_SERVER_DATA_PLANE_NOT_STARTED},
+    {UNAVAILABLE, .daos_status = -DER_AGAIN},
+    {UNAVAILABLE, .daos_status = -DER_UNREACH},
+    {UNAVAILABLE, .daos_status = -DER_GRPVER},
+    {UNAVAILABLE, .daos_status = -DER_OOG},
+    {UNAVAILABLE, .daos_status = -DER_EXCLUDED},
+    {UNAVAILABLE, .daos_status = -DER_HG},
+    {UNAVAILABLE, .daos_status = -DER_NOTLEADER},
+    {UNAVAILABLE, .phrase = FOREIGN_RAFT_UNAVAILABLE},
+    {UNAVAILABLE, .phrase = FOREIGN_STEP_UP},
+    {UNAVAILABLE, .phrase = FOREIGN_LEADERSHIP_LOST},
+    {UNAVAILABLE, .phrase = CAUSE_TEXT_POOL_SILENT},
+    {POOL_WAITING, .phrase = FOREIGN_NO_TARGET_RANKS},
+    {POOL_WAITING, .phrase = CAUSE_TEXT_RESERVED},
+};
+
+/* What is looked at. Without a text, no phrase matches. */
+struct evidence {
+	uint32_t    fault_code;
+	int32_t     daos_status;
+	const char *text;
+	bool        has_codes_in_text; /* they count, too */
+	bool        is_about_pools;
+};
+
 static bool
-has_phrase(const char *text, const char *phrase)
+has_phrase(const struct evidence *e, const char *phrase)
 {
-	return phrase == NULL || strstr(text, phrase) != NULL;
+	return e->text != NULL && strstr(e->text, phrase) != NULL;
 }
 
 static bool
-matches(const struct rule *rule, const char *text)
+matches(const struct rule *rule, const struct evidence *e)
 {
-	char fault[48], status[32];
+	char quoted[48];
 
-	(void)snprintf(fault, sizeof(fault), ": code = %u description = ", rule->fault_code);
-	/* Upstream's server words the description behind the number differently. */
-	(void)snprintf(status, sizeof(status), "(%d): ", rule->daos_status);
-	return has_phrase(text, rule->phrase) && has_phrase(text, rule->second_phrase) &&
-	       has_phrase(text, rule->fault_code != 0 ? fault : NULL) &&
-	       has_phrase(text, rule->daos_status != 0 ? status : NULL);
+	if (rule->needs_pools && !e->is_about_pools)
+		return false;
+	if (rule->phrase != NULL)
+		return has_phrase(e, rule->phrase) &&
+		       (rule->second_phrase == NULL || has_phrase(e, rule->second_phrase));
+	if (rule->fault_code != 0 ? rule->fault_code == e->fault_code
+				  : rule->daos_status == e->daos_status)
+		return true;
+	if (rule->fault_code != 0)
+		(void)snprintf(quoted, sizeof(quoted),
+			       ": code = %u description = ", rule->fault_code);
+	else /* upstream's server words the description behind the number differently */
+		(void)snprintf(quoted, sizeof(quoted), "(%d): ", rule->daos_status);
+	return e->has_codes_in_text && has_phrase(e, quoted);
+}
+
+static const char *
+find(const struct rule *rules, size_t n, const struct evidence *e)
+{
+	for (size_t i = 0; i < n; i++)
+		if (matches(&rules[i], e))
+			return rules[i].cause;
+	return NULL;
+}
+
+#define FIND(rules, e) find(rules, ARRAY_SIZE(rules), e)
+
+const char *
+error_cause_of_coded(uint32_t fault_code, int32_t daos_status, const char *text,
+		     bool is_about_pools)
+{
+	const struct evidence codes = {fault_code, daos_status, .is_about_pools = is_about_pools};
+	struct evidence       all   = codes;
+
+	all.text = text;
+	/* A timeout quotes the last failure. Other errors with a code may quote what a user typed. */
+	all.has_codes_in_text =
+	    fault_code == FAULT_CLIENT_RPC_TIMEOUT || (fault_code == 0 && daos_status == 0);
+	return FIND(rebuild_rules, &all)
+		   ?: FIND(specific_rules, &codes)
+			  ?: FIND(specific_rules, &all) ?: FIND(general_rules, &all);
 }
 
 const char *
 error_cause_of(const char *text, bool is_about_pools)
 {
-	for (size_t i = 0; text != NULL && i < ARRAY_SIZE(rules); i++)
-		if ((is_about_pools || !rules[i].needs_pools) && matches(&rules[i], text))
-			return rules[i].cause;
-	return NULL;
+	return error_cause_of_coded(0, 0, text, is_about_pools);
 }
 
 void

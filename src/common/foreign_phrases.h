@@ -15,7 +15,10 @@
 #define FOREIGN_UNINITIALIZED    "system is uninitialized (storage format required?)"
 #define FOREIGN_EMPTY_GROUP      "empty group map (all ranks excluded?)"
 
-/* The same file: the texts of a pool that is not found, which the library passes on without a code. */
+/* hashicorp/raft, which DAOS 2.8 passes on: the leader has changed during a request. */
+#define FOREIGN_LEADERSHIP_LOST "leadership lost while committing log"
+
+/* DAOS 2.8, src/control/system/errors.go: the texts of a pool that is not found, which the library passes on without a code. */
 #define FOREIGN_NO_SUCH_LABEL "unable to find pool service with label "
 #define FOREIGN_NO_SUCH_UUID  "unable to find pool service with uuid "
 

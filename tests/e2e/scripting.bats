@@ -77,6 +77,8 @@ cause_is() {
 	cause_is not-permitted -o "$H/conf/agent.yml" storage scan
 	dmg system stop --ranks 1
 	cause_is pool-waiting-for-host pool query other
+	cause_is pool-waiting-for-host pool create --scm-size 32M --ranks 0-1 later
+	cause_is null pool create --scm-size 32M --ranks 1,7 never
 	dmg_json pool query tank | jq -e 'has("cause") | not'
 }
 
@@ -89,6 +91,10 @@ has_no_leader() { [ -z "$(leader)" ]; }
 	wait_until 30 has_no_leader
 	cause_is no-quorum system maintenance enter "$NET.1"
 	cause_is no-quorum system rolling-restart
+	cause_is server-unreachable storage scan -l "$NET.2"
+	on 1 stop_server
+	cause_is server-unreachable pool destroy tank
+	cause_is server-unreachable system status
 }
 
 @test "pool create names the hosts that a maintenance makes it leave out" {
@@ -109,6 +115,14 @@ has_no_leader() { [ -z "$(leader)" ]; }
 	done
 	run -1 dmg pool create --scm-size 32M -P rd_fac:2 wide
 	[[ $output == *"not available for the pool: $NET.3:$PORT"* ]]
+	cause_is pool-waiting-for-host pool create --scm-size 32M -P rd_fac:2 wide
+	cause_is pool-waiting-for-host pool create --size 128M --nranks 3 wide
+	cause_is pool-waiting-for-host pool create --scm-size 32M --ranks 0-2 wide
+	cause_is pool-waiting-for-host pool extend tank --ranks "$rank"
+	cause_is null pool create --scm-size 32M -P rd_fac:3 never
+	cause_is null pool create --size 128M --nranks 4 never
+	cause_is not-safe system ok-to-stop "$NET.2"
+	cause_is not-safe system maintenance enter "$NET.2"
 	dmg system maintenance exit "$NET.3"
 	eval "$extend"
 	dmg_json pool query tank | jq -e '.response.total_engines == 3'

@@ -1,6 +1,8 @@
 /* dmg system extend: the options, and the result as text and JSON. */
 #include "extend.h"
 
+#include "causes.h"
+#include "common/error_cause.h"
 #include "common/marks.h"
 #include "common/ranks.h"
 #include "control/extend.h"
@@ -261,29 +263,37 @@ space_error(const struct daosctl_extension *x, struct cli_error *e)
 
 	while (s + 1 < x->space + x->n_space && !is_short(s))
 		s++;
-	return cli_error_set(
-	    e, -ENOSPC,
-	    "the pools do not fit, so nothing was changed: they need %s on tier %s "
-	    "of rank %u, which has %s free",
-	    dmg_size(s->needed_bytes), s->tier, s->rank, dmg_size(s->free_bytes));
+	(void)cli_error_set(e, -ENOSPC,
+			    "the pools do not fit, so nothing was changed: they need %s on tier %s "
+			    "of rank %u, which has %s free",
+			    dmg_size(s->needed_bytes), s->tier, s->rank, dmg_size(s->free_bytes));
+	e->cause = CAUSE_NO_SPACE;
+	return -ENOSPC;
 }
 
 /* The table and the JSON have every pool, so the error names only the first. */
 static int
 pools_error(const struct daosctl_extension *x, struct cli_error *e)
 {
-	const struct daosctl_pool_extension *first = NULL;
-	size_t                               n     = 0;
+	const struct daosctl_pool_extension *first  = NULL;
+	size_t                               n      = 0;
+	struct error_causes                  causes = {0};
 
-	for (size_t i = 0; i < x->n_pools; i++)
-		if (x->pools[i].errored && n++ == 0)
+	for (size_t i = 0; i < x->n_pools; i++) {
+		if (!x->pools[i].errored)
+			continue;
+		error_causes_add(&causes, dmg_cause(x->pools[i].msg));
+		if (n++ == 0)
 			first = &x->pools[i];
+	}
 	if (first == NULL)
 		return 0;
-	return cli_error_set(e, -EREMOTEIO,
-			     "%zu of %zu pools failed (%s%s): %s; " MARK_FIX
-			     "repeat the command once the cause is gone; it keeps what is done",
-			     n, x->n_pools, n > 1 ? "first " : "", name_of(first), first->msg);
+	(void)cli_error_set(e, -EREMOTEIO,
+			    "%zu of %zu pools failed (%s%s): %s; " MARK_FIX
+			    "repeat the command once the cause is gone; it keeps what is done",
+			    n, x->n_pools, n > 1 ? "first " : "", name_of(first), first->msg);
+	e->cause = causes.common;
+	return -EREMOTEIO;
 }
 
 static int

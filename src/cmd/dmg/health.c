@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/error_cause.h"
 #include "common/escape.h"
 
 #define WATCH_INTERVAL_S 2
@@ -308,6 +309,7 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 	r = dmg_print_text(call, &out, e);
 	if (r == 0 && report.status != DAOSCTL_HEALTH_OK) {
 		r          = cli_error_set(e, -EBUSY, "it is not safe to stop %s", a->hosts);
+		e->cause   = CAUSE_NOT_SAFE;
 		e->is_told = !call->json;
 	}
 	cli_print_envelope(call, write_verdict, &report, e);

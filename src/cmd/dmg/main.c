@@ -56,7 +56,7 @@ dmg_error(struct cli_error *e, int r, const struct daosctl_error *from)
 {
 	(void)cli_error_set(e, r, "%s", from->text);
 	e->daos_status = from->daos_status;
-	e->cause       = dmg_cause(from->text);
+	e->cause       = dmg_cause_of_error(r, from);
 	if (from->resolution[0] != '\0')
 		e->resolution = strdup(from->resolution);
 	e->advice = strdup(daosctl_error_advice(from));

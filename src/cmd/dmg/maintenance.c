@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "causes.h"
+#include "common/error_cause.h"
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/time_parse.h"
@@ -175,7 +176,8 @@ refused(const struct cli_call *call, const struct daosctl_error *error,
 	cli_error_reword(e, "%s", error->text);
 	for (size_t i = 0; e->cause == NULL && i < reasons->n_problems; i++)
 		e->cause = dmg_cause(reasons->problems[i].summary);
-	details = cli_error_details(e);
+	e->cause = e->cause ?: CAUSE_NOT_SAFE;
+	details  = cli_error_details(e);
 	dmg_add_problems(&details, reasons, true, false);
 	return -EBUSY;
 }
@@ -456,6 +458,7 @@ restart_failed(const struct cli_call *call, int r, const struct daosctl_error *e
 
 	(void)failed(call, r, error, e);
 	if (r == -EBUSY) {
+		e->cause = e->cause ?: CAUSE_NOT_SAFE;
 		cli_error_reword(e, "the rolling restart cannot start%s", error->text + len);
 		cli_error_add_reason(e, "%.*s", (int)len, error->text);
 	}

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/acl.h"
+#include "common/error_cause.h"
 #include "common/pool_prop.h"
 #include "pool.h"
 #include "pool_left_out.h"
@@ -216,6 +217,17 @@ has_property(const struct dmg_texts *properties, const char *name)
 	return pool_settings_find(&s, name) != NULL;
 }
 
+static uint64_t
+given_rd_fac(const struct dmg_texts *properties)
+{
+	_cleanup_(pool_settings_fini) struct pool_settings s = {0};
+	const struct pool_setting                         *given;
+
+	parse_properties(properties, &s);
+	given = pool_settings_find(&s, "rd_fac");
+	return given != NULL ? given->value.number : 0;
+}
+
 #define SVC_RF_MAX 4
 
 /* Both engines store --nsvc as svc_rf, rounded down, and then apply the given properties. */
@@ -256,6 +268,9 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 	if (r != 0) {
 		(void)dmg_error(e, r, &error);
 		dmg_explain_left_out(call, req, &error, has_rd_fac, e);
+		if (call->json && e->cause == NULL &&
+		    dmg_creation_awaits_ranks(call, req, &error, given_rd_fac(&a->properties)))
+			e->cause = CAUSE_POOL_WAITING;
 		return r;
 	}
 	warn_of_unused_nsvc(a);

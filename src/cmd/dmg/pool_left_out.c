@@ -162,3 +162,78 @@ dmg_explain_left_out(struct cli_call *call, const struct daosctl_pool_create_req
 				     "in maintenance, so not available for the pool: %s (ranks %s)",
 				     x.hosts, x.ranks);
 }
+
+/* Ranks that a new pool could get. */
+struct supply {
+	struct rank_set ranks;
+	VEC(const char *) domains;
+};
+
+static void
+supply_fini(struct supply *s)
+{
+	rank_set_fini(&s->ranks);
+	vec_fini(&s->domains);
+}
+
+static int
+supply_add(struct supply *s, const struct daosctl_member *m)
+{
+	bool is_known = false;
+
+	vec_foreach (&s->domains, domain)
+		is_known |= str_eq(*domain, m->fault_domain);
+	return rank_set_add(&s->ranks, m->rank)
+		   ?: is_known ? 0
+			       : vec_push(&s->domains, m->fault_domain);
+}
+
+/* `named` has the ranks of --ranks, and the supply no others then. */
+static bool
+suffices(const struct supply *s, const struct daosctl_pool_create_req *req,
+	 const struct rank_set *named, uint64_t rd_fac)
+{
+	size_t n = rank_set_count(&s->ranks);
+
+	if (n < rank_set_count(named) || n < req->n_ranks)
+		return false;
+	n = req->n_ranks > 0 ? req->n_ranks : n;
+	return n >= req->n_svc_ranks && MIN(n, s->domains.n) > rd_fac;
+}
+
+bool
+dmg_creation_awaits_ranks(struct cli_call *call, const struct daosctl_pool_create_req *req,
+			  const struct daosctl_error *error, uint64_t rd_fac)
+{
+	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT, named = RANK_SET_INIT;
+	_cleanup_(supply_fini) struct supply     now = {0}, later = {0};
+	struct daosctl                          *c = dmg_control(call);
+	struct daosctl_system_query_resp         system;
+	bool                                     awaits;
+	int                                      r;
+
+	if (error->fault_code != FAULT_SERVER_POOL_INVALID_RANKS &&
+	    error->fault_code != FAULT_SERVER_POOL_INVALID_NUM_RANKS &&
+	    error->fault_code != FAULT_SERVER_POOL_INVALID_SERVICE_REPS &&
+	    (error->daos_status != -DER_INVAL || rd_fac == 0))
+		return false;
+	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
+	(void)read_reserved(c, &reserved); /* upstream's server has no reservations */
+	if (daosctl_system_query(c, &(struct daosctl_system_query_req){0}, &system, NULL) != 0)
+		return false;
+	r = rank_set_parse(&named, req->ranks ?: "", NULL);
+	for (size_t i = 0; r == 0 && i < system.n_members; i++) {
+		const struct daosctl_member *m = &system.members[i];
+
+		if (m->state == DAOSCTL_STATE_ADMIN_EXCLUDED ||
+		    (!rank_set_empty(&named) && !rank_set_has(&named, m->rank)))
+			continue;
+		r = supply_add(&later, m);
+		if (r == 0 && m->state == DAOSCTL_STATE_JOINED && !rank_set_has(&reserved, m->rank))
+			r = supply_add(&now, m);
+	}
+	awaits =
+	    r == 0 && !suffices(&now, req, &named, rd_fac) && suffices(&later, req, &named, rd_fac);
+	daosctl_system_query_resp_fini(&system);
+	return awaits;
+}

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "causes.h"
 #include "common/advice.h"
 #include "common/foreign_phrases.h"
 #include "common/ranks.h"
@@ -18,8 +19,10 @@ failed_error(struct cli_error *e, const struct daosctl_rank_results *resp)
 	if (str_empty(resp->failed_ranks))
 		return 0;
 	(void)rank_set_parse(&set, resp->failed_ranks, NULL); /* only for the plural */
-	return cli_error_set(e, -EREMOTEIO, "failed rank%s %s",
-			     rank_set_count(&set) == 1 ? "" : "s", resp->failed_ranks);
+	(void)cli_error_set(e, -EREMOTEIO, "failed rank%s %s", rank_set_count(&set) == 1 ? "" : "s",
+			    resp->failed_ranks);
+	e->cause = dmg_cause_of_ranks(resp);
+	return -EREMOTEIO;
 }
 
 static void

@@ -1,6 +1,7 @@
 /* The command dmg system status, and its JSON, which leaves nothing out. */
 #include "status.h"
 
+#include "common/error_cause.h"
 #include "health.h"
 
 #define MIN_WIDTH 80U
@@ -167,6 +168,7 @@ dmg_system_status(struct cli_call *call, void *args, struct cli_error *e)
 	r = dmg_print_text(call, &out, e);
 	if (r == 0 && !overview.has_answer) {
 		r          = cli_error_set(e, -EHOSTUNREACH, "no server answers");
+		e->cause   = CAUSE_UNREACHABLE;
 		e->is_told = !call->json;
 	}
 	cli_print_envelope(call, write_status, &overview, e);

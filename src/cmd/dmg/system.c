@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "causes.h"
 #include "cli/table.h"
 #include "common/escape.h"
 #include "common/hostlist.h"
@@ -492,6 +493,8 @@ show_results(struct cli_call *call, const struct daosctl_rank_results *resp, str
 
 	if (call->json) {
 		r = results_error(e, resp->absent_hosts, resp->absent_ranks, resp->failed_ranks);
+		if (r != 0)
+			e->cause = dmg_cause_of_ranks(resp);
 		cli_print_envelope(call, dmg_json_rank_results, resp, e);
 		return r;
 	}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "common/advice.h"
+#include "common/error_cause.h"
 #include "common/foreign_phrases.h"
 #include "common/str.h"
 #include "server/absence/machine.h"
@@ -134,12 +135,12 @@ refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fa
 {
 	if (msg->kind == ADMIN__RESERVATION__KIND__RESTART)
 		return fault_plain(f, -EINVAL,
-				   "rank %u takes no data: it is being restarted; " MARK_FIX
+				   "rank %u" CAUSE_TEXT_RESERVED "being restarted; " MARK_FIX
 				   "wait until the rolling restart has finished",
 				   m->rank);
 	return fault_plain(
 	    f, -EINVAL,
-	    "rank %u takes no data: it is %s; " MARK_FIX
+	    "rank %u" CAUSE_TEXT_RESERVED "%s; " MARK_FIX
 	    "first end the maintenance: " CMD("dmg system maintenance exit " HOST_ARG),
 	    m->rank,
 	    reservation_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",

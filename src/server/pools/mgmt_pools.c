@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/error_cause.h"
 #include "common/foreign_phrases.h"
 #include "embedded/pool_ext.h"
 #include "mgmt/pool.pb-c.h"
@@ -212,8 +213,7 @@ add_unknown_pools(struct all_op *x, const struct srv_found_ranks *found)
 			r = add_result(
 			    x, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
 			    &(struct result){.errored = true},
-			    "the pool cannot be queried, so it was not changed; see " CMD_NAME(
-				"dmg pool query"));
+			    CAUSE_TEXT_POOL_SILENT "; see " CMD_NAME("dmg pool query"));
 	return r;
 }
 

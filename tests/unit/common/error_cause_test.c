@@ -9,7 +9,8 @@
 
 #include "common/str.h"
 
-#define WAITING "pool-waiting-for-host"
+#define WAITING     "pool-waiting-for-host"
+#define UNREACHABLE "server-unreachable"
 
 static void
 each_text_has_its_cause(void **state)
@@ -32,6 +33,10 @@ each_text_has_its_cause(void **state)
 	    {"control.PoolEvictReq request timed out: daos_server on a (rank 1) does not answer",
 	     WAITING, NULL},
 	    {"control.PoolEvictReq request timed out: no answer from a within 5m0s", NULL, NULL},
+	    {"client: code = 506 description = \"refused\"", UNREACHABLE, UNREACHABLE},
+	    {"client: code = 504 description = \"not resolved\"", NULL, NULL},
+	    {"DER_TIMEDOUT(-1011): Time out", "timed-out", "timed-out"},
+	    {"raft service unavailable (not started yet?)", "unavailable", "unavailable"},
 	    {"control.PoolCreateReq request timed out: the management service has no quorum: 1",
 	     "no-quorum", "no-quorum"},
 	    {"rpc error: code = Unauthenticated desc = the certificate has been revoked",
@@ -46,6 +51,39 @@ each_text_has_its_cause(void **state)
 		assert_string_equal(error_cause_of(rows[i].text, false) ?: "",
 				    rows[i].of_others ?: "");
 	}
+}
+
+static void
+a_code_counts_before_the_text(void **state)
+{
+	static const struct {
+		uint32_t    fault_code;
+		int32_t     daos_status;
+		const char *text, *cause;
+	} rows[] = {
+	    {609, 0, "reworded", "label-in-use"},
+	    {0, -1007, "reworded", "no-space"},
+	    {506, 0, "reworded", UNREACHABLE},
+	    {611, 0, "reworded", "unavailable"},
+	    {0, -1007, "unable to find pool service with label \"a\"", "no-space"},
+	    {0, -1003, "invalid entry \"DER_NOSPACE(-1007): \"", NULL},
+	    /* The causes of earlier releases. */
+	    {0, -1007, "pool tank rebuild failed: DER_NOSPACE(-1007): full", "rebuild-failed"},
+	    {510, 0, "timed out (last failure: system: code = 402 description = \"\")",
+	     "pool-busy"},
+	    {510, 0, "timed out: the management service has no quorum", "no-quorum"},
+	    {506, 0, "refused: the management service has no quorum", "no-quorum"},
+	    {606, 0, "the space is not known while rank 2 is down", WAITING},
+	    /* A request that has timed out may have acted, whatever its last attempt met. */
+	    {510, 0, "timed out (last failure: client: code = 506 description = \"\")",
+	     "timed-out"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		assert_string_equal(error_cause_of_coded(rows[i].fault_code, rows[i].daos_status,
+							 rows[i].text, true)
+					?: "",
+				    rows[i].cause ?: "");
 }
 
 static void
@@ -66,6 +104,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(each_text_has_its_cause),
+	    cmocka_unit_test(a_code_counts_before_the_text),
 	    cmocka_unit_test(different_causes_have_none_in_common),
 	};
 
