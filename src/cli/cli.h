@@ -238,6 +238,8 @@ void cli_print_error(const char *text);
 void cli_print_notice(const char *text);
 /* Like log_notice(). Both kinds of notice are wrapped between words on a terminal. */
 void cli_notice(const char *fmt, ...) _printf_(1, 2);
+/* A notice for each line. */
+void cli_notice_lines(const char *lines);
 /* A notice of one unescaped line that may end in advice, in the layout of an error. */
 void cli_print_problem(const char *text);
 

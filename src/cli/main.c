@@ -67,17 +67,6 @@ cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 		(void)fwrite(out.s, 1, out.len, stdout);
 }
 
-static void
-print_parser_notices(const struct cli_call *call)
-{
-	for (const char *line = strbuf_str(&call->notices); *line != '\0';) {
-		size_t len = strcspn(line, "\n");
-
-		cli_notice("%.*s", (int)len, line);
-		line += len + 1;
-	}
-}
-
 static int
 run_command(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -86,7 +75,7 @@ run_command(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (app->setup != NULL)
 		r = app->setup(call, args, e);
-	print_parser_notices(call); /* the log is set up by now */
+	cli_notice_lines(strbuf_str(&call->notices)); /* the log is set up by now */
 	if (r == 0)
 		r = call->command->run(call, args, e);
 	if (r != 0 && app->explain != NULL)

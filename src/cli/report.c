@@ -91,6 +91,17 @@ cli_notice(const char *fmt, ...)
 }
 
 void
+cli_notice_lines(const char *lines)
+{
+	while (*lines != '\0') {
+		size_t len = strcspn(lines, "\n");
+
+		cli_notice("%.*s", (int)len, lines);
+		lines += len + (lines[len] == '\n');
+	}
+}
+
+void
 cli_print_problem(const char *text)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;

@@ -10,6 +10,7 @@ room_sources = files(
   'drives.c',
   'engine_notes.c',
   'eviction.c',
+  'exclusion.c',
   'fabric.c',
   'failures.c',
   'fault_gate.c',

@@ -82,6 +82,25 @@ cause_is() {
 	dmg_json pool query tank | jq -e 'has("cause") | not'
 }
 
+@test "system exclude names the pools that it harms, and asks only on a terminal" {
+	new_system 4
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 1 tank
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 2 other
+	exclude="$DMG -o $H/conf/control.yml system exclude --ranks"
+	run -1 script -qec "$exclude 1" /dev/null <<<no
+	[[ $output == *tank*'(yes/no)'* && $output != *other* ]]
+	dmg_json system query --ranks 1 | jq -e '.response.members[0].state == "joined"'
+	run -0 script -qec "$exclude 3" /dev/null <<<no
+	[[ $output != *NOTICE* ]]
+	run -0 script -qec "$exclude 1" /dev/null <<<yes
+	[[ $output == *'updated ranks: 1'* ]]
+	dmg system stop --ranks 2
+	run -0 --separate-stderr dmg system exclude --ranks 2
+	[ "$output" = 'updated ranks: 2' ]
+	# shellcheck disable=SC2154 # run sets it
+	grep 'cannot be used: other$' <<<"$stderr"
+}
+
 has_no_leader() { [ -z "$(leader)" ]; }
 
 @test "a lost quorum has a cause" {

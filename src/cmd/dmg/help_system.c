@@ -165,8 +165,9 @@ const struct cli_page dmg_system_help[] = {
     {.path = "system exclude",
      .description =
 	 "Give --ranks or --rank-hosts. The ranks become AdminExcluded, and cannot join until "
-	 "`dmg system clear-exclude`. Their pools exclude them and rebuild. The command does "
-	 "not ask.\n"
+	 "`dmg system clear-exclude`. Their pools exclude them and rebuild. The command "
+	 "first names the pools that would exceed their redundancy or lose their service, and "
+	 "then asks, but only on a terminal and without --json.\n"
 	 "Data that only these ranks hold becomes unavailable, and containers without enough "
 	 "redundancy are closed. If the ranks will return, use `dmg system maintenance enter` "
 	 "instead.",

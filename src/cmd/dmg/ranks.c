@@ -2,12 +2,14 @@
  * dmg system: exclude, clear-exclude, erase.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "causes.h"
 #include "common/advice.h"
 #include "common/foreign_phrases.h"
 #include "common/ranks.h"
 #include "common/escape.h"
+#include "control/exclude.h"
 #include "dmg.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */
@@ -59,6 +61,23 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 	return r;
 }
 
+#define CHECK_ON_TERMINAL_MS 15000
+#define CHECK_IN_SCRIPT_MS   3000 /* a recovery meets hosts and pools that do not answer */
+
+static int
+confirm_exclusion(struct cli_call *call, struct daosctl_rank_filter filter, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+	bool may_ask = !call->json && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
+
+	ctl_exclusion_warning(dmg_control(call), filter,
+			      may_ask ? CHECK_ON_TERMINAL_MS : CHECK_IN_SCRIPT_MS, &warning);
+	cli_notice_lines(strbuf_str(&warning));
+	if (warning.len == 0 || !may_ask)
+		return 0;
+	return cli_confirm("Are you sure you want to exclude these ranks?", e);
+}
+
 static int
 exclude(struct cli_call *call, const struct dmg_system_args *a, bool clear, struct cli_error *e)
 {
@@ -70,6 +89,9 @@ exclude(struct cli_call *call, const struct dmg_system_args *a, bool clear, stru
 		return r;
 	if (str_empty(a->ranks) && str_empty(a->rank_hosts))
 		return cli_error_set(e, -EINVAL, "no ranks or hosts specified");
+	r = clear ? 0 : confirm_exclusion(call, dmg_filter(a), e);
+	if (r != 0)
+		return r;
 	r = daosctl_system_exclude(
 	    dmg_control(call),
 	    &(struct daosctl_system_exclude_req){.filter = dmg_filter(a), .clear = clear}, &resp,

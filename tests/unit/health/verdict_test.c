@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "common/engine_faults.h"
+#include "health/exclusion.h"
 #include "health/planned.h"
 
 #define HOSTS 6
@@ -613,6 +614,35 @@ an_older_replica_stops_a_plan_that_it_would_misread(void **state)
 	assert_reason("replica a:1 runs a release without --drain");
 }
 
+static const char *
+harms_of_excluding(const char *text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	strbuf_reset(&s.why);
+	assert_int_equal(rank_set_parse(&ranks, text, NULL), 0);
+	assert_int_equal(health_exclusion_harms(&s.facts, &ranks, &s.why), 0);
+	return strbuf_str(&s.why);
+}
+
+static void
+an_exclusion_names_the_pools_that_it_harms(void **state)
+{
+	assert_string_equal(harms_of_excluding("0-1"), "");
+	assert_non_null(strstr(harms_of_excluding("4-5"), "data becomes unavailable: tank\n"));
+	assert_null(strstr(harms_of_excluding("4-5"), "service"));
+	assert_non_null(strstr(harms_of_excluding("1-2"), "cannot be used: tank\n"));
+
+	s.ranks[4].state = s.ranks[5].state = TEXT("stopped");
+	assert_non_null(strstr(harms_of_excluding("4"), "exceeds the redundancy"));
+	assert_string_equal(harms_of_excluding("0"), "");
+
+	s.pool.status = NULL;
+	assert_non_null(strstr(harms_of_excluding("0"), "could not be checked: tank\n"));
+	s.pool.ranks_without_directory = TEXT("0");
+	assert_string_equal(harms_of_excluding("0"), "");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -641,6 +671,7 @@ main(void)
 	    CASE(a_plan_does_not_stop_a_rank_that_could_not_start_again),
 	    CASE(a_late_host_beside_a_degraded_one_is_an_error),
 	    CASE(a_stalled_reintegration_is_reported),
+	    CASE(an_exclusion_names_the_pools_that_it_harms),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,94 @@
+/*
+ * Counts the ranks as down, and judges each pool that uses one of them. Unlike a stop, an exclusion
+ * also harms if the ranks are down already, because the pools then give up waiting for them.
+ */
+#include "health/exclusion.h"
+
+#include "common/escape.h"
+#include "common/name_list.h"
+#include "health/health_private.h"
+
+enum loss_kind { LOSS_REDUNDANCY, LOSS_ONLY_COPY, LOSS_SERVICE, LOSS_UNKNOWN, _LOSS_MAX };
+
+static const char *const texts[_LOSS_MAX] = {
+    [LOSS_REDUNDANCY] = "the exclusion exceeds the redundancy of these pools, so their containers "
+			"are closed and data becomes unavailable",
+    [LOSS_ONLY_COPY]  = "the embedded engine keeps one copy, so the exclusion makes the values on "
+			"these ranks unavailable in these pools",
+    [LOSS_SERVICE]    = "the exclusion leaves these pools without a majority of their service "
+			"replicas, so they cannot be used",
+    [LOSS_UNKNOWN]    = "the exclusion may harm these pools, whose redundancy could not be checked",
+};
+
+static bool
+has_service_on(const Health__Pool *pool, const struct rank_set *ranks)
+{
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		if (rank_set_has(ranks, pool->service_ranks[i]))
+			return true;
+	return false;
+}
+
+/* _LOSS_MAX for none. */
+static enum loss_kind
+harm_to_data(struct health_run *run, const Health__Pool *pool, const struct health_pool_loss *loss,
+	     const struct rank_set *ranks)
+{
+	const Health__PoolStatus *status = pool->status;
+
+	if (status == NULL)
+		return health_pool_avoids(run, pool, ranks) ? _LOSS_MAX : LOSS_UNKNOWN;
+	if (!health_pool_uses(run, status, ranks))
+		return _LOSS_MAX;
+	if (status->single_copy)
+		return status->has_containers && status->containers == 0 ? _LOSS_MAX
+									 : LOSS_ONLY_COPY;
+	if (!status->has_rd_fac)
+		return LOSS_UNKNOWN;
+	return health_exceeds_redundancy(pool, loss) ? LOSS_REDUNDANCY : _LOSS_MAX;
+}
+
+static void
+judge_pool(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	   struct name_list pools[_LOSS_MAX])
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
+	enum loss_kind                                           harm;
+
+	health_pool_loss_init(&loss, run, pool, NULL);
+	harm = harm_to_data(run, pool, &loss, ranks);
+	if (harm != _LOSS_MAX)
+		name_list_add(&pools[harm], health_pool_name(pool));
+	if (has_service_on(pool, ranks) && !loss.service_has_quorum)
+		name_list_add(&pools[LOSS_SERVICE], health_pool_name(pool));
+}
+
+int
+health_exclusion_harms(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		       struct strbuf *out)
+{
+	_cleanup_(health_report_fini) struct health_report unused           = {0};
+	struct name_list                                   pools[_LOSS_MAX] = {0};
+	struct health_run                                  run;
+	int                                                r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	health_note_error(&run, rank_set_merge(&run.reserved_ranks, ranks));
+	for (size_t i = 0; i < _LOSS_MAX; i++)
+		pools[i].shows_all = i != LOSS_UNKNOWN;
+	for (size_t i = 0; i < facts->n_pools; i++)
+		if (str_eq(facts->pools[i]->state, "Ready"))
+			judge_pool(&run, facts->pools[i], ranks, pools);
+	for (size_t i = 0; i < _LOSS_MAX; i++) {
+		_cleanup_(strbuf_fini) struct strbuf names = STRBUF_INIT;
+
+		name_list_write(&pools[i], NULL, &names);
+		if (pools[i].n > 0)
+			escape_addf(out, "%s: %s\n", texts[i], strbuf_str(&names));
+		health_note_error(&run, strbuf_error(&pools[i].shown) ?: strbuf_error(&names));
+		name_list_fini(&pools[i]);
+	}
+	health_note_error(&run, strbuf_error(out));
+	return health_run_finish(&run, &unused);
+}
