@@ -343,8 +343,10 @@ degrade(Admin__Reservation *msg)
 static void
 set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin__Reservation *old)
 {
+	msg->was_drained = old != NULL && !reservation_is_ending(old) &&
+			   (old->was_drained || reservation_is_drain(old));
 	/* The pools' present exclusions include those that the old reservation made. */
-	if (old != NULL && (old->degrade || reservation_is_drain(old))) {
+	if (old != NULL && (old->degrade || reservation_is_drain(old) || msg->was_drained)) {
 		msg->disabled_before   = old->disabled_before;
 		msg->n_disabled_before = old->n_disabled_before;
 	} else {

@@ -21,7 +21,10 @@
 /* Release 0.6.0 adds that pool "p" used only targets 0-1 of that rank. */
 #define STORED_WITH_TARGETS STORED "520f0a01701201311a0708011203302d31"
 
-/* After release 0.8.0: a rolling restart of ranks 0-2 with a drain, and up to 20 hosts in a step. */
+/* Release 0.9.0 adds that the hold has replaced a drain. */
+#define STORED_AFTER_DRAIN STORED "c80101"
+
+/* Release 0.9.0: a rolling restart of ranks 0-2 with a drain, and up to 20 hosts in a step. */
 #define STORED_PLAN "0a0f726f6c6c696e675f7265737461727410042203302d325801b80101c00114"
 
 static struct {
@@ -217,6 +220,18 @@ a_stored_plan_has_its_drain_and_its_number_of_hosts(void **state)
 }
 
 static void
+a_stored_hold_knows_that_it_replaced_a_drain(void **state)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+
+	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED_AFTER_DRAIN);
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_int_equal(table.list.n, 1);
+	assert_true(table.list.v[0].msg->was_drained);
+	assert_false(reservation_is_drain(table.list.v[0].msg));
+}
+
+static void
 reservations_are_decoded_once_for_all_ranks(void **state)
 {
 	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
@@ -308,6 +323,7 @@ main(void)
 	    TEST(a_stored_reservation_protects_its_ranks_across_their_restarts),
 	    TEST(a_stored_reservation_has_the_targets_that_were_in_use),
 	    TEST(a_stored_plan_has_its_drain_and_its_number_of_hosts),
+	    TEST(a_stored_hold_knows_that_it_replaced_a_drain),
 	    TEST(reservations_are_decoded_once_for_all_ranks),
 	    TEST(of_two_changes_on_the_same_view_only_the_first_is_stored),
 	    TEST(a_stopped_system_protects_each_rank_until_it_is_back),

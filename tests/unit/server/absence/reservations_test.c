@@ -331,6 +331,23 @@ a_degraded_host_stays_so_and_keeps_its_list_of_excluded_ranks(void **state)
 }
 
 static void
+a_hold_between_two_drains_keeps_the_list_of_excluded_ranks(void **state)
+{
+	static Admin__PoolRanks row = ADMIN__POOL_RANKS__INIT, *list = &row;
+
+	x.req.phase = PHASE(DRAINING);
+	given(AVAIL_STATE(RESERVED));
+	x.req.disabled   = &list;
+	x.req.n_disabled = 1;
+	x.req.phase      = PHASE(DOWN);
+	assert_int_equal(reserve("a:1"), 0);
+	assert_int_equal(reserve("a:1"), 0);
+	x.req.phase = PHASE(DRAINING);
+	assert_int_equal(reserve("a:1"), 0);
+	assert_int_equal(stored("a:1")->n_disabled_before, 0);
+}
+
+static void
 a_reservation_follows_its_host_to_another_address(void **state)
 {
 	assert_int_equal(reserve("b:1"), 0);
@@ -489,6 +506,7 @@ main(void)
 	    CASE(a_host_that_is_being_reintegrated_is_refused_even_by_force),
 	    CASE(a_stop_that_has_begun_keeps_its_treatment),
 	    CASE(a_degraded_host_stays_so_and_keeps_its_list_of_excluded_ranks),
+	    CASE(a_hold_between_two_drains_keeps_the_list_of_excluded_ranks),
 	    CASE(a_reservation_follows_its_host_to_another_address),
 	    CASE(a_continued_plan_keeps_its_ranks_and_repeats_its_step),
 	    CASE(a_continued_plan_keeps_its_drain_and_its_number_of_hosts),
