@@ -75,7 +75,7 @@ const struct cli_page dmg_system_help[] = {
 	 "When the reservation ends, pools that can tolerate it exclude the ranks that are "
 	 "still down. Repeat the command with --duration to extend it.",
      .examples = "dmg system maintenance enter node3 --reason 'new kernel'\n"
-		 "# Keep the pools open during a long repair\n"
+		 "# Move the data away first, so that jobs go on during a long repair\n"
 		 "dmg system maintenance enter node3 --drain --reason 'new mainboard'"},
     {.path = "system maintenance exit",
      .description =
