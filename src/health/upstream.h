@@ -12,8 +12,7 @@ struct health_stop;
 /* The condition of a yes that rests on facts which such a server does not report. */
 #define HEALTH_STOP_UNCHECKED "STOP_UNCHECKED"
 
-#define HEALTH_FOLLOW_MIGRATION                                                                    \
-	"follow docs/migration.md, or for release 0.1.0 docs/upgrade-notes.md"
+#define HEALTH_FOLLOW_MIGRATION "follow docs/migration.md, or for release 0.1.0 docs/upgrade.md"
 
 /* Whether the management service runs such a server, as far as any server has answered. */
 bool health_service_is_upstream(const struct health_run *run);

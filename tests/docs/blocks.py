@@ -1,7 +1,8 @@
 """Reads the sh blocks of a page.
 
-usage: blocks.py PAGE DIR
+usage: blocks.py PAGE DIR [ANCHOR]
 Writes each block that must be run to DIR/ANCHOR.N: block N below the heading with that anchor.
+With ANCHOR, writes all blocks below that heading instead.
 """
 import re
 import sys
@@ -34,5 +35,5 @@ def read_blocks(page: Path) -> Iterator[Block]:
 
 if __name__ == "__main__":
     for block in read_blocks(Path(sys.argv[1])):
-        if block.must_run:
+        if block.name.startswith(sys.argv[3] + ".") if sys.argv[3:] else block.must_run:
             Path(sys.argv[2], block.name).write_text(block.text, encoding="utf-8")

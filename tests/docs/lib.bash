@@ -24,6 +24,9 @@ block() {
 	return $status
 }
 
+# borrow PAGE ANCHOR: adds the blocks below that heading of another page to those of this scenario.
+borrow() { python3 "$SOURCE_DIR/tests/docs/blocks.py" "$SOURCE_DIR/docs/$1.md" "$BLOCKS" "$2"; }
+
 all_blocks_ran() {
 	local path
 	for path in "$BLOCKS"/*; do

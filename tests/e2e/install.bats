@@ -38,7 +38,7 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 @test "the help names the installed page of the manual" {
 	local docs
 	docs=$(realpath "$INSTALLED/share/doc/daos")
-	"$INSTALLED/bin/dmg" help | grep -F "$docs/glossary.md"
+	"$INSTALLED/bin/dmg" help | grep -F "$docs/concepts.md"
 	run "$INSTALLED/bin/daos_server" ms --help
 	[[ $output == *"$docs/recovery.md"* && $output != *' docs/'* ]]
 }

@@ -8,7 +8,7 @@ static const struct cli_page pages[] = {
 	 "--help to any command for its description and examples.\n"
 	 "A system consists of hosts that each run daos_server and its engines. An engine's "
 	 "number in the system is its rank. A pool is storage that is allocated on a set of "
-	 "ranks, and holds the users' containers. docs/glossary.md has the other terms.",
+	 "ranks, and holds the users' containers. docs/concepts.md has the other terms.",
      .examples = "# Is anything wrong?\n"
 		 "dmg system health\n"
 		 "# What happened in the last day?\n"

@@ -16,9 +16,10 @@ for host in host1 host2 host3 host4; do # as Debian sets them up
 	echo 'multi on' >"$HOSTS/$host/etc/host.conf"
 done
 small_keys
-# The other blocks need the cluster that embedded-engine.md sets up.
-awk '/^## / { section = $0 } /^```$/ { code = 0 } code; /^```sh$/ && section == "## Set up a cluster" { code = 1 }' \
-	"$SOURCE_DIR/docs/embedded-engine.md" >"$BLOCKS/set-up-a-cluster.1"
+# The other blocks need the cluster that embedded-engine.md sets up. So do these two procedures of other pages.
+borrow embedded-engine set-up-a-cluster
+borrow maintenance add-a-host
+borrow configure change-the-template
 block set-up-a-cluster
 grep -x '  fabric_iface: eth0' /etc/daos/daos_server.yml
 [ "$(daos_kv get tank box greeting)" = hello ]
@@ -44,12 +45,12 @@ eventually holds '.events | length == 1' system events --id storage_format --hos
 holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
 
 # A system without a template must not get the engines of the sample.
-block change-a-setting
-fails block change-a-setting 2
+block change-the-template
+fails block change-the-template 2
 [ ! -e /etc/daos/daos_server.yml.old-1 ]
 cp "$prefix"/share/doc/daos/examples/server-template.yml ~
-block change-a-setting
-block change-a-setting 2
+block change-the-template
+block change-the-template 2
 printed '^replaced /etc/daos/daos_server.yml'
 fails printed ' drops '
 grep -x 'ms_backup_dir: /var/backups/daos' "$HOSTS/host4/run/daos_server/.daos_server.active.yml"
