@@ -25,7 +25,7 @@ def for_each(items: Iterable[Item], action: Callable[[Item], Result]) -> List[Re
 
 
 def difference(mount: Mount, name: str, copy: Optional[bytearray]) -> str:
-    """Empty if the file equals its copy. The read ends with the file, so the live length cannot affect a snapshot."""
+    """Empty if the file equals its copy. The read ends with the file, so the live length matters only for holes."""
     size = mount.size(name)
     if copy is None:
         return "" if size is None else "is back after its removal"
