@@ -140,13 +140,13 @@ has_same_texts(const struct daosctl_health_problem *a, const struct daosctl_heal
 	       str_eq(a->fix, b->fix);
 }
 
-/* Names the pools that have the problem of `first` too, and marks them as printed. */
-static void
+/* Names the pools that have the problem of `first` too, and marks them as printed. Returns how many of them have another fix. */
+static size_t
 add_likewise(const struct printer *x, size_t first)
 {
 	const struct daosctl_health_problem *problems = x->report->problems;
 	struct strbuf                        text     = STRBUF_INIT;
-	size_t                               n = 0, named = 0;
+	size_t                               n = 0, named = 0, n_other_fixes = 0;
 	bool                                 equal = true;
 
 	for (size_t i = first + 1; i < x->report->n_problems; i++) {
@@ -156,18 +156,34 @@ add_likewise(const struct printer *x, size_t first)
 		equal = equal && has_same_texts(&problems[first], &problems[i]);
 	}
 	if (n == 0 || (!x->is_verdict && !equal && n <= SIMILAR_IN_FULL))
-		return;
+		return 0;
 	strbuf_addf(&text, "Likewise %zu more pool%s: ", n, n == 1 ? "" : "s");
 	for (size_t i = first + 1; i < x->report->n_problems; i++) {
 		if (!is_alike(x, i, first))
 			continue;
 		x->printed[i] = true;
+		n_other_fixes += !str_eq(problems[i].fix ?: "", problems[first].fix ?: "");
 		if (named++ < POOLS_NAMED)
 			strbuf_addf(&text, "%s%s", named > 1 ? ", " : "", problems[i].pool);
 	}
 	if (n > POOLS_NAMED)
 		strbuf_add(&text, x->is_verdict ? ", ... (--json lists all)"
 						: ", ... (--verbose lists all)");
+	add_line(x, diag_reason, &text);
+	return n_other_fixes;
+}
+
+/* Keeps the fix of the first pool from passing for that of all. */
+static void
+add_other_fixes(const struct printer *x, size_t first, size_t n)
+{
+	struct strbuf text = STRBUF_INIT;
+
+	if (n == 0)
+		return;
+	strbuf_addf(&text, "This fix is for pool %s; %zu more pool%s own (%s lists all)",
+		    x->report->problems[first].pool, n, n == 1 ? " needs its" : "s need their",
+		    x->is_verdict ? "--json" : "--verbose");
 	add_line(x, diag_reason, &text);
 }
 
@@ -223,16 +239,19 @@ add_caused_warnings(const struct printer *x, size_t cause)
 static void
 add_problem(const struct printer *x, size_t i)
 {
+	size_t n_other_fixes = 0;
+
 	if (x->printed[i])
 		return;
 	x->printed[i] = true;
 	add_heading(x, i);
 	diag_reason(x->layout, x->report->problems[i].summary);
 	if (!x->verbose) {
-		add_likewise(x, i);
+		n_other_fixes = add_likewise(x, i);
 		add_caused_warnings(x, i);
 	}
 	dmg_fixes_add(x->fixes, x->layout, i);
+	add_other_fixes(x, i, n_other_fixes);
 }
 
 /* Problems are sorted by severity, so a cause takes the place of its worst effect. */

@@ -8,7 +8,8 @@ foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
   drivers += driver
 endforeach
 
-foreach name, wrapped : {'health_fixes': '', 'status': ',--wrap=daosctl_health_muted_until,--wrap=daosctl_health_similar_to'}
+relations = ',--wrap=daosctl_health_muted_until,--wrap=daosctl_health_similar_to'
+foreach name, wrapped : {'health_fixes': '', 'health_text': relations + ',--wrap=daosctl_health_advice', 'status': relations}
   driver = executable('unit_dmg_' + name, name + '_test.c',
     objects: programs['dmg'][0].extract_all_objects(recursive: false), dependencies: [cmocka] + programs['dmg'][1],
     override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main,--wrap=daosctl_health_cause' + wrapped,
