@@ -15,7 +15,7 @@ static const struct {
     {"@(.|..|lost+found|" STOR_MARKER "?(.staging))", 0},
     {"control_raft?(.new|.unused|.seed|.export-staging)", STOR_NAME_DATABASE},
     {"control_raft.@(old|upstream|exported|backup-+([0-9-]))?(.+([0-9]))", STOR_NAME_DATABASE},
-    {"control_raft.@(events?(.old)|generation|revoked|replicas|deserted)?(.staging)",
+    {"control_raft.@(events?(.old)|generation|revoked|replicas|deserted|conflicts)?(.staging)",
      STOR_NAME_DATABASE},
     {"@(superblock?(.erased|.replace|.starts|.drives)|daos_nvme.conf)?(.staging)",
      STOR_NAME_CONTROL},

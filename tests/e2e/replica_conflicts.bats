@@ -194,7 +194,15 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	for i in 1 2; do on $i wait_until 20 logged 'accepts no requests'; done
 	on 2 stop_server KILL
 	wait_until 30 dmg system set-attr v:meanwhile
-	[[ $(conflict) == *"$NET.1:$PORT has generation"*"$NET.2:$PORT is down, and had generation"* ]]
+	reports_it() { [[ $(conflict) == *"$NET.1:$PORT has generation"*"$NET.2:$PORT is down, and had generation"* ]]; }
+	reports_it
+	on 1 stop_server
+	on 1 start_server
+	wait_until 30 dmg system set-attr v:restarted
+	wait_until 10 reports_it
+	"$BIN/daos_server" reexec -o "$H/1/conf/server.yml"
+	conflict
+	wait_until 10 reports_it
 	run -1 dmg system replica choose "$NET.1"
 	[[ $output == *"is down"*"system replica remove $NET.2"* ]]
 
@@ -202,6 +210,28 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	on 1 wait_until 20 logged 'the conflict between the replicas has ended'
 	no_conflict() { ! conflict; }
 	wait_until 20 no_conflict
+	wait_until 10 test ! -e "$H/1/scm0/control_raft.conflicts"
+}
+
+@test "a bad record of conflicts stops no server, and a recovery ends the recorded conflict" {
+	new_hosts_system 3
+	each_host stop_server KILL
+	local record=$H/1/scm0/control_raft.conflicts
+	echo damaged >"$record"
+	mkdir "$record.staging"
+	for i in 1 2; do on $i ms recover -f; done
+	for i in 1 2; do on $i start_server; done
+	on 1 wait_until 20 logged 'record of conflicts .* is ignored'
+	on 1 wait_until 20 logged 'record of conflicts .* cannot be written'
+	rmdir "$record.staging"
+	wait_until 20 grep -q "^$NET.2:$PORT generation" "$record"
+
+	for i in 2 1; do on $i stop_server KILL; done
+	on 1 ms recover -f
+	on 1 start_server
+	wait_until 30 dmg system set-attr v:recovered
+	[[ $(dmg system health) == *REPLICA_DOWN* ]]
+	run ! conflict
 }
 
 @test "a forgotten recovery replaces no later change, also after a restart of all servers" {

@@ -3,6 +3,7 @@
 
 #include "common/vec.h"
 #include "replica/replica.h"
+#include "server/db/conflict_record.h"
 #include "server/db/lifecycle.h"
 #include "server/db/member_poll.h"
 #include "system/ms_recover.h"
@@ -33,6 +34,8 @@ struct srv_db_job {
 	struct rep_info           group;
 	struct srv_member_sample  members;
 	struct sys_superseded     superseded;
+	struct srv_conflicts      conflicts;
+	int                       conflicts_err; /* why their record is ignored */
 	bool                      is_first_open; /* of this generation on this host */
 	struct sys_ms_backup      kept;          /* where a copy was set aside */
 	char                      summary[256];  /* of a converted database */

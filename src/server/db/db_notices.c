@@ -1,7 +1,6 @@
 /* The texts of the lifecycle. A message that each poll would repeat is logged once. */
 #include "server/db/db_notices.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,13 +15,6 @@
 #define POOLS_NAMED        3
 #define LOST_EVENTS_MAX    100
 
-/* A replica whose copy was in a conflict with this one when a poll last compared them. */
-struct seen_conflict {
-	char address[SYS_ADDR_SIZE];
-	char copy[SRV_CONTENT_TEXT_SIZE + 128];
-	bool is_silent; /* The latest poll has shown no copy of it. */
-};
-
 struct srv_db_notices {
 	srv_db_event_cb on_event;
 	void           *arg;
@@ -33,8 +25,8 @@ struct srv_db_notices {
 	const char     *reason, *keep_reason; /* the last that were logged */
 	struct strbuf   conflict;
 	/* They outlast the other replica's outage, for health. The lifecycle does not read them. */
-	struct seen_conflict seen[SRV_PEERS_MAX];
-	size_t               n_seen;
+	struct srv_conflicts seen;
+	struct srv_conflicts found;   /* in the record, by EXAMINING */
 	uint64_t             seen_by; /* this replica's generation */
 	struct strbuf        superseded;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
@@ -134,12 +126,14 @@ add_group(struct srv_db *s, const struct srv_poll_result *r, const struct srv_co
 
 /* Silence settles nothing. A replica that is removed is no longer polled. */
 static bool
-is_still_unsettled(const struct srv_life *l, const struct srv_poll_result *r, const char *address)
+is_still_unsettled(const struct srv_db *s, const struct srv_poll_result *r, const char *address)
 {
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
 		if (str_eq(p->address, address))
-			return p->copy == NULL && srv_life_find(l, p->host)->had_data;
-	return false;
+			return p->copy == NULL && p->state != SRV_REPLICA_BLANK &&
+			       p->state != SRV_REPLICA_NONE;
+	/* After a start, the replicas that a command added are known only once the log is applied. */
+	return sys_db_data_version(s->db) == 0 || srv_replicas_have(&s->host->net, address);
 }
 
 static void
@@ -147,19 +141,20 @@ remember_conflicts(struct srv_db *s, const struct srv_poll_result *r)
 {
 	struct srv_db_notices *n = s->notices;
 
-	for (size_t i = n->n_seen; i-- > 0;) {
-		n->seen[i].is_silent = true;
-		if (!is_still_unsettled(&s->life, r, n->seen[i].address))
-			n->seen[i] = n->seen[--n->n_seen];
+	for (size_t i = n->seen.n; i-- > 0;) {
+		n->seen.v[i].is_silent = true;
+		if (!is_still_unsettled(s, r, n->seen.v[i].address))
+			n->seen.v[i] = n->seen.v[--n->seen.n];
 	}
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
 		_cleanup_(strbuf_fini) struct strbuf copy = STRBUF_INIT;
-		struct seen_conflict                *seen;
+		struct srv_conflict                 *seen;
 
 		if (p->copy == NULL || !srv_life_find(&s->life, p->host)->in_conflict)
 			continue;
-		assert(n->n_seen < ARRAY_SIZE(n->seen)); /* each has a report of its own */
-		seen            = &n->seen[n->n_seen++];
+		if (n->seen.n == ARRAY_SIZE(n->seen.v))
+			n->seen.v[0] = n->seen.v[--n->seen.n]; /* the silent ones come first */
+		seen            = &n->seen.v[n->seen.n++];
 		seen->is_silent = false;
 		add_copy(&copy, p->copy, srv_poll_find(&s->poll, p->address)->status->content);
 		(void)snprintf(seen->address, sizeof(seen->address), "%s", p->address);
@@ -177,7 +172,23 @@ forget_conflicts_of_former_copy(struct srv_db *s)
 	if (s->life.state != SRV_LIFE_SETTING_ASIDE && s->life.state != SRV_LIFE_BLANK &&
 	    s->life.generation.id == n->seen_by)
 		return;
-	n->n_seen = 0;
+	n->seen.n = 0;
+}
+
+/* Takes the conflicts from before a restart, and describes them until a poll does. */
+static void
+recall_conflicts(struct srv_db *s)
+{
+	struct srv_db_notices *n = s->notices;
+
+	if (n->seen.n > 0)
+		return;
+	n->seen    = n->found;
+	n->seen_by = s->life.generation.id;
+	strbuf_reset(&n->conflict);
+	for (const struct srv_conflict *c = n->seen.v; c < n->seen.v + n->seen.n; c++)
+		strbuf_addf(&n->conflict, "%sunlike %s, %s last had %s", c > n->seen.v ? "; " : "",
+			    s->host->net.replica_addr, c->address, c->copy);
 }
 
 static void
@@ -188,7 +199,7 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 
 	strbuf_reset(b);
 	remember_conflicts(s, r);
-	if (s->notices->n_seen == 0) {
+	if (s->notices->seen.n == 0) {
 		if (was_one)
 			log_notice("the conflict between the replicas has ended");
 		return;
@@ -196,10 +207,10 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 	for (size_t i = 0; i < r->n_copies; i++)
 		if (i == 0 || srv_life_find(&s->life, r->copies[i].host)->in_conflict)
 			add_group(s, r, &r->copies[i], b);
-	for (size_t i = 0; i < s->notices->n_seen; i++)
-		if (s->notices->seen[i].is_silent)
-			strbuf_addf(b, "; %s is down, and had %s", s->notices->seen[i].address,
-				    s->notices->seen[i].copy);
+	for (size_t i = 0; i < s->notices->seen.n; i++)
+		if (s->notices->seen.v[i].is_silent)
+			strbuf_addf(b, "; %s is down, and had %s", s->notices->seen.v[i].address,
+				    s->notices->seen.v[i].copy);
 	if (!was_one)
 		report(
 		    s, "database_conflict", true,
@@ -214,15 +225,21 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 const char *
 srv_db_conflict(const struct srv_db *s)
 {
-	return s->notices->n_seen > 0 ? strbuf_str(&s->notices->conflict) : "";
+	return s->notices->seen.n > 0 ? strbuf_str(&s->notices->conflict) : "";
+}
+
+const struct srv_conflicts *
+srv_notice_conflicts(const struct srv_db *s)
+{
+	return &s->notices->seen;
 }
 
 const char *
 srv_notice_silent_conflict(const struct srv_db *s)
 {
-	for (size_t i = 0; i < s->notices->n_seen; i++)
-		if (s->notices->seen[i].is_silent)
-			return s->notices->seen[i].address;
+	for (size_t i = 0; i < s->notices->seen.n; i++)
+		if (s->notices->seen.v[i].is_silent)
+			return s->notices->seen.v[i].address;
 	return NULL;
 }
 
@@ -347,8 +364,14 @@ srv_notice_job(struct srv_db *s, const struct srv_db_job *job)
 {
 	const char *id = "database_set_aside";
 
-	if (job->state == SRV_LIFE_EXAMINING)
+	if (job->state == SRV_LIFE_EXAMINING) {
 		report_first_open(s, job);
+		s->notices->found = job->conflicts;
+	}
+	if (job->conflicts_err < 0)
+		log_notice("the record of conflicts beside %s is ignored: %s", job->dir,
+			   job->conflicts_err == -EPROTO ? "it is damaged, or of a later release"
+							 : strerror(-job->conflicts_err));
 	if (str_empty(job->kept.path))
 		return;
 	s->notices->is_contradicted = false;
@@ -627,6 +650,8 @@ srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_lif
 {
 	trace_step(s, from, a);
 	forget_conflicts_of_former_copy(s);
+	if (from == SRV_LIFE_EXAMINING && s->life.state == SRV_LIFE_OPENING)
+		recall_conflicts(s);
 	if (e->type == SRV_LIFE_POLLED && a->notice != SRV_NOTICE_NONE)
 		report_poll(s, e, a);
 	if (a->conflicts_known) {

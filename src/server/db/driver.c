@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/deadline.h"
+#include "common/log.h"
 #include "loop/job.h"
 #include "server/db/db_jobs.h"
 #include "server/db/db_notices.h"
@@ -24,6 +25,15 @@ struct close_waiter {
 	void   *arg;
 };
 
+/* The last write of the record of conflicts, or what EXAMINING has read. */
+struct conflict_write {
+	enum { WRITE_IDLE, WRITE_RUNNING, WRITE_DELAYS_CLOSE } state;
+	const char           *dir;
+	struct sys_generation generation;
+	struct srv_conflicts  conflicts;
+	int                   err, logged_err;
+};
+
 struct srv_db_driver {
 	struct loop_timer    *timer;
 	struct srv_life_event queue[MAX_QUEUED];
@@ -32,12 +42,13 @@ struct srv_db_driver {
 	enum { ON_THREAD, BLOCKING } jobs;
 	/* Whether engine 0 waits for the database to be opened. */
 	enum { ENGINE_FREE, ENGINE_ASKING, ENGINE_WAITING } engine;
-	struct srv_db_job   job;
-	struct rep_info     stored; /* the group in the directory */
-	struct close_waiter waiters[MAX_WAITERS];
-	size_t              n_waiters;
-	int                 err; /* why the state is FAILED */
-	struct fault        fault;
+	struct srv_db_job     job;
+	struct rep_info       stored; /* the group in the directory */
+	struct conflict_write write;
+	struct close_waiter   waiters[MAX_WAITERS];
+	size_t                n_waiters;
+	int                   err; /* why the state is FAILED */
+	struct fault          fault;
 };
 
 static void send_event(struct srv_db *s, struct srv_life_event e);
@@ -117,10 +128,60 @@ open_database(struct srv_db *s)
 	srv_driver_send(s, r < 0 ? SRV_LIFE_ERROR : SRV_LIFE_DONE);
 }
 
+/* A format, an erase or a reexec may follow, so no write may outlast the close. */
 static void
 closed(void *arg)
 {
-	srv_driver_send(arg, SRV_LIFE_DONE);
+	struct srv_db *s = arg;
+
+	if (s->driver != NULL && s->driver->write.state == WRITE_RUNNING)
+		s->driver->write.state = WRITE_DELAYS_CLOSE;
+	else
+		srv_driver_send(s, SRV_LIFE_DONE);
+}
+
+/* ---- the record of conflicts ---- */
+
+static void
+write_conflicts(void *arg)
+{
+	struct conflict_write *w = &((struct srv_db *)arg)->driver->write;
+
+	w->err = srv_conflicts_write(w->dir, &w->generation, &w->conflicts);
+}
+
+static void
+conflicts_written(void *arg)
+{
+	struct srv_db         *s          = arg;
+	struct conflict_write *w          = &s->driver->write;
+	bool                   is_closing = w->state == WRITE_DELAYS_CLOSE;
+
+	if (w->err < 0 && w->err != w->logged_err)
+		log_error("the record of conflicts beside %s cannot be written, retrying: %s",
+			  w->dir, strerror(-w->err));
+	w->logged_err = w->err;
+	w->state      = WRITE_IDLE;
+	if (is_closing)
+		closed(s);
+}
+
+/* Each poll calls it, and so repeats a write that failed or had to wait. */
+static void
+store_conflicts(struct srv_db *s)
+{
+	const struct srv_conflicts *seen = srv_notice_conflicts(s);
+	struct conflict_write      *w    = &s->driver->write;
+
+	if (w->state != WRITE_IDLE || (w->err == 0 && srv_conflicts_equal(seen, &w->conflicts)))
+		return;
+	w->dir        = stor_raft_dir(s->storage);
+	w->generation = s->life.generation;
+	w->conflicts  = *seen;
+	if (loop_work_submit(s->loop, write_conflicts, conflicts_written, s) == 0)
+		w->state = WRITE_RUNNING;
+	else
+		w->err = -ENOMEM;
 }
 
 /* ---- work on the directory ---- */
@@ -134,6 +195,8 @@ job_done(void *arg)
 	srv_notice_job(s, job);
 	if (s->life.state == SRV_LIFE_EXAMINING && job->err == 0) {
 		s->driver->stored = job->group;
+		s->driver->write =
+		    (struct conflict_write){.conflicts = job->conflicts, .err = job->conflicts_err};
 		srv_member_poll_set_sample(s->members, &job->members, &job->superseded);
 		s->takeover = TAKE_PTR(job->takeover);
 	}
@@ -313,6 +376,8 @@ step(struct srv_db *s, struct srv_life_event *e)
 	if (a.conflicts_known)
 		srv_member_poll_store(s->members);
 	srv_notice_step(s, from, e, &a);
+	if (a.conflicts_known)
+		store_conflicts(s);
 	carry_out(s, &a);
 	if (e->type == SRV_LIFE_POLLED)
 		srv_voters_update(s);

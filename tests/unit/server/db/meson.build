@@ -1,5 +1,6 @@
 unit_tests = [
   'begin',
+  'conflict_record',
   'history',
   'lifecycle',
   'properties',
