@@ -70,6 +70,13 @@ for host in host{1..4}; do
 	eventually serves "$host" /var/lib/daos-ca/server.crt
 done
 [ "$(pgrep -x daos_engine)" = "$engines" ]
+fails cmp -s "$HOSTS/host4/etc/daos/certs/agent.crt" /var/lib/daos-ca/agent.crt
+ssh host4 systemctl start daos_agent
+block renew 2
+cmp "$HOSTS/host4/etc/daos/certs/agent.crt" /var/lib/daos-ca/agent.crt
+ssh host4 daos_agent server-version
+ssh host4 systemctl stop daos_agent
+daos_server cert show /var/lib/daos-ca | grep alice
 
 # all_serve FILE: all hosts have reloaded, and the system takes a change.
 all_serve() {

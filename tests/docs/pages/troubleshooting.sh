@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 new_system 1
-block troubleshooting
+block error-messages-and-hangs
 printed Joined
 
 block collect-logs-for-support 1 host4
