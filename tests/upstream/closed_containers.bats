@@ -43,7 +43,8 @@ start_pool() {
 	ranks=$(rank_of 4),$(rank_of 5)
 	cut_power 4 5
 	expect RANK_AWAITED health
-	dmg system exclude --ranks "$ranks"
+	run -0 dmg system exclude --ranks "$ranks"
+	[[ $output == *'are closed and data becomes unavailable: tank'* ]]
 	wait_until 400 is_rebuilt tank 4
 	is_damaged tank/coded
 

@@ -49,6 +49,23 @@ new_pool() {
 	is_intact tank copies
 }
 
+# repeat_after_timeout RANK STATE COMMAND...: during the rebuild, and again after it.
+repeat_after_timeout() {
+	run -1 dmg_json "${@:3}" --wait=1s
+	[[ $output == *'"rebuild-timeout"'* ]]
+	dmg "${@:3}" --wait
+	targets_are "$1" "$2"
+	dmg "${@:3}" --wait
+}
+
+@test "a command that has timed out waits again when it is repeated" {
+	new_pool 0-1
+	repeat_after_timeout 2 up_in pool extend tank --ranks 2
+	repeat_after_timeout 2 down_out system drain --ranks 2
+	repeat_after_timeout 2 up_in system reintegrate --ranks 2
+	is_intact tank box
+}
+
 @test "a stop ends the wait for its own rebuild, and not that for the next one" {
 	new_pool 0-2
 	dmg pool drain tank --ranks 2 --wait >"$H/out" 2>&1 3>&- &
