@@ -59,6 +59,22 @@ has_unjudged_pool(const struct avail_step *s, const struct avail_item *x)
 	return avail_overlap(&x->ranks, &s->in->unfinished);
 }
 
+static bool
+is_getting_own_policy(const struct avail_pool *p)
+{
+	return p->stored->saved != NULL && !p->must_wait && !p->degraded;
+}
+
+/* A drain may replace a hold. Until the hold's policy is gone, a pool seems to wait for other ranks. */
+static bool
+awaits_policies(const struct avail_step *s, const struct avail_item *x)
+{
+	vec_foreach (&s->a->pools, p)
+		if (avail_may_use(p, x) && is_getting_own_policy(p))
+			return avail_stalled_ms(s, x) < SECURE_MS;
+	return false;
+}
+
 /* Whether the pools that the admission has left out can be drained too. */
 static bool
 may_drain_new_pools(struct avail_step *s, struct avail_item *x)
@@ -67,7 +83,9 @@ may_drain_new_pools(struct avail_step *s, struct avail_item *x)
 
 	if (awaits_creation(s, x))
 		return false;
-	verdict = has_unjudged_pool(s, x) ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
+	if (!has_unjudged_pool(s, x))
+		return true;
+	verdict = awaits_policies(s, x) ? AVAIL_WAIT : avail_may_stop(s, x, &x->ranks);
 	if (verdict == AVAIL_REFUSE) {
 		avail_append(s, x, &x->msg->error, "the drain has not begun: %s",
 			     x->progress->error);
@@ -164,7 +182,7 @@ drain_obstacle(struct avail_step *s, const struct avail_item *x, const struct av
 		return "still uses the ranks";
 	if (p->map.busy)
 		return "is rebuilding";
-	if (p->stored->saved != NULL && !p->must_wait && !p->degraded)
+	if (is_getting_own_policy(p))
 		return "does not have its own self_heal again";
 	if (p->map.degraded && !p->map.single_copy)
 		return "is degraded";

@@ -136,6 +136,30 @@ a_drain_does_not_begin_if_a_new_pool_cannot_be_drained(void **state)
 	assert_string_equal(w.msg->error, "the drain has not begun: a reason");
 }
 
+static void
+a_drain_after_a_hold_is_judged_when_the_pool_has_its_own_policy(void **state)
+{
+	static const Admin__SavedPoolPolicy saved = ADMIN__SAVED_POOL_POLICY__INIT;
+
+	w.msg->state = AVAIL_STATE(RESERVED);
+	w.msg->phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	w.verdict    = AVAIL_REFUSE;
+	w.pool       = (struct avail_stored_pool){.uuid = {"11111111-1111-4111-8111-111111111111"},
+						  .name = "job",
+						  .service_ranks     = &other_rank.v->lo,
+						  .n_service_ranks   = 1,
+						  .saved             = &saved,
+						  .new_until_wall_ms = BEGIN_MS + 1};
+	w.in.n_pools = 1;
+	assert_false(moves_within(10000));
+	assert_int_equal(w.n_questions, 0);
+
+	w.pool.saved = NULL;
+	w.verdict    = AVAIL_GO;
+	assert_true(moves_within(10000));
+	assert_int_equal(w.msg->state, AVAIL_STATE(DRAINING_POOLS));
+}
+
 /* Not a creation, but the same race: the admission has seen an older map. */
 static void
 a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain(void **state)
@@ -169,6 +193,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(a_forced_hold_waits_only_briefly, setup, teardown),
 	    cmocka_unit_test_setup_teardown(a_drain_does_not_begin_if_a_new_pool_cannot_be_drained,
 					    setup, teardown),
+	    cmocka_unit_test_setup_teardown(
+		a_drain_after_a_hold_is_judged_when_the_pool_has_its_own_policy, setup, teardown),
 	    cmocka_unit_test_setup_teardown(
 		a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain, setup, teardown),
 	};
