@@ -236,6 +236,19 @@ known_unrebuilt(const struct world *w, const struct pool *p)
 	return named != 0 ? named : p->unrebuilt & -p->unrebuilt;
 }
 
+/* Only a running rank can say which of its targets are in use. */
+static bool
+was_down_at_admission(const struct world *w, const struct pool *p, unsigned rank)
+{
+	const Admin__Reservation *msg = w->db.reservations[rank];
+	const char               *targets =
+            msg != NULL
+			      ? reservation_targets_before(reservation_disabled_before(msg, p->uuid.s), rank)
+			      : NULL;
+
+	return targets != NULL && str_empty(targets);
+}
+
 void
 check_request(struct world *w, const struct request *r)
 {
@@ -254,7 +267,8 @@ check_request(struct world *w, const struct request *r)
 	for (EACH(rank, r->kind == AVAIL_POOL_REINTEGRATE && !r->first_target_only
 			    ? r->ranks & p->second_out
 			    : 0))
-		if (p->second_out_ms[rank] + NOTICE_MS < w->hosts[rank].unreserved_ms)
+		if (p->second_out_ms[rank] + NOTICE_MS < w->hosts[rank].unreserved_ms &&
+		    !was_down_at_admission(w, p, rank))
 			violate(w, EXIT_RETURNED_TOO_MUCH);
 	for (EACH(rank, r->kind == AVAIL_RANKS_START ? r->ranks : 0))
 		w->promises[rank].start_was_due = true;
