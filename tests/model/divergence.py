@@ -110,7 +110,7 @@ class CarelessAdministrator(Administrator):
         self.roll_back(minority)
         self.model.settle()
 
-    def roll_back_majority(self, recover=False, majority_follows=True):
+    def roll_back_majority(self, recover=False):
         """The majority forgets a write and accepts another one before the minority returns."""
         self.model.settle()
         minority, majority = self.split()
@@ -119,13 +119,12 @@ class CarelessAdministrator(Administrator):
         saved = Registers(self.model.attributes)
         if recover:
             must(minority[0].ms("recover", "--force"), "ms recover")
-        if majority_follows:
-            self.model.settle()
-            newer_mark = self.mark()
-            self.model.settle()
-        else:
             minority[0].start()
             newer_mark = self.mark()
+        else:
+            self.model.settle()
+            newer_mark = self.mark()
+            self.model.settle()
         self.stop_servers()
 
         since = datetime.now(timezone.utc).isoformat()
@@ -143,12 +142,44 @@ class CarelessAdministrator(Administrator):
         self.cluster.eventually(lambda: self.loss_reported(since))
 
     def roll_back_recovery(self):
-        """The same, back to the generation that a recovery has replaced."""
-        self.roll_back_majority(recover=True)
+        """The majority gets back the generation that a recovery has replaced.
+
+        Its hosts remember the later one, so it accepts no write, and nothing may be lost.
+        It then sets its copies aside, and the quorum needs another recovery.
+        """
+        self.model.settle()
+        minority, majority = self.split()
+        self.stop_servers()
+        self.save_directories(majority)
+        must(minority[0].ms("recover", "--force"), "ms recover")
+        self.model.settle()
+        self.mark()
+        self.model.settle()
+        self.stop_servers()
+
+        self.roll_back(majority)
+        for host in majority:
+            host.start()
+        key = f"mark-{self.model.fresh_value()}"
+        if self.cluster.dmg("system", "set-attr", f"{key}:set", patience=5 * SHORT_S).ok:
+            raise Violation("a superseded database accepted a write")
+        self.model.attributes.write(key, "set", acknowledged=False)
+        for host in self.hosts:
+            host.resume()
+        self.cluster.eventually(lambda: self.lack_database(majority))
+        self.stop_servers()
+        must(minority[0].ms("recover", "--force"), "ms recover")
+        self.model.settle()
+
+    def lack_database(self, hosts):
+        replicas = ready(self.cluster.dmg("system", "replica", "list")).response["replicas"]
+        blank = {replica["address"] for replica in replicas if replica["state"] == "no database"}
+        if not blank >= {host.address for host in hosts}:
+            raise NotYet(f"{hosts} have not set their copies aside: {replicas}")
 
     def overlook_recovery(self):
         """The recovered host runs alone, and then the majority runs without it: each side has a quorum."""
-        self.roll_back_majority(recover=True, majority_follows=False)
+        self.roll_back_majority(recover=True)
 
     def has_conflict(self):
         result = self.cluster.dmg("system", "health")
