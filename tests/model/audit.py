@@ -22,7 +22,7 @@ class AuditedModel(Model):
 
     def health(self) -> Result:
         """Cluster.check_processes() tells the injected crashes from others."""
-        return self.cluster.dmg("system", "health", "--refresh", "--ignore", "SERVER_CRASHED")
+        return self.cluster.dmg("system", "health", "--refresh", "--ignore", "SERVER_CRASHED,ENGINE_CRASHED")
 
     def check_pools(self) -> None:
         """audit() does that, when no administrator works any longer."""
