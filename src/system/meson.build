@@ -34,6 +34,7 @@ room_sources = files(
   'stale_state.c',
   'state.c',
   'stats.c',
+  'conflict_record.c',
   'superseded.c',
   'system.c',
   'txn.c',

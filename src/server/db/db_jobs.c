@@ -105,7 +105,7 @@ examine(struct srv_db_job *job)
 		/* A damaged file does no harm here, because ADOPTING writes it again. */
 		(void)sys_generation_read(job->dir, &d->generation, NULL);
 		/* The next copy may have the same generation. At worst, a poll corrects the record. */
-		(void)srv_conflicts_remove(job->dir);
+		(void)sys_conflicts_remove(job->dir);
 		return 0;
 	}
 	r = sys_generation_read(job->dir, &d->generation, &job->fault);
@@ -117,7 +117,7 @@ examine(struct srv_db_job *job)
 	remember(job, &d->generation);
 	sys_superseded_read(job->dir, &d->generation, &job->superseded);
 	d->other_running_id = job->superseded.other_running_id;
-	job->conflicts_err  = srv_conflicts_read(job->dir, &d->generation, &job->conflicts);
+	job->conflicts_err  = sys_conflicts_read(job->dir, &d->generation, &job->conflicts);
 	if (!job->was_serving)
 		read_members(job);
 	return 0;

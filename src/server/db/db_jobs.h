@@ -3,7 +3,7 @@
 
 #include "common/vec.h"
 #include "replica/replica.h"
-#include "server/db/conflict_record.h"
+#include "system/conflict_record.h"
 #include "server/db/lifecycle.h"
 #include "server/db/member_poll.h"
 #include "system/ms_recover.h"
@@ -34,7 +34,7 @@ struct srv_db_job {
 	struct rep_info           group;
 	struct srv_member_sample  members;
 	struct sys_superseded     superseded;
-	struct srv_conflicts      conflicts;
+	struct sys_conflicts      conflicts;
 	int                       conflicts_err; /* why their record is ignored */
 	bool                      is_first_open; /* of this generation on this host */
 	struct sys_ms_backup      kept;          /* where a copy was set aside */

@@ -25,8 +25,8 @@ struct srv_db_notices {
 	const char     *reason, *keep_reason; /* the last that were logged */
 	struct strbuf   conflict;
 	/* They outlast the other replica's outage, for health. The lifecycle does not read them. */
-	struct srv_conflicts seen;
-	struct srv_conflicts found;   /* in the record, by EXAMINING */
+	struct sys_conflicts seen;
+	struct sys_conflicts found;   /* in the record, by EXAMINING */
 	uint64_t             seen_by; /* this replica's generation */
 	struct strbuf        superseded;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
@@ -148,7 +148,7 @@ remember_conflicts(struct srv_db *s, const struct srv_poll_result *r)
 	}
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
 		_cleanup_(strbuf_fini) struct strbuf copy = STRBUF_INIT;
-		struct srv_conflict                 *seen;
+		struct sys_conflict                 *seen;
 
 		if (p->copy == NULL || !srv_life_find(&s->life, p->host)->in_conflict)
 			continue;
@@ -186,7 +186,7 @@ recall_conflicts(struct srv_db *s)
 	n->seen    = n->found;
 	n->seen_by = s->life.generation.id;
 	strbuf_reset(&n->conflict);
-	for (const struct srv_conflict *c = n->seen.v; c < n->seen.v + n->seen.n; c++)
+	for (const struct sys_conflict *c = n->seen.v; c < n->seen.v + n->seen.n; c++)
 		strbuf_addf(&n->conflict, "%sunlike %s, %s last had %s", c > n->seen.v ? "; " : "",
 			    s->host->net.replica_addr, c->address, c->copy);
 }
@@ -228,7 +228,7 @@ srv_db_conflict(const struct srv_db *s)
 	return s->notices->seen.n > 0 ? strbuf_str(&s->notices->conflict) : "";
 }
 
-const struct srv_conflicts *
+const struct sys_conflicts *
 srv_notice_conflicts(const struct srv_db *s)
 {
 	return &s->notices->seen;

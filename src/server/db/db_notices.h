@@ -4,7 +4,7 @@
 #include "common/str.h"
 #include "server/db/lifecycle.h"
 
-struct srv_conflicts;
+struct sys_conflicts;
 struct srv_db;
 struct srv_db_job;
 struct sys_db;
@@ -23,7 +23,7 @@ void srv_notice_failure(struct srv_db *s, struct fault *f);
 /* A leader contradicts these committed entries. They are reported if the copy is set aside. */
 void srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n);
 /* The unsettled conflicts of this copy. Borrowed. */
-const struct srv_conflicts *srv_notice_conflicts(const struct srv_db *s);
+const struct sys_conflicts *srv_notice_conflicts(const struct srv_db *s);
 /* The address of a replica that went down during a conflict with this one, or NULL. Borrowed. */
 const char *srv_notice_silent_conflict(const struct srv_db *s);
 

@@ -30,7 +30,7 @@ struct conflict_write {
 	enum { WRITE_IDLE, WRITE_RUNNING, WRITE_DELAYS_CLOSE } state;
 	const char           *dir;
 	struct sys_generation generation;
-	struct srv_conflicts  conflicts;
+	struct sys_conflicts  conflicts;
 	int                   err, logged_err;
 };
 
@@ -147,7 +147,7 @@ write_conflicts(void *arg)
 {
 	struct conflict_write *w = &((struct srv_db *)arg)->driver->write;
 
-	w->err = srv_conflicts_write(w->dir, &w->generation, &w->conflicts);
+	w->err = sys_conflicts_write(w->dir, &w->generation, &w->conflicts);
 }
 
 static void
@@ -170,10 +170,10 @@ conflicts_written(void *arg)
 static void
 store_conflicts(struct srv_db *s)
 {
-	const struct srv_conflicts *seen = srv_notice_conflicts(s);
+	const struct sys_conflicts *seen = srv_notice_conflicts(s);
 	struct conflict_write      *w    = &s->driver->write;
 
-	if (w->state != WRITE_IDLE || (w->err == 0 && srv_conflicts_equal(seen, &w->conflicts)))
+	if (w->state != WRITE_IDLE || (w->err == 0 && sys_conflicts_equal(seen, &w->conflicts)))
 		return;
 	w->dir        = stor_raft_dir(s->storage);
 	w->generation = s->life.generation;

@@ -1,6 +1,5 @@
 room_sources = files(
   'begin.c',
-  'conflict_record.c',
   'db_jobs.c',
   'db_notices.c',
   'db_takeover.c',

@@ -1,6 +1,5 @@
 unit_tests = [
   'begin',
-  'conflict_record',
   'history',
   'lifecycle',
   'properties',

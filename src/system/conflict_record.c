@@ -2,7 +2,7 @@
  * A text file in printable ASCII. The first line is "1 DATABASE", with the version of the format, and each
  * further one is "ADDRESS DESCRIPTION".
  */
-#include "server/db/conflict_record.h"
+#include "system/conflict_record.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 #include "system/membership.h"
 
 #define SUFFIX    ".conflicts"
-#define MAX_BYTES (2 * sizeof(struct srv_conflicts))
+#define MAX_BYTES (2 * sizeof(struct sys_conflicts))
 
 static bool
 is_printable(char c)
@@ -24,7 +24,7 @@ is_printable(char c)
 }
 
 int
-srv_conflicts_remove(const char *dir)
+sys_conflicts_remove(const char *dir)
 {
 	_cleanup_(freep) char *path = str_format("%s" SUFFIX, dir);
 
@@ -34,7 +34,7 @@ srv_conflicts_remove(const char *dir)
 }
 
 int
-srv_conflicts_write(const char *dir, const struct sys_generation *g, const struct srv_conflicts *c)
+sys_conflicts_write(const char *dir, const struct sys_generation *g, const struct sys_conflicts *c)
 {
 	_cleanup_(freep) char               *path = str_format("%s" SUFFIX, dir);
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
@@ -42,9 +42,9 @@ srv_conflicts_write(const char *dir, const struct sys_generation *g, const struc
 	if (path == NULL)
 		return -ENOMEM;
 	if (c->n == 0)
-		return srv_conflicts_remove(dir);
+		return sys_conflicts_remove(dir);
 	strbuf_addf(&text, "1 %016" PRIx64 "\n", sys_generation_ref(g).id);
-	for (const struct srv_conflict *p = c->v; p < c->v + c->n; p++) {
+	for (const struct sys_conflict *p = c->v; p < c->v + c->n; p++) {
 		strbuf_addf(&text, "%s ", p->address);
 		for (const char *s = p->copy; *s != '\0'; s++)
 			strbuf_add_len(&text, is_printable(*s) ? s : "?", 1);
@@ -64,7 +64,7 @@ is_whole_text(const char *text, size_t len)
 }
 
 static int
-parse_line(char *line, struct srv_conflict *ret)
+parse_line(char *line, struct sys_conflict *ret)
 {
 	const char *address = strsep(&line, " ");
 
@@ -76,7 +76,7 @@ parse_line(char *line, struct srv_conflict *ret)
 }
 
 int
-srv_conflicts_read(const char *dir, const struct sys_generation *g, struct srv_conflicts *ret)
+sys_conflicts_read(const char *dir, const struct sys_generation *g, struct sys_conflicts *ret)
 {
 	_cleanup_(freep) char *path = str_format("%s" SUFFIX, dir);
 	_cleanup_(freep) char *text = NULL;
@@ -103,7 +103,7 @@ srv_conflicts_read(const char *dir, const struct sys_generation *g, struct srv_c
 }
 
 bool
-srv_conflicts_equal(const struct srv_conflicts *a, const struct srv_conflicts *b)
+sys_conflicts_equal(const struct sys_conflicts *a, const struct sys_conflicts *b)
 {
 	for (size_t i = 0; i < MIN(a->n, b->n); i++)
 		if (!str_eq(a->v[i].address, b->v[i].address) ||
