@@ -24,6 +24,7 @@ struct srv_db_notices {
 	uint64_t        takeover_ms;          /* since when */
 	const char     *reason, *keep_reason; /* the last that were logged */
 	struct strbuf   conflict;
+	bool            is_conflict_reported; /* by this process */
 	/* They outlast the other replica's outage, for health. The lifecycle does not read them. */
 	struct sys_conflicts seen;
 	struct sys_conflicts found;   /* in the record, by EXAMINING */
@@ -194,11 +195,13 @@ recall_conflicts(struct srv_db *s)
 static void
 describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 {
-	struct strbuf *b       = &s->notices->conflict;
-	bool           was_one = b->len > 0;
+	struct strbuf *b            = &s->notices->conflict;
+	bool           was_one      = b->len > 0;
+	bool           was_reported = was_one && s->notices->is_conflict_reported;
 
 	strbuf_reset(b);
 	remember_conflicts(s, r);
+	s->notices->is_conflict_reported = s->notices->seen.n > 0;
 	if (s->notices->seen.n == 0) {
 		if (was_one)
 			log_notice("the conflict between the replicas has ended");
@@ -211,7 +214,7 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 		if (s->notices->seen.v[i].is_silent)
 			strbuf_addf(b, "; %s is down, and had %s", s->notices->seen.v[i].address,
 				    s->notices->seen.v[i].copy);
-	if (!was_one)
+	if (!was_reported)
 		report(
 		    s, "database_conflict", true,
 		    "the replicas have different system databases, and all are kept: %s. " MARK_FIX
