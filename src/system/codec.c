@@ -347,7 +347,7 @@ put_attr(struct output *out, const struct sys_kv *kv)
 }
 
 static void
-put_pool(struct output *out, const struct sys_pool *pool)
+put_pool(struct output *out, const struct sys_pool *pool, bool has_terms)
 {
 	Sysdb__Pool *pb;
 
@@ -355,12 +355,14 @@ put_pool(struct output *out, const struct sys_pool *pool)
 		out->error = -ENOMEM;
 		return;
 	}
+	if (!has_terms)
+		pb->service_term = 0;
 	put_message(out, FIELD_POOLS, &pb->base);
 	sysdb__pool__free_unpacked(pb, NULL);
 }
 
-int
-sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
+static int
+pack_snapshot(const struct sys_state *s, bool has_terms, void **ret, size_t *ret_len)
 {
 	Sysdb__Snapshot head = SYSDB__SNAPSHOT__INIT, tail = SYSDB__SNAPSHOT__INIT;
 	struct output   out  = {0};
@@ -385,11 +387,27 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 	for (size_t i = 0; i < s->attrs.n; i++)
 		put_attr(&out, sys_state_attr_at(s, i));
 	for (size_t i = 0; i < s->pools.n; i++)
-		put_pool(&out, s->pools.v[i]);
+		put_pool(&out, s->pools.v[i], has_terms);
 	put_message(&out, 0, &tail.base);
 	r = out.error ?: sys_record_pack(out.bytes.v, out.bytes.n, ret, ret_len);
 	vec_fini(&out.bytes);
 	return r;
+}
+
+int
+sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
+{
+	return pack_snapshot(s, true, ret, ret_len);
+}
+
+int
+sys_snapshot_pack_comparable(const struct sys_state *s, void **ret, size_t *ret_len)
+{
+	struct sys_state common = *s;
+
+	common.admin_ns     = 0;
+	common.admin_gaps.n = 0;
+	return pack_snapshot(&common, false, ret, ret_len);
 }
 
 static int

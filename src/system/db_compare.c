@@ -10,15 +10,12 @@
 int
 sys_db_checksum(struct sys_db *db, uint32_t *ret)
 {
-	_cleanup_(freep) void *buf   = NULL;
-	struct sys_state       state = db->state;
+	_cleanup_(freep) void *buf = NULL;
 	size_t                 len;
 	int                    r;
 
 	if (!db->checksum_valid) {
-		state.admin_ns     = 0; /* snapshots of earlier releases have neither */
-		state.admin_gaps.n = 0;
-		r                  = sys_snapshot_pack(&state, &buf, &len);
+		r = sys_snapshot_pack_comparable(&db->state, &buf, &len);
 		if (r < 0)
 			return r;
 		db->checksum       = crc32c(0, buf, len);

@@ -113,6 +113,8 @@ int sys_command_unpack(const void *data, size_t len, Sysdb__Command **ret, struc
 char *sys_command_json(const Sysdb__Command *cmd);
 
 int sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len);
+/* Without what earlier releases drop, which a replica lacks also after its upgrade. */
+int sys_snapshot_pack_comparable(const struct sys_state *s, void **ret, size_t *ret_len);
 /* Into uninitialised *ret. */
 int sys_snapshot_unpack(const void *data, size_t len, struct sys_state *ret, struct fault *f);
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "system/db_private.h"
 #include "system/state_private.h"
 #include "system/system.h"
 
@@ -217,6 +218,24 @@ a_stored_record_has_the_term_of_its_service(void **state)
 	sysdb__pool__free_unpacked(pb, NULL);
 }
 
+/* A replica that has run an earlier release has lost the terms, and still has the same database. */
+static void
+the_checksum_leaves_out_the_term_of_a_service(void **state)
+{
+	struct fixture        *x       = *state;
+	const uint32_t         ranks[] = {1, 2};
+	struct sys_pool_change report  = {.by_service = true, .service_term = 5, .replicas = ranks, .n_replicas = 2};
+	uint32_t with_term, without_term;
+
+	assert_int_equal(add(x, &one, "tank"), 0);
+	assert_int_equal(outcome(x, sys_db_pool_update(x->db, &one, &report, on_done, x)), 0);
+	assert_int_equal(sys_db_checksum(x->db, &with_term), 0);
+	((struct sys_pool *)(uintptr_t)sys_db_pool(x->db, &one))->service_term = 0;
+	x->db->checksum_valid = false;
+	assert_int_equal(sys_db_checksum(x->db, &without_term), 0);
+	assert_int_equal(with_term, without_term);
+}
+
 static void
 pools_survive_a_restart(void **state)
 {
@@ -256,6 +275,7 @@ main(void)
 	    cmocka_unit_test_setup_teardown(older_ranks_do_not_replace_reported_ones, setup,
 					    teardown),
 	    cmocka_unit_test(a_stored_record_has_the_term_of_its_service),
+	    cmocka_unit_test_setup_teardown(the_checksum_leaves_out_the_term_of_a_service, setup, teardown),
 	    cmocka_unit_test_setup_teardown(pools_survive_a_restart, setup, teardown),
 	    cmocka_unit_test_setup_teardown(what_a_record_cannot_hold_is_refused_at_once, setup,
 					    teardown),
