@@ -26,3 +26,14 @@
 	meson test -C build || true
 	[[ $("$SOURCE_DIR/scripts/count-results" build/meson-logs/testlog.junit.xml 2>&1) == *'# place'*'# error'* ]]
 }
+
+@test "a failure with colours in its output is counted" {
+	cd "$BATS_TEST_TMPDIR"
+	cat >meson.build <<-'MESON'
+		project('p')
+		test('colours', find_program('sh'), protocol: 'tap', args: ['-c', 'echo 1..1; echo not ok 1 case; printf "# \\033[2m\\n"'])
+	MESON
+	meson setup build
+	meson test -C build || true
+	[ "$("$SOURCE_DIR/scripts/count-results" build/meson-logs/testlog.junit.xml)" = "0 1 0" ]
+}
