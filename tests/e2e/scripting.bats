@@ -12,7 +12,8 @@ teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 	[[ $output == *'nothing was formatted'* ]]
 	run -1 dmg storage format
 	dmg system start --wait=1m
-	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0-1 tank
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 tank # its service stays there
+	dmg pool extend tank --ranks 1
 	for command in 'pool extend tank' 'pool drain tank' 'pool reintegrate tank' 'pool exclude tank' 'system reintegrate' 'system drain'; do
 		for _ in first again; do
 			# shellcheck disable=SC2086 # several words
