@@ -27,7 +27,10 @@ await withBrowser(new URL(link).origin, async (context) => {
   }
   if (process.env.IS_IDLE) await see(page, '#pool-capacity', process.env.CAPACITY);
   if (name === 'held' && status.capacity.pools < status.pools.total) {
-    await see(page, '#pool-capacity', new RegExp(`unknown for \\d+ of ${status.pools.total} pools`));
+    // An embedded pool reports its space again once it has a new leader.
+    const hasSpace = page.locator('.pools li:has(.tier)').nth(status.pools.total - 1);
+    const remark = page.locator('#pool-capacity', { hasText: new RegExp(`unknown for \\d+ of ${status.pools.total} pools`) });
+    await remark.or(hasSpace).first().waitFor();
   }
   if (status.ranks.conditions.maintenance && status.replicas.some(({ up }) => !up)) {
     await see(page, '.replicas .badge.planned', 'Maintenance');
