@@ -51,8 +51,7 @@ new_pool() {
 
 # repeat_after_timeout RANK STATE COMMAND...: during the rebuild, and again after it.
 repeat_after_timeout() {
-	run -1 dmg_json "${@:3}" --wait=1s
-	[[ $output == *'"rebuild-timeout"'* ]]
+	[ "$(dmg_json "${@:3}" --wait=1s | jq -r .cause)" = rebuild-timeout ]
 	dmg "${@:3}" --wait
 	targets_are "$1" "$2"
 	dmg "${@:3}" --wait
