@@ -17,8 +17,9 @@ foreach dir : ['chk', 'google', 'shared', 'ctl', 'mgmt', 'security', 'srv', 'sys
   subdir(dir)
 endforeach
 
+# Most generated functions are never called. In sections of their own, the linker drops them from daos_server.
 proto_lib = static_library('proto', proto_generated, include_directories: proto_include,
-  dependencies: ext['protobuf-c'], override_options: ['werror=false', 'warning_level=0'])
+  dependencies: ext['protobuf-c'], c_args: '-ffunction-sections', override_options: ['werror=false', 'warning_level=0'])
 proto_headers_dep = declare_dependency(sources: proto_headers, include_directories: proto_include,
   dependencies: ext['protobuf-c'])
 proto_link_dep = declare_dependency(link_with: proto_lib, dependencies: ext['protobuf-c'])

@@ -28,6 +28,10 @@ foreach p : [
   if get_option('b_sanitize').contains('address')
     program_kwargs += {'link_args': ['-no-pie']}
   endif
+  # The server's whole code is resident. daos_engine must not have this flag, which would drop its ENGINE_MARK.
+  if p[0] == 'daos_server'
+    program_kwargs += {'link_args': program_kwargs.get('link_args', []) + ['-Wl,--gc-sections']}
+  endif
   # gcov writes its counters in an exit handler, and dmg skips those.
   if get_option('b_coverage') and p[0] == 'dmg'
     program_kwargs += {'c_args': ['-D_exit=exit']}
