@@ -6,12 +6,15 @@
 #ifdef SYS_FAULTS
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "common/fs.h"
 #include "common/str.h"
 
 #define NAME_MAX_BYTES 128
+#define SETUP_ENTRIES  64
+#define SKIP_ONE_IN    32
 
 enum sys_defect
 sys_defect(void)
@@ -22,6 +25,16 @@ sys_defect(void)
 	if (known < 0)
 		known = text == NULL ? 0 : atoi(text);
 	return (enum sys_defect)known;
+}
+
+/* Two followers that skipped the same entries would outvote the leader, and all would end equal. */
+bool
+sys_defect_skips_entry(uint64_t index)
+{
+	uint8_t dice;
+
+	return index >= SETUP_ENTRIES && getrandom(&dice, sizeof(dice), 0) > 0 &&
+	       dice % SKIP_ONE_IN == 0;
 }
 
 void

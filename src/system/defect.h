@@ -8,6 +8,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 enum sys_defect {
 	SYS_DEFECT_NONE,
@@ -25,10 +26,12 @@ enum sys_defect {
 
 #ifdef SYS_FAULTS
 enum sys_defect sys_defect(void);
+bool            sys_defect_skips_entry(uint64_t index);
 /* A step is two words for people: where it is, and in what ("logged", "join members"). */
 void sys_step(const char *where, const char *what);
 #define SYS_HAS_DEFECT(name) (sys_defect() == SYS_DEFECT_##name)
 #else
-#define SYS_HAS_DEFECT(name)  false
-#define sys_step(where, what) ((void)0)
+#define SYS_HAS_DEFECT(name)          false
+#define sys_defect_skips_entry(index) false
+#define sys_step(where, what)         ((void)0)
 #endif

@@ -62,7 +62,7 @@ fsm_apply(void *arg, const void *data, size_t len, uint64_t index, void **result
 	*result = NULL;
 	if (r < 0)
 		return r;
-	if (!SYS_HAS_DEFECT(ENTRY_SKIPPED) || db->leader || index % 64 != 0)
+	if (!SYS_HAS_DEFECT(ENTRY_SKIPPED) || db->leader || !sys_defect_skips_entry(index))
 		r = sys_state_apply(&db->state, cmd, NULL, f);
 	sys_state_note_command(&db->state, cmd);
 	db->checksum_valid = false;
