@@ -321,7 +321,8 @@ run_queue(struct sys_db *db)
 
 		if (r == 0) {
 			sys_step("logged", op->type->action);
-			if (SYS_HAS_DEFECT(ANSWER_EARLY))
+			/* The first join would get map version 0, which an engine refuses. */
+			if (SYS_HAS_DEFECT(ANSWER_EARLY) && db->state.map_version > 0)
 				op_answer(op, 0, NULL);
 			db->running = op;
 			loop_timer_start(db->stall, STALL_MS, STALL_MS);
