@@ -148,7 +148,7 @@ judge() {
 
 @test "service: leader cut off" {
 	begin
-	for _ in 1 2 3; do
+	for _ in $(seq "${PARTITIONS:-3}"); do
 		wait_until 60 find_leader
 		mark leader-cut-off
 		cut_off $LEADER
