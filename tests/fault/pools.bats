@@ -104,7 +104,17 @@ bring_back() {
 # recover: and nobody is at work any more.
 recover() {
 	bring_back
-	wait_until 100 settled
+	wait_until 100 settled_or_kept
+	[ "$(states)" = Creating ] || return 0
+	echo "# the creation has left too few service replicas, so its pool is destroyed" >&3
+	wait_until 60 destroyed
+}
+# The leader keeps an unfinished pool whose service exists but cannot answer. See `Creating` in docs/pools.md.
+settled_or_kept() {
+	local uuid
+	settled && return
+	uuid=$(dmg_json pool list -n | jq -er '.response.pools[] | select(.state == "Creating") | .uuid') || return 1
+	[ "$(parts | grep -c pool_services)" = 1 ] && grep -q "pool $uuid is kept and looked for later" "$H"/[1-3]/log/server.log
 }
 stop_if_dead() { server_alive || SERVER_PID=; }
 states() { admin -j pool list -n 2>/dev/null | jq -r '.response.pools[]?.state' | sort -u; }
