@@ -9,7 +9,7 @@
 #include "common/acl.h"
 #include "common/pool_prop.h"
 #include "common/ranks.h"
-#include "control/pool_size.h"
+#include "control/pool/pool_size.h"
 #include "upstream_only.h"
 
 #define MAX_WORDS   64

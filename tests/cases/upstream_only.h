@@ -7,7 +7,7 @@
 #include "common/acl.h"
 #include "common/ranks.h"
 #include "common/size.h"
-#include "control/pool_size.h"
+#include "control/pool/pool_size.h"
 
 /* One entry a line, without comments and empty lines. Unlike acl_read_file(), it checks nothing. */
 int acl_parse(const char *text, struct acl *ret);

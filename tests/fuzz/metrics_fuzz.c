@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "control/http.h"
-#include "control/metrics_text.h"
+#include "control/host/http.h"
+#include "control/host/metrics_text.h"
 
 static void
 check_text(char *text)

@@ -11,7 +11,7 @@
 #include "common/sysprop.h"
 #include "common/user_file.h"
 #include "config/control_file.h"
-#include "control/health_ids.h"
+#include "control/health/health_ids.h"
 #include "dmg.h"
 
 #define LIMIT_US 700000 /* leaves time for the start of the program within a second */

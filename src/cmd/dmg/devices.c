@@ -10,8 +10,8 @@
 #include "common/escape.h"
 #include "common/hostlist.h"
 #include "common/ranks.h"
-#include "control/pool_size.h"
-#include "control/unmatched.h"
+#include "control/pool/pool_size.h"
+#include "control/system/unmatched.h"
 #include "pool.h"
 
 /* ---- option values ---- */

@@ -13,7 +13,7 @@
 #include "common/log.h"
 #include "common/time_parse.h"
 #include "common/timestamp.h"
-#include "control/unmatched.h"
+#include "control/system/unmatched.h"
 #include "event_text.h"
 
 #define DEFAULT_COUNT  100

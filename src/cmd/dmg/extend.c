@@ -5,7 +5,7 @@
 #include "common/error_cause.h"
 #include "common/marks.h"
 #include "common/ranks.h"
-#include "control/extend.h"
+#include "control/extend/extend.h"
 #include "pool_wait.h"
 #include "wait.h"
 

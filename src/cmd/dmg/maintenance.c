@@ -9,9 +9,9 @@
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/time_parse.h"
-#include "control/maintenance_enter.h"
-#include "control/maintenance_exit.h"
-#include "control/step_plan.h"
+#include "control/maintenance/maintenance_enter.h"
+#include "control/maintenance/maintenance_exit.h"
+#include "control/maintenance/step_plan.h"
 #include "health.h"
 
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)

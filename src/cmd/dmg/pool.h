@@ -7,7 +7,7 @@
 
 #include "common/acl.h"
 #include "common/names.h"
-#include "control/pool_size.h"
+#include "control/pool/pool_size.h"
 #include "dmg.h"
 
 /* ---- words and options ---- */

@@ -6,7 +6,7 @@
 
 #include "cli/table.h"
 #include "common/vec.h"
-#include "control/overview.h"
+#include "control/health/overview.h"
 #include "pool.h"
 #include "pool_values.h"
 

@@ -1,7 +1,7 @@
 /* --wait[=TIMEOUT] of the commands that start a rebuild. */
 #pragma once
 
-#include "control/rebuild_wait.h"
+#include "control/pool/rebuild_wait.h"
 #include "dmg.h"
 
 /* For a struct of arguments with a member `rebuild`. */

@@ -9,9 +9,9 @@
 #include "causes.h"
 #include "common/foreign_phrases.h"
 #include "common/name_list.h"
+#include "control/system/reintegration.h"
 #include "pool.h"
 #include "pool_wait.h"
-#include "control/reintegration.h"
 
 /* Ends a command whose request failed. */
 static int

@@ -6,10 +6,10 @@
 
 #include "causes.h"
 #include "common/advice.h"
+#include "common/escape.h"
 #include "common/foreign_phrases.h"
 #include "common/ranks.h"
-#include "common/escape.h"
-#include "control/exclude.h"
+#include "control/system/exclude.h"
 #include "dmg.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */

@@ -1,7 +1,7 @@
 /* dmg system status. */
 #pragma once
 
-#include "control/overview.h"
+#include "control/health/overview.h"
 #include "dmg.h"
 
 int dmg_system_status(struct cli_call *call, void *args, struct cli_error *e);

@@ -4,7 +4,7 @@
 #include <daos_control/health.h>
 #include <string.h>
 
-#include "control/format.h"
+#include "control/storage/format.h"
 #include "dmg.h"
 
 typedef void (*print_fn)(const struct daosctl_storage_resp *r, struct strbuf *out);

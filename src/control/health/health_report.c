@@ -1,0 +1,508 @@
+/* System health and ok-to-stop of the public API: collects the facts and evaluates them. */
+#include <daos_control/system_health.h>
+
+#include <arpa/inet.h>
+#include <daos_control/advice.h>
+
+#include "config/config.h"
+#include "control/health/health_collect.h"
+#include "health/conditions.h"
+#include "health/health.h"
+#include "health/upstream.h"
+#include "security/expiry.h"
+
+#define RESOLVE_MS 5000
+#define CONDITIONS HEALTH_STOP_CONTAINERS "," HEALTH_STOP_UNCHECKED
+
+const char *
+daosctl_health_status_name(enum daosctl_health_status status)
+{
+	return (unsigned)status < _HEALTH_STATUS_MAX
+		   ? health_status_name((enum health_status)status)
+		   : "unknown";
+}
+
+void
+daosctl_health_report_fini(struct daosctl_health_report *report)
+{
+	ctl_arena_free(report->memory);
+	*report = (struct daosctl_health_report){0};
+}
+
+static int
+evaluation_error(struct daosctl_error *e, int r)
+{
+	return ctl_error_set(
+	    e, r, "%s", r == -EBADMSG ? "the server's health facts are malformed" : strerror(-r));
+}
+
+/* Whether a list with commas has the item. */
+static bool
+list_has(const char *list, const char *item)
+{
+	for (const char *at = list; at != NULL; at = strchr(at, ',')) {
+		at += *at == ',';
+		if (strcspn(at, ",") == strlen(item) && str_starts(at, item))
+			return true;
+	}
+	return false;
+}
+
+/* What the public struct of a problem has no room for. */
+struct relations {
+	uint64_t    muted_until_ms;
+	size_t      cause, similar_to;
+	const char *advice;
+};
+
+struct rows {
+	struct relations *relations;
+	struct {
+		const char *text, *advice;
+	} next_steps[_HEALTH_DESTINATION_MAX];
+	struct daosctl_health_problem v[];
+};
+
+static struct relations
+relations_of(const struct daosctl_health_report *report, size_t index)
+{
+	if (index >= report->n_problems)
+		return (struct relations){0, DAOSCTL_HEALTH_NONE, DAOSCTL_HEALTH_NONE, ""};
+	return container_of(report->problems, struct rows, v)->relations[index];
+}
+
+uint64_t
+daosctl_health_muted_until(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).muted_until_ms;
+}
+
+size_t
+daosctl_health_cause(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).cause;
+}
+
+size_t
+daosctl_health_similar_to(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).similar_to;
+}
+
+const char *
+daosctl_health_advice(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).advice;
+}
+
+const char *
+daosctl_health_next_step(const struct daosctl_health_report *report, enum daosctl_goal goal,
+			 const char **ret_advice)
+{
+	const struct rows *rows;
+
+	if (report->status != DAOSCTL_HEALTH_ERROR || report->n_problems == 0 ||
+	    (unsigned)goal >= _HEALTH_DESTINATION_MAX)
+		return NULL;
+	rows = container_of(report->problems, struct rows, v);
+	if (rows->next_steps[goal].text != NULL)
+		*ret_advice = rows->next_steps[goal].advice;
+	return rows->next_steps[goal].text;
+}
+
+static size_t
+place_of(const size_t *places, size_t problem)
+{
+	return problem != HEALTH_NO_PROBLEM ? places[problem] : DAOSCTL_HEALTH_NONE;
+}
+
+/* As with a mute, a warning goes with its cause, and an error never does. */
+static bool
+is_ignored(const struct health_item *item, const char *ignore)
+{
+	while (!list_has(ignore, item->id)) {
+		if (item->cause == NULL || item->severity != HEALTH_WARN)
+			return false;
+		item = item->cause;
+	}
+	return true;
+}
+
+/* Numbers the problems that have a finding which is not ignored. Returns how many there are. */
+static size_t
+place_problems(const struct health_report *report, const char *ignore, size_t *places)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < report->problems.n; i++)
+		places[i] = ignore != NULL ? DAOSCTL_HEALTH_NONE : 0;
+	vec_foreach (&report->items, item)
+		if (!is_ignored(item, ignore))
+			places[item->problem] = 0;
+	for (size_t i = 0; i < report->problems.n; i++)
+		if (places[i] != DAOSCTL_HEALTH_NONE)
+			places[i] = n++;
+	return n;
+}
+
+int
+ctl_export_report(const struct health_report *report, const char *ignore,
+		  struct daosctl_health_report *ret)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
+	struct daosctl_health_report                 out    = {0};
+	size_t                                       n      = report->problems.n;
+	struct rows                                 *rows;
+	size_t                                      *places;
+
+	if (ctl_arena_new(&memory) < 0)
+		return -ENOMEM;
+	rows   = ctl_arena_alloc(memory, 1, sizeof(*rows) + (n + 1) * sizeof(rows->v[0]));
+	places = ctl_arena_alloc(memory, n + 1, sizeof(*places));
+	if (rows != NULL)
+		rows->relations = ctl_arena_alloc(memory, n + 1, sizeof(*rows->relations));
+	if (rows == NULL || places == NULL || rows->relations == NULL)
+		return -ENOMEM;
+	out.n_problems = place_problems(report, ignore, places);
+	for (size_t i = 0; i < n; i++) {
+		const struct health_problem *p        = &report->problems.v[i];
+		enum daosctl_health_status   severity = (enum daosctl_health_status)p->severity;
+
+		if (places[i] == DAOSCTL_HEALTH_NONE)
+			continue;
+		if (p->muted_until_ms == 0)
+			out.status = MAX(out.status, severity);
+		rows->relations[places[i]] = (struct relations){
+		    p->muted_until_ms, place_of(places, p->cause), place_of(places, p->similar_to),
+		    ctl_arena_text(memory, p->advice)};
+		rows->v[places[i]] =
+		    (struct daosctl_health_problem){.id       = ctl_arena_text(memory, p->id),
+						    .severity = severity,
+						    .summary  = ctl_arena_text(memory, p->summary),
+						    .hosts    = ctl_arena_text(memory, p->hosts),
+						    .ranks    = ctl_arena_text(memory, p->ranks),
+						    .pool     = ctl_arena_text(memory, p->pool),
+						    .fix      = ctl_arena_text(memory, p->fix)};
+	}
+	for (size_t i = 0; i < _HEALTH_DESTINATION_MAX && report->next_steps[i].text != NULL; i++) {
+		rows->next_steps[i].text   = ctl_arena_text(memory, report->next_steps[i].text);
+		rows->next_steps[i].advice = ctl_arena_text(memory, report->next_steps[i].advice);
+	}
+	if (ctl_arena_error(memory) != 0)
+		return -ENOMEM;
+	out.problems = rows->v;
+	out.memory   = TAKE_PTR(memory);
+	*ret         = out;
+	return 0;
+}
+
+/* ---- health ---- */
+
+int
+ctl_check_health_ids(const char *list, struct daosctl_error *e)
+{
+	_cleanup_(freep) char *copy = strdup(list);
+	const char            *ids[_HEALTH_CHECK_MAX], *id, *nearest;
+
+	if (copy == NULL)
+		return evaluation_error(e, -ENOMEM);
+	for (unsigned i = 0; i < _HEALTH_CHECK_MAX; i++)
+		ids[i] = health_check_id(i);
+	for (char *rest = copy; (id = strsep(&rest, ",")) != NULL;) {
+		nearest = str_nearest(id, ids, ARRAY_SIZE(ids));
+		if (nearest == NULL)
+			return ctl_error_set(e, -EINVAL, "unknown health check \"%s\"", id);
+		if (!str_eq(nearest, id))
+			return ctl_error_set(e, -EINVAL,
+					     "unknown health check \"%s\"; did you mean %s?", id,
+					     nearest);
+	}
+	return 0;
+}
+
+static int
+evaluate_with_own_certificates(struct daosctl *c, Health__SystemFacts facts,
+			       struct health_report *ret)
+{
+	Health__Certificate  own = HEALTH__CERTIFICATE__INIT, ca = HEALTH__CERTIFICATE__INIT;
+	Health__Certificate *list[] = {&own, &ca};
+	struct sec_expiry    expiry;
+
+	facts.client_certificates   = list;
+	facts.n_client_certificates = 0;
+	if (c->tls != NULL) {
+		if (sec_tls_expiry(c->tls, &expiry) < 0)
+			return -ENOMEM;
+		own.kind                    = HEALTH__CERTIFICATE__KIND__ADMIN;
+		own.path                    = c->cfg->transport_config.cert;
+		own.not_after               = expiry.own;
+		ca.kind                     = HEALTH__CERTIFICATE__KIND__CA;
+		ca.path                     = c->cfg->transport_config.ca_cert;
+		ca.not_after                = expiry.ca;
+		facts.n_client_certificates = expiry.ca != 0 ? 2 : 1;
+	}
+	return health_evaluate(&facts, ret);
+}
+
+int
+ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char *ignore,
+		struct daosctl_health_report *ret, struct health_conditions *ret_conditions,
+		struct daosctl_error *e)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	int r = evaluate_with_own_certificates(c, *facts, &report);
+
+	if (r == 0 && ret_conditions != NULL)
+		r = health_find_conditions(facts, &report, ret_conditions);
+	if (r == 0)
+		r = ctl_export_report(&report, ignore, ret);
+	return r < 0 ? evaluation_error(e, r) : 0;
+}
+
+int
+daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
+		      struct daosctl_health_report *ret, struct daosctl_error *e)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
+	const char           *ignore = req != NULL && !str_empty(req->ignore) ? req->ignore : NULL;
+	struct ctl_collection x      = {.context = c, .refresh = req != NULL && req->refresh};
+	Health__SystemFacts  *facts  = NULL;
+	int                   r      = ignore != NULL ? ctl_check_health_ids(ignore, e) : 0;
+
+	if (r == 0)
+		r = daosctl_load_hosts(c, e);
+	if (r < 0)
+		return r;
+	r        = ctl_arena_new(&memory);
+	x.memory = memory;
+	if (r == 0)
+		r = ctl_collect_facts(&x, &facts);
+	return r != 0 ? evaluation_error(e, r) : ctl_judge_facts(c, facts, ignore, ret, NULL, e);
+}
+
+/* ---- ok-to-stop ---- */
+
+/* The hosts that the administrator named. All arrays have n entries. */
+struct selection {
+	struct ctl_arena *memory;
+	size_t            n;
+	const char      **names;
+	uint16_t         *ports; /* 0: every server of the host */
+	struct loop_ip   *ips;
+	bool              resolved;
+};
+
+static int
+add_name(const char *host, void *arg)
+{
+	struct selection *s     = arg;
+	const char       *colon = strrchr(host, ':');
+	uint32_t          port  = 0;
+
+	if (colon != NULL &&
+	    (str_to_u32(colon + 1, 10, &port) < 0 || port == 0 || port > UINT16_MAX))
+		return -EINVAL;
+	s->ports[s->n]   = (uint16_t)port;
+	s->names[s->n++] = ctl_arena_take(
+	    s->memory, strndup(host, colon != NULL ? (size_t)(colon - host) : strlen(host)));
+	return 0;
+}
+
+static int
+parse_selection(const char *hosts, struct selection *s, struct daosctl_error *e)
+{
+	struct fault    f   = FAULT_INIT;
+	struct hostset *set = NULL;
+	int             r   = hostset_parse(hosts != NULL ? hosts : "", &set, &f);
+	size_t          n;
+
+	if (r < 0)
+		return ctl_error_set(e, r == -ENOMEM ? r : -EINVAL, "invalid host list: %s",
+				     f.description);
+	n        = hostset_count(set);
+	s->names = ctl_arena_alloc(s->memory, n, sizeof(*s->names));
+	s->ports = ctl_arena_alloc(s->memory, n, sizeof(*s->ports));
+	s->ips   = ctl_arena_alloc(s->memory, n, sizeof(*s->ips));
+	r        = ctl_arena_error(s->memory);
+	if (r == 0)
+		r = hostset_each(set, add_name, s);
+	hostset_free(set);
+	if (r == -EINVAL)
+		return ctl_error_set(e, r, "invalid host list: a port must be between 1 and 65535");
+	if (r < 0)
+		return evaluation_error(e, r);
+	return n > 0 ? 0 : ctl_error_set(e, -EINVAL, "the host list is empty");
+}
+
+static void
+on_resolved(const struct loop_ip *ips, size_t n, void *arg)
+{
+	struct selection *s = arg;
+
+	memcpy(s->ips, ips, n * sizeof(*ips));
+	s->resolved = true;
+}
+
+/* Names that do not resolve can still match the names that servers report. */
+static int
+resolve_selection(struct daosctl *c, struct selection *s)
+{
+	struct loop_resolve *job = NULL;
+	int                  r = loop_resolve_start(c->loop, s->names, s->n, on_resolved, s, &job);
+
+	if (r == 0 && !ctl_run_for(c, RESOLVE_MS, &s->resolved))
+		loop_resolve_free(job);
+	return r;
+}
+
+static bool
+is_selected(const struct selection *s, size_t i, const Health__Host *host)
+{
+	const char *colon = strrchr(host->address, ':');
+	char        ip[INET_ADDRSTRLEN];
+	uint32_t    port = 0;
+
+	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 ||
+	    (s->ports[i] != 0 && s->ports[i] != port))
+		return false;
+	for (size_t k = 0; k < s->ips[i].n_all; k++)
+		if (inet_ntop(AF_INET, &s->ips[i].all[k], ip, sizeof(ip)) != NULL &&
+		    strlen(ip) == (size_t)(colon - host->address) && str_starts(host->address, ip))
+			return true;
+	return host->facts != NULL && str_eq_nocase(host->facts->hostname, s->names[i]);
+}
+
+/* A server is listed twice if the replica list and its ranks know it by different addresses. */
+static void
+select_aliases(const Health__SystemFacts *facts, bool *stop)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		if (host->facts == NULL || str_eq(host->facts->control_address, host->address))
+			continue;
+		for (size_t k = 0; k < facts->n_hosts; k++)
+			if (str_eq(facts->hosts[k]->address, host->facts->control_address))
+				stop[i] = stop[k] = stop[i] || stop[k];
+	}
+}
+
+/* The host to stop may then be of that system, and the answer is no. */
+static bool
+lists_other_system(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_unknown_hosts; i++) {
+		uint64_t identity = facts->unknown_hosts[i]->facts->system_id;
+
+		if (identity != 0 && identity != facts->system_id)
+			return true;
+	}
+	return false;
+}
+
+static int
+select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *stop,
+	     struct daosctl_error *e)
+{
+	for (size_t i = 0; i < s->n; i++) {
+		bool found = false;
+
+		for (size_t k = 0; k < facts->n_hosts; k++)
+			if (is_selected(s, i, facts->hosts[k]))
+				stop[k] = found = true;
+		/* Without the database the members are not known, and the answer is no anyway. */
+		if (!found && facts->has_database && !lists_other_system(facts))
+			return ctl_error_set(
+			    e, -ENOENT,
+			    "%s%s%.0u is neither a replica nor the host of a rank; " MARK_FIX
+			    "list the hosts: " CMD("dmg system query -v"),
+			    s->names[i], s->ports[i] != 0 ? ":" : "", s->ports[i]);
+	}
+	select_aliases(facts, stop);
+	return 0;
+}
+
+int
+ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
+		 const Health__SystemFacts *facts, bool **ret, struct daosctl_error *e)
+{
+	struct selection selection = {.memory = memory};
+	bool            *selected  = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*selected));
+	int              r         = parse_selection(hosts, &selection, e);
+
+	if (r < 0)
+		return r;
+	r = selected != NULL ? resolve_selection(c, &selection) : -ENOMEM;
+	if (r != 0)
+		return evaluation_error(e, r);
+	r = select_hosts(&selection, facts, selected, e);
+	if (r == 0)
+		*ret = selected;
+	return r;
+}
+
+/* Adds the ranks of the selected hosts. After any failure there are none, so all pools are asked. */
+static void
+find_selected_ranks(struct daosctl *c, const struct selection *s, struct rank_set *out)
+{
+	struct ctl_collection x = {
+	    .context = c, .memory = s->memory, .brief = true, .hosts_only = true};
+	Health__SystemFacts *facts;
+	struct daosctl_error ignored;
+	bool                *stop;
+
+	if (ctl_collect_facts(&x, &facts) != 0)
+		return;
+	stop = ctl_arena_alloc(s->memory, facts->n_hosts + 1, sizeof(*stop));
+	if (stop == NULL || select_hosts(s, facts, stop, &ignored) != 0)
+		return;
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (facts->ranks[i]->host < facts->n_hosts && stop[facts->ranks[i]->host] &&
+		    rank_set_add(out, facts->ranks[i]->rank) < 0) {
+			rank_set_fini(out);
+			return;
+		}
+}
+
+int
+daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_health_report *ret,
+			  struct daosctl_error *e)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory = NULL;
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(rank_set_fini) struct rank_set           ranks  = RANK_SET_INIT;
+	struct ctl_collection x         = {.context = c, .refresh = true, .ranks = &ranks};
+	struct selection      selection = {0};
+	Health__SystemFacts  *facts     = NULL;
+	bool                 *stop;
+	int                   r;
+
+	if (ctl_arena_new(&memory) < 0)
+		return evaluation_error(e, -ENOMEM);
+	x.memory = selection.memory = memory;
+	r                           = parse_selection(hosts, &selection, e);
+	if (r == 0)
+		r = daosctl_load_hosts(c, e);
+	if (r < 0)
+		return r;
+	r = resolve_selection(c, &selection);
+	if (r == 0) {
+		find_selected_ranks(c, &selection, &ranks);
+		r = ctl_collect_facts(&x, &facts);
+	}
+	if (r != 0)
+		return evaluation_error(e, r);
+	stop = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*stop));
+	if (stop == NULL)
+		return evaluation_error(e, -ENOMEM);
+	r = select_hosts(&selection, facts, stop, e);
+	if (r < 0)
+		return r;
+	r = ctl_settle_creations(c, memory, facts, stop) ?: health_ok_to_stop(facts, stop, &report);
+	if (r == 0)
+		r = ctl_export_report(&report, report.status == HEALTH_ERROR ? CONDITIONS : NULL,
+				      ret);
+	if (r == 0 && ret->status == DAOSCTL_HEALTH_WARN)
+		ret->status = DAOSCTL_HEALTH_OK; /* callers know only these two answers */
+	return r < 0 ? evaluation_error(e, r) : 0;
+}

@@ -1,0 +1,330 @@
+/* Has the leader take hosts out of service: for maintenance, or for good. */
+#include "control/maintenance/maintenance_enter.h"
+
+#include <daos_control/replicas.h>
+
+#include "control/maintenance/planned_work.h"
+
+/* ---- submitting ---- */
+
+/*
+ * Otherwise no leader would answer, or it lacks a reason against the stop that only the client has:
+ * other hosts in its host list.
+ */
+static bool
+leader_can_judge(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__HostFacts *host = facts->hosts[i]->facts;
+
+		if (host != NULL && host->database != NULL && host->database->is_leader)
+			return !facts->checker_enabled && facts->n_unknown_hosts == 0;
+	}
+	return false;
+}
+
+static Admin__ReserveReq
+make_request(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
+	     Admin__Reservation__Kind kind, unsigned flags)
+{
+	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
+
+	req.kind = kind;
+	req.phase =
+	    asked->drain ? ADMIN__RESERVATION__PHASE__DRAINING : ADMIN__RESERVATION__PHASE__DOWN;
+	req.degrade           = (flags & DAOSCTL_DEGRADE) != 0;
+	req.force             = asked->force || (flags & DAOSCTL_FORCE) != 0;
+	req.allow_unavailable = (flags & DAOSCTL_ALLOW_UNAVAILABLE) != 0;
+	req.addresses         = w->addresses.v;
+	req.n_addresses       = w->addresses.n;
+	req.hosts             = ctl_readonly(w->hosts);
+	req.login             = ctl_readonly(ctl_work_login(w));
+	req.reason            = ctl_readonly(asked->reason ?: "");
+	req.duration_s        = asked->duration_s;
+	return req;
+}
+
+static int
+submit(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
+       Admin__Reservation__Kind kind, unsigned flags)
+{
+	Admin__ReserveReq req = make_request(w, asked, kind, flags);
+	int               r;
+
+	if (asked->drain && (flags & DAOSCTL_DEGRADE) != 0)
+		return ctl_error_set(w->e, -EINVAL, "--degrade does not apply to a drain");
+	r = leader_can_judge(w->facts) ? ctl_work_submit(w, "EnterMaintenance", &req.base)
+				       : -EOPNOTSUPP;
+	return r == -EOPNOTSUPP ? ctl_older_enter(w, &req) : r;
+}
+
+static int
+export_reasons(struct ctl_work *w, struct daosctl_health_report *ret)
+{
+	struct health_report report = {0};
+	int                  r      = 0;
+
+	for (size_t i = 0; r == 0 && i < w->decision->n_reasons; i++) {
+		const Admin__StopReason *p = w->decision->reasons[i];
+		size_t                   n = w->decision->n_reasons;
+
+		r = vec_push(
+		    &report.problems,
+		    (struct health_problem){.id       = p->id,
+					    .severity = MIN(p->severity, (uint32_t)HEALTH_ERROR),
+					    .summary  = p->summary,
+					    .hosts    = p->hosts,
+					    .ranks    = p->ranks,
+					    .pool     = p->pool,
+					    .fix      = p->fix,
+					    .advice   = p->advice,
+					    .cause    = p->cause < n ? p->cause : HEALTH_NO_PROBLEM,
+					    .similar_to = p->similar_to < n ? p->similar_to
+									    : HEALTH_NO_PROBLEM});
+	}
+	if (r == 0 && report.problems.n > 0)
+		r = ctl_export_report(&report, NULL, ret);
+	vec_fini(&report.problems);
+	return ctl_work_errno(w, r);
+}
+
+/* ---- following the leader ---- */
+
+static bool
+is_gone(const Admin__Reservation *r)
+{
+	return r == NULL || (reservation_is_ending(r) && str_empty(r->error));
+}
+
+static int
+watch_hosts(const Admin__ReservationsResp *list, void *arg)
+{
+	struct ctl_work          *w       = arg;
+	const Admin__ReserveReq  *granted = w->decision->granted;
+	const Admin__Reservation *failed  = NULL;
+
+	for (size_t i = 0; i < granted->n_addresses; i++) {
+		const Admin__Reservation *r = ctl_find_reservation(list, granted->addresses[i]);
+
+		if (r != NULL && r->drive) {
+			ctl_progress_set(w->c, ctl_reservation_activity(r));
+			return 1;
+		}
+	}
+	for (size_t i = 0; i < granted->n_addresses; i++) {
+		const Admin__Reservation *r = ctl_find_reservation(list, granted->addresses[i]);
+
+		if (r != NULL && !str_empty(r->note))
+			ctl_work_say(w, "Note: %s", r->note);
+		if (is_gone(r) && (r != NULL || granted->kind != ADMIN__RESERVATION__KIND__REMOVAL))
+			return ctl_error_set(w->e, -ECANCELED,
+					     "the reservation of %s has ended meanwhile; " MARK_FIX
+					     "find out why: " CMD("dmg system events"),
+					     granted->addresses[i]);
+		if (r != NULL && !str_empty(r->error) &&
+		    (failed == NULL || !reservation_is_ending(r)))
+			failed = r;
+	}
+	if (failed == NULL)
+		return 0;
+	return ctl_error_set(w->e, reservation_is_ending(failed) ? -EBUSY : -EREMOTEIO, "%s",
+			     failed->error);
+}
+
+static void
+advise_on_failed_stop(struct ctl_work *w)
+{
+	_cleanup_(freep) char *advice = str_format(
+	    "repeat the command, or undo it: " CMD("dmg system maintenance exit " HOST_ARG),
+	    w->hosts);
+
+	ctl_work_explain(w, "the hosts stay reserved", advice);
+}
+
+/* The leader's text advises --allow-unavailable by the same rule. */
+static int
+report_refusal(struct ctl_work *w, bool is_hold)
+{
+	int  r                = ctl_work_outcome(w) ?: ctl_work_errno(w, -EBADMSG);
+	bool only_unavailable = is_hold && w->decision->n_reasons > 0;
+
+	for (size_t i = 0; only_unavailable && i < w->decision->n_reasons; i++) {
+		const Admin__StopReason *p      = w->decision->reasons[i];
+		struct health_problem    reason = {.id = p->id, .hosts = p->hosts};
+
+		only_unavailable =
+		    health_reason_override(HEALTH_FOR_HOLD, &reason) == HEALTH_OVERRIDE_UNAVAILABLE;
+	}
+	if (only_unavailable)
+		ctl_error_advise(w->e, ADVICE(ENTER_MAINTENANCE, .hosts = w->hosts));
+	return r;
+}
+
+static int
+take_out(struct ctl_work *w, const struct daosctl_maintenance_req *req,
+	 Admin__Reservation__Kind kind, unsigned flags, struct daosctl_health_report *ret_reasons)
+{
+	bool is_hold = kind == ADMIN__RESERVATION__KIND__MAINTENANCE && !req->drain &&
+		       (flags & DAOSCTL_DEGRADE) == 0;
+	int r = submit(w, req, kind, flags);
+
+	if (r == 0 && w->decision->granted == NULL)
+		return export_reasons(w, ret_reasons) ?: report_refusal(w, is_hold);
+	if (r == 0)
+		r = ctl_work_outcome(w);
+	if (r == 0)
+		r = w->decision->granted->drive ? ctl_work_watch(w, watch_hosts, w)
+						: ctl_older_stop(w, w->decision->granted);
+	if (r != 0 && r != -ECANCELED && r != -EBUSY && w->decision != NULL)
+		advise_on_failed_stop(w);
+	return r ?: export_reasons(w, ret_reasons);
+}
+
+static int
+begin(struct ctl_work *w, const struct daosctl_maintenance_req *req,
+      struct daosctl_health_report *ret_reasons)
+{
+	*ret_reasons = (struct daosctl_health_report){0};
+	w->on_step   = req->on_step;
+	w->arg       = req->arg;
+	return ctl_work_begin(w, req->hosts != NULL ? req->hosts : "", false);
+}
+
+int
+daosctl_maintenance_enter_with(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			       unsigned flags, struct daosctl_health_report *ret_reasons,
+			       struct daosctl_error *e)
+{
+	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e};
+
+	return begin(&w, req, ret_reasons)
+		   ?: take_out(&w, req, ADMIN__RESERVATION__KIND__MAINTENANCE, flags, ret_reasons);
+}
+
+int
+daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			  struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
+{
+	return daosctl_maintenance_enter_with(c, req, 0, ret_reasons, e);
+}
+
+int
+ctl_maintenance_check(struct daosctl *c, const struct daosctl_maintenance_req *req, unsigned flags,
+		      struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
+{
+	_cleanup_(ctl_work_fini) struct ctl_work                 w = {.c = c, .e = e};
+	_cleanup_(health_admission_fini) struct health_admission a = {0};
+	Admin__ReserveReq                                        wanted;
+	int r = begin(&w, req, ret_reasons) ?: ctl_work_poll(&w, true);
+
+	if (r == 0)
+		r = ctl_work_errno(&w, ctl_settle_creations(c, w.facts_memory, w.facts, w.chosen));
+	if (r != 0)
+		return r;
+	wanted = make_request(&w, req, ADMIN__RESERVATION__KIND__MAINTENANCE, flags);
+	r      = ctl_work_errno(&w, health_admit(w.facts, &wanted, &a));
+	if (r == 0)
+		r = ctl_work_decide(&w, &a.decision) ?: export_reasons(&w, ret_reasons);
+	if (r != 0 || a.decision.granted != NULL)
+		return r;
+	return report_refusal(&w, !req->drain && !wanted.degrade);
+}
+
+/* ---- removal ---- */
+
+/* The leader has removed the hosts with ranks. Dead replicas go first: the quorum never needs them. */
+static int
+remove_replicas_without_ranks(struct ctl_work *w, bool answering)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < w->facts->n_hosts; i++) {
+		const Health__Host                *host = w->facts->hosts[i];
+		struct daosctl_replica_change_resp resp;
+
+		if (!w->chosen[i] || host->role == HEALTH__HOST__ROLE__MEMBER ||
+		    (host->contact == HEALTH__HOST__CONTACT__ANSWERED) != answering)
+			continue;
+		ctl_work_say(w, "Removing the replica %s", host->address);
+		r = daosctl_replica_remove(w->c, host->address, &resp, w->e);
+		if (r == 0)
+			daosctl_replica_change_resp_fini(&resp);
+	}
+	return r;
+}
+
+/* The voters that remain; 0 if no replica is removed. */
+static size_t
+count_remaining_voters(const struct ctl_work *w)
+{
+	size_t voters  = 0;
+	bool   shrinks = false;
+
+	for (size_t i = 0; i < w->facts->n_hosts; i++) {
+		shrinks |= w->chosen[i] && w->facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER;
+		voters += !w->chosen[i] && w->facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER;
+	}
+	return shrinks ? voters : 0;
+}
+
+static void
+advise_on_replicas(struct ctl_work *w, size_t voters)
+{
+	if (voters % 2 != 0)
+		ctl_work_say(w, "Update mgmt_svc_replicas on all hosts, and access_points");
+	else if (voters > 0)
+		ctl_work_say(
+		    w,
+		    "%zu replicas remain, and survive no more failures than %zu: add one "
+		    "with " CMD_NAME(
+			"dmg system replica add") ". Until then leave mgmt_svc_replicas as it is: "
+						  "it needs an odd number of hosts",
+		    voters, voters - 1);
+}
+
+static bool
+are_ranks_gone(const struct ctl_work *w)
+{
+	for (size_t i = 0; i < w->facts->n_ranks; i++)
+		if (rank_set_has(&w->ranks, w->facts->ranks[i]->rank))
+			return false;
+	return true;
+}
+
+static int
+remove_ranks(struct ctl_work *w, const struct daosctl_maintenance_req *req,
+	     struct daosctl_health_report *ret_reasons)
+{
+	int r = take_out(w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons);
+
+	/* The leader no longer knows the hosts that an earlier copy of the request has removed. */
+	if (r != 0 && w->was_repeated && !rank_set_empty(&w->ranks) &&
+	    ctl_work_poll(w, false) == 0 && w->facts->has_database && are_ranks_gone(w))
+		return 0;
+	if (r == 0)
+		r = ctl_work_poll(w, false);
+	/* A reservation is also gone when another administrator has ended it. */
+	if (r == 0 && !are_ranks_gone(w))
+		r = ctl_error_set(w->e, -ECANCELED,
+				  "the removal was ended by another command; " MARK_FIX
+				  "find out why: " CMD("dmg system events"));
+	return r;
+}
+
+int
+daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *req,
+		      struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
+{
+	_cleanup_(ctl_work_fini) struct ctl_work w      = {.c = c, .e = e};
+	int                                      r      = begin(&w, req, ret_reasons);
+	size_t                                   voters = r == 0 ? count_remaining_voters(&w) : 0;
+
+	if (r == 0)
+		r = remove_ranks(&w, req, ret_reasons);
+	if (r == 0)
+		r = remove_replicas_without_ranks(&w, false)
+			?: remove_replicas_without_ranks(&w, true);
+	if (r == 0)
+		advise_on_replicas(&w, voters);
+	return r;
+}

@@ -1,0 +1,695 @@
+/* Submits the plan of a rolling restart, and follows the leader through its steps. */
+#include <stdio.h>
+
+#include "control/maintenance/planned_work.h"
+#include "health/engine_notes.h"
+#include "health/rank_sets.h"
+#include "health/steps.h"
+
+#define TRIES    8 /* while other reservations change */
+#define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
+
+struct restart {
+	struct ctl_work                           w; /* w.ranks: those of the plan */
+	const struct daosctl_rolling_restart_req *req;
+	struct daosctl_system_query_resp          members;
+	uint64_t                                  incarnation;
+	struct rank_set                           restarted; /* as the plan records them */
+	Admin__Reservation                        like;      /* the options */
+	size_t                                    n_announced, n_noted; /* steps */
+	struct daosctl_restart_step              *steps;                /* in w.memory */
+	size_t                                    n_steps;
+	size_t   n_expected; /* the number of steps that the output names */
+	size_t   n_timed;    /* the steps that have begun since timed_ms */
+	uint64_t timed_ms;
+
+	/* With max_hosts. The steps that were not announced yet are a forecast. */
+	struct rank_set begun;     /* the ranks of the others */
+	size_t          mean_size; /* in ranks, of the first forecast */
+	bool            deviates;  /* a step has differed from it */
+};
+
+static void
+restart_fini(struct restart *x)
+{
+	daosctl_system_query_resp_fini(&x->members);
+	rank_set_fini(&x->restarted);
+	rank_set_fini(&x->begun);
+	ctl_work_fini(&x->w);
+}
+
+static const Admin__Reservation *
+find(const Health__SystemFacts *facts, bool (*matches)(const Admin__Reservation *r))
+{
+	for (size_t i = 0; i < facts->n_reservations; i++)
+		if (matches(facts->reservations[i]))
+			return facts->reservations[i];
+	return NULL;
+}
+
+static int
+query_members(struct restart *x, struct daosctl_rank_filter filter)
+{
+	daosctl_system_query_resp_fini(&x->members);
+	return daosctl_system_query(x->w.c, &(struct daosctl_system_query_req){.filter = filter},
+				    &x->members, x->w.e);
+}
+
+/* ---- the plan ---- */
+
+/* Without a filter, ranks that are out of service are left out. */
+static int
+select_ranks(struct restart *x, bool named, struct rank_set *ret)
+{
+	const struct daosctl_system_query_resp *all = &x->members;
+	int                                     r   = query_members(x, x->req->filter);
+
+	if (r != 0)
+		return r;
+	if (!str_empty(all->absent_ranks) || !str_empty(all->absent_hosts))
+		return ctl_error_set(x->w.e, -ENOENT, "the system has no %s %s%s",
+				     str_empty(all->absent_ranks) ? "hosts" : "ranks",
+				     all->absent_ranks, all->absent_hosts);
+	for (size_t i = 0; r == 0 && i < all->n_members; i++)
+		if (named || all->members[i].state == DAOSCTL_STATE_JOINED)
+			r = rank_set_add(ret, all->members[i].rank);
+	if (r == 0 && rank_set_empty(ret))
+		return ctl_error_set(x->w.e, -ENOENT,
+				     "no rank runs; " MARK_FIX
+				     "start the ranks: " CMD("dmg system start"));
+	return ctl_work_errno(&x->w, r);
+}
+
+static bool
+has_new_options(const struct restart *x)
+{
+	return x->like.drain || x->like.max_hosts != 0;
+}
+
+/* Any replica can become the leader, and an older one would hold one fault domain at a time. */
+static int
+require_replicas(struct restart *x)
+{
+	const Health__Host *host = health_replica_without_steps(x->w.facts);
+
+	if (!has_new_options(x) || host == NULL)
+		return 0;
+	if (host->facts != NULL)
+		return ctl_error_set(
+		    x->w.e, -EOPNOTSUPP,
+		    "replica %s runs a release without --drain and --max-hosts; " MARK_FIX
+		    "upgrade all replicas first",
+		    host->address);
+	return ctl_error_set(
+	    x->w.e, -EOPNOTSUPP,
+	    "replica %s does not answer, so it may run a release without --drain and "
+	    "--max-hosts; " MARK_FIX "bring it back first; see " CMD_NAME("dmg system health"),
+	    host->address);
+}
+
+/* It keeps the options that the leader keeps. */
+static int
+adopt_plan(struct restart *x, const Admin__Reservation *plan, bool named)
+{
+	char hosts[48] = "";
+
+	if (named && !str_eq(ctl_work_ranks_text(&x->w, &x->w.ranks), plan->ranks))
+		return ctl_error_set(
+		    x->w.e, -EEXIST,
+		    "the rolling restart of ranks %s by %s has not finished: continue "
+		    "it without naming ranks, or forget it with --abort",
+		    plan->ranks, plan->owner);
+	x->like.drain |= plan->drain && !x->like.degrade;
+	x->like.max_hosts = x->like.max_hosts ?: plan->max_hosts;
+	if (x->like.max_hosts != 0)
+		(void)snprintf(hosts, sizeof(hosts), " --max-hosts %u", x->like.max_hosts);
+	ctl_work_say(&x->w, "Continuing the rolling restart by %s%s%s%s", plan->owner,
+		     has_new_options(x) ? ", with" : "", x->like.drain ? " --drain" : "", hosts);
+	x->incarnation = plan->incarnation;
+	return ctl_work_errno(&x->w, rank_set_parse(&x->w.ranks, plan->ranks, NULL)
+					 ?: rank_set_parse(&x->restarted, plan->restarted, NULL));
+}
+
+static bool
+is_in_step(Admin__Reservation *const *list, size_t n, uint32_t rank)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	for (size_t i = 0; i < n; i++)
+		if (reservation_is_step(list[i]) &&
+		    rank_set_parse(&ranks, list[i]->ranks, NULL) == 0 && rank_set_has(&ranks, rank))
+			return true;
+	return false;
+}
+
+static bool
+is_pending(const struct restart *x, const struct daosctl_member *m)
+{
+	return m->state != DAOSCTL_STATE_ADMIN_EXCLUDED &&
+	       ((m->incarnation <= x->incarnation && !rank_set_has(&x->restarted, m->rank)) ||
+		is_in_step(x->w.facts->reservations, x->w.facts->n_reservations, m->rank));
+}
+
+/* The ranks of the plan in a fault domain: all, or those that still have to restart. */
+static int
+domain_ranks(const struct restart *x, const char *domain, bool pending, struct rank_set *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		if (rank_set_has(&x->w.ranks, m->rank) && str_eq(m->fault_domain, domain) &&
+		    (!pending || is_pending(x, m)))
+			r = rank_set_add(ret, m->rank);
+	}
+	return r;
+}
+
+static int
+list_domains(struct restart *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set listed = RANK_SET_INIT;
+	int                                      r      = 0;
+
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		_cleanup_(rank_set_fini) struct rank_set all     = RANK_SET_INIT,
+							 pending = RANK_SET_INIT;
+		const struct daosctl_member *m                   = &x->members.members[i];
+
+		if (!rank_set_has(&x->w.ranks, m->rank) || rank_set_has(&listed, m->rank))
+			continue;
+		r = domain_ranks(x, m->fault_domain, false, &all)
+			?: domain_ranks(x, m->fault_domain, true, &pending)
+			?: rank_set_merge(&listed, &all);
+		x->steps[x->n_steps++] = (struct daosctl_restart_step){
+		    ctl_arena_text(x->w.memory, m->fault_domain), ctl_work_ranks_text(&x->w, &all),
+		    rank_set_empty(&pending)};
+	}
+	return ctl_work_errno(&x->w, r);
+}
+
+static struct daosctl_restart_step
+describe_step(struct restart *x, const struct rank_set *ranks, bool done)
+{
+	const char *domain = NULL;
+	size_t      len    = 0;
+
+	for (size_t i = 0; i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		if (!rank_set_has(ranks, m->rank))
+			continue;
+		len    = domain != NULL ? health_common_domain(domain, len, m->fault_domain)
+					: strlen(m->fault_domain);
+		domain = m->fault_domain;
+	}
+	return (struct daosctl_restart_step){
+	    len > 0 ? ctl_arena_take(x->w.memory, strndup(domain, len)) : "/",
+	    ctl_work_ranks_text(&x->w, ranks), done};
+}
+
+/* The ranks that have restarted count as one step. The present step follows, and then the forecast. */
+static int
+list_forecast(struct restart *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set running = RANK_SET_INIT, later = RANK_SET_INIT;
+	const Health__SystemFacts               *facts = x->w.facts;
+	const Admin__PlanStepsResp              *resp;
+	unsigned flags = x->like.drain ? DAOSCTL_DRAIN : x->like.degrade ? DAOSCTL_DEGRADE : 0;
+	int      r     = 0;
+
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		if (!rank_set_has(&x->w.ranks, m->rank) || m->state == DAOSCTL_STATE_ADMIN_EXCLUDED)
+			continue;
+		if (is_in_step(facts->reservations, facts->n_reservations, m->rank))
+			r = rank_set_add(&running, m->rank);
+		else
+			r = rank_set_add(is_pending(x, m) ? &later : &x->begun, m->rank);
+	}
+	if (!rank_set_empty(&x->begun))
+		x->steps[x->n_steps++] = describe_step(x, &x->begun, true);
+	if (!rank_set_empty(&running))
+		x->steps[x->n_steps++] = describe_step(x, &running, false);
+	if (r != 0 || rank_set_empty(&later))
+		return ctl_work_errno(&x->w, r);
+	r = ctl_work_plan_steps(&x->w, &later, flags, x->like.max_hosts, &resp);
+	if (r != 0)
+		return r;
+	if (resp->n_steps > rank_set_count(&later))
+		return ctl_work_errno(&x->w, -EBADMSG);
+	for (size_t i = 0; i < resp->n_steps; i++)
+		x->steps[x->n_steps++] = (struct daosctl_restart_step){resp->steps[i]->fault_domain,
+								       resp->steps[i]->ranks};
+	x->mean_size = rank_set_count(&later) / MAX(resp->n_steps, (size_t)1);
+	return 0;
+}
+
+static int
+list_steps(struct restart *x)
+{
+	int r = query_members(x, (struct daosctl_rank_filter){0});
+
+	if (r != 0)
+		return r;
+	/* Each rank is in at most one step that has begun, and in one of the forecast. */
+	x->steps = ctl_arena_alloc(
+	    x->w.memory, x->members.n_members + rank_set_count(&x->w.ranks) + 1, sizeof(*x->steps));
+	if (x->steps != NULL)
+		r = x->like.max_hosts != 0 ? list_forecast(x) : list_domains(x);
+	x->n_expected = x->n_steps;
+	return r ?: ctl_work_errno(&x->w, ctl_arena_error(x->w.memory));
+}
+
+/* ---- the dry run, which also precedes a new plan. The leader judges each step. ---- */
+
+static int
+check_hosts(struct ctl_work *w, const Admin__Reservation *like)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(strbuf_fini) struct strbuf               text   = STRBUF_INIT;
+	int r = health_may_stop(w->facts, w->chosen, health_purpose_of(like), &report);
+
+	vec_foreach (&report.problems, p)
+		if (!health_reason_passes(like, p)) {
+			health_describe_reason(&text, p);
+			r = ctl_error_set(w->e, -EBUSY, "%s; " MARK_FIX "%s", strbuf_str(&text),
+					  p->fix);
+			ctl_error_advise_all(w->e, p->advice);
+			return r;
+		}
+	return ctl_work_errno(w, r);
+}
+
+/* The leader waits for a rebuild. Anything else that is wrong ends the command at once. */
+static int
+check_ready(struct restart *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf why  = STRBUF_INIT;
+	Admin__Reservation                   hold = x->like;
+	int                                  r;
+
+	for (size_t i = 0; i < x->w.facts->n_ranks; i++)
+		x->w.chosen[x->w.facts->ranks[i]->host] |=
+		    rank_set_has(&x->w.ranks, x->w.facts->ranks[i]->rank);
+	hold.degrade = hold.drain = false;
+	hold.ranks                = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
+	r                         = check_hosts(&x->w, &hold);
+	if (r == 0)
+		r = ctl_work_errno(
+		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
+	if (r >= HEALTH_STALLED)
+		return ctl_error_set(x->w.e, -EBUSY,
+				     "%s; " MARK_FIX "find the cause: " CMD("dmg system health"),
+				     strbuf_str(&why));
+	if (r == HEALTH_IN_PROGRESS)
+		ctl_work_say(&x->w, "The restart has to wait: %s", strbuf_str(&why));
+	return r;
+}
+
+/* So that a pool that cannot be degraded or drained does not stop the restart halfway. */
+static int
+check_all_steps(struct restart *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	const Health__SystemFacts               *facts = x->w.facts;
+	int                                      r     = 0;
+
+	for (size_t i = 0; r == 0 && i < x->n_steps; i++) {
+		r = ctl_work_errno(&x->w, rank_set_parse(&ranks, x->steps[i].ranks, NULL));
+		memset(x->w.chosen, 0, facts->n_hosts * sizeof(*x->w.chosen));
+		for (size_t k = 0; k < facts->n_ranks; k++)
+			x->w.chosen[facts->ranks[k]->host] |=
+			    rank_set_has(&ranks, facts->ranks[k]->rank);
+		if (r == 0)
+			r = check_hosts(&x->w, &x->like);
+	}
+	return r;
+}
+
+static void
+announce(struct restart *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
+
+	if (x->like.degrade && health_name_pools(x->w.facts, &x->w.ranks, &pools) > 0)
+		ctl_work_say(&x->w,
+			     "Degrade: a container of %s that has less redundancy than its pool "
+			     "loses its data",
+			     strbuf_str(&pools));
+}
+
+static void
+warn_of_engines(struct restart *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf next = STRBUF_INIT, unseen = STRBUF_INIT;
+	Admin__Reservation                   step = x->like;
+
+	if (x->like.drain)
+		step.phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	ctl_work_warn_of_edits(&x->w);
+	health_note_next_engines(x->w.facts, &x->w.ranks, &next);
+	if (next.len > 0)
+		ctl_work_say(&x->w, "%s", strbuf_str(&next));
+	health_note_unseen_faults(x->w.facts, &step, &x->w.ranks, &unseen);
+	if (unseen.len > 0)
+		ctl_work_say(&x->w, "%s", strbuf_str(&unseen));
+}
+
+/* ---- submitting ---- */
+
+/* The errors that health reports now do not stop the restart. */
+static int
+send_plan(struct restart *x)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	Admin__ReserveReq                                  req    = ADMIN__RESERVE_REQ__INIT;
+	int                                                r = health_evaluate(x->w.facts, &report);
+
+	req.known_errors =
+	    ctl_arena_alloc(x->w.facts_memory, report.problems.n + 1, sizeof(*req.known_errors));
+	if (r != 0 || req.known_errors == NULL)
+		return ctl_work_errno(&x->w, r ?: -ENOMEM);
+	vec_foreach (&report.problems, p)
+		if (p->severity == HEALTH_ERROR)
+			req.known_errors[req.n_known_errors++] = health_problem_key(p);
+	req.kind            = x->like.kind;
+	req.degrade         = x->like.degrade;
+	req.drain           = x->like.drain;
+	req.max_hosts       = x->like.max_hosts;
+	req.force           = x->like.force;
+	req.ranks           = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
+	req.rolling_restart = true;
+	req.drive           = true;
+	return ctl_work_reserve(&x->w, req);
+}
+
+static int
+submit(struct restart *x, bool continues)
+{
+	int r = send_plan(x);
+
+	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
+		r = ctl_work_poll(&x->w, false);
+		if (r == 0 && continues != (find(x->w.facts, reservation_is_plan) != NULL))
+			return continues || x->w.was_repeated /* an earlier copy has stored it */
+				   ? 0
+				   : ctl_error_set(x->w.e, -EEXIST,
+						   "another rolling restart has come between");
+		if (r == 0)
+			r = send_plan(x);
+	}
+	return r;
+}
+
+/* ---- following the leader ---- */
+
+/* Call it when a step begins. The steps that this command has seen predict the others. */
+static void
+announce_time_left(struct restart *x)
+{
+	uint64_t now_ms = loop_now_ms(x->w.c->loop), minutes;
+
+	if (x->n_timed++ == 0) {
+		x->timed_ms = now_ms;
+		return;
+	}
+	minutes = (now_ms - x->timed_ms) / (x->n_timed - 1) * (x->n_expected - x->n_announced);
+	minutes = minutes / 60000 + 1;
+	if (minutes < 60)
+		ctl_work_say(&x->w, "Time left: about %u min", (unsigned)minutes);
+	else
+		ctl_work_say(&x->w, "Time left: about %u h %u min", (unsigned)(minutes / 60),
+			     (unsigned)(minutes % 60));
+}
+
+static void
+announce_steps(struct restart *x, size_t n)
+{
+	for (; x->n_announced < n; x->n_announced++) {
+		const struct daosctl_restart_step *step = &x->steps[x->n_announced];
+
+		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", x->n_announced + 1,
+			     x->n_expected, step->done ? "Already restarted:" : "Restarting",
+			     step->ranks, step->fault_domain);
+		if (!step->done && has_new_options(x))
+			announce_time_left(x);
+	}
+}
+
+/* Puts the step that the leader has chosen before the forecast, which loses its ranks. */
+static int
+revise_forecast(struct restart *x, size_t at, const struct rank_set *chosen)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	size_t n = at + 1, left = 0, size = MAX(x->mean_size, rank_set_count(chosen));
+	int    r = 0;
+
+	memmove(&x->steps[at + 1], &x->steps[at], (x->n_steps++ - at) * sizeof(*x->steps));
+	x->steps[at] = describe_step(x, chosen, false);
+	x->deviates |= n == x->n_steps || !str_eq(x->steps[at].ranks, x->steps[n].ranks);
+	for (size_t i = n; r == 0 && i < x->n_steps; i++) {
+		r = rank_set_parse(&ranks, x->steps[i].ranks, NULL);
+		left += rank_set_count(&ranks);
+		if (r != 0 || !health_ranks_meet(&ranks, chosen)) {
+			x->steps[n++] = x->steps[i];
+			continue;
+		}
+		left -= rank_set_count(&ranks);
+		r = health_ranks_remove(&ranks, chosen);
+		left += rank_set_count(&ranks);
+		if (!rank_set_empty(&ranks))
+			x->steps[n++] = describe_step(x, &ranks, false);
+	}
+	x->n_steps    = n;
+	x->n_expected = x->deviates ? at + 1 + (left + size - 1) / size : n;
+	return r;
+}
+
+static int
+follow_chosen_steps(struct restart *x, const Admin__ReservationsResp *list)
+{
+	_cleanup_(rank_set_fini) struct rank_set running = RANK_SET_INIT, ranks = RANK_SET_INIT,
+						 chosen = RANK_SET_INIT;
+	size_t at                                       = x->n_announced;
+	int    r                                        = 0;
+
+	for (size_t i = 0; r == 0 && i < list->n_reservations; i++)
+		if (reservation_is_step(list->reservations[i]))
+			r = rank_set_parse(&ranks, list->reservations[i]->ranks, NULL)
+				?: rank_set_merge(&running, &ranks);
+	r = r ?: rank_set_intersect(&running, &x->w.ranks, &chosen)
+	      ?: rank_set_intersect(&x->restarted, &x->w.ranks, &chosen)
+	      ?: health_ranks_remove(&chosen, &x->begun);
+	if (r != 0)
+		return r;
+	if (at > 0 && (rank_set_empty(&running) || !rank_set_empty(&chosen)))
+		x->steps[at - 1].done = true;
+	if (rank_set_empty(&chosen))
+		return 0;
+	if (at < x->n_steps && x->steps[at].done)
+		at++; /* the ranks that had restarted before this command */
+	r = revise_forecast(x, at, &chosen) ?: rank_set_merge(&x->begun, &chosen);
+	announce_steps(x, at + 1);
+	return r;
+}
+
+static void
+follow_steps(struct restart *x, const Admin__ReservationsResp *list)
+{
+	for (size_t i = 0; i < x->n_steps; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		bool                                     runs = false, stopped = false;
+
+		if (x->steps[i].done || rank_set_parse(&ranks, x->steps[i].ranks, NULL) < 0)
+			continue;
+		for (uint64_t rank = 0; rank_set_next(&ranks, &rank); rank++) {
+			runs |=
+			    is_in_step(list->reservations, list->n_reservations, (uint32_t)rank);
+			stopped |= rank_set_has(&x->restarted, (uint32_t)rank);
+		}
+		if (!runs && !stopped)
+			break;
+		announce_steps(x, i + 1);
+		x->steps[i].done = !runs;
+	}
+}
+
+/* A stored error has no marks, so the step that stands out is the one that leads to marked advice. */
+static int
+report_pause(struct restart *x, const char *error)
+{
+	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", error);
+	ctl_error_advise(x->w.e, ADVICE(INSPECT));
+	ctl_error_advise(x->w.e, ADVICE(ROLLING_RESTART));
+	ctl_work_explain(&x->w, "the restart has stopped",
+			 "see what needs repair: " CMD(
+			     "dmg system health") ". " MARK_FIX
+						  "To continue after the repair, run " CONTINUE);
+	return -EREMOTEIO;
+}
+
+static int
+watch_plan(const Admin__ReservationsResp *list, void *arg)
+{
+	struct restart           *x    = arg;
+	const Admin__Reservation *plan = ctl_find_reservation(list, "rolling_restart");
+
+	if (plan == NULL)
+		return 0;
+	if (rank_set_parse(&x->restarted, plan->restarted, NULL) < 0)
+		return ctl_work_errno(&x->w, -ENOMEM);
+	if (x->like.max_hosts == 0)
+		follow_steps(x, list);
+	else if (follow_chosen_steps(x, list) < 0)
+		return ctl_work_errno(&x->w, -ENOMEM);
+	ctl_progress_set(x->w.c, "waiting until the ranks run and the pools are whole");
+	for (size_t i = 0; i < list->n_reservations; i++) {
+		const Admin__Reservation *step = list->reservations[i];
+
+		if (!reservation_is_step(step))
+			continue;
+		ctl_progress_set(x->w.c, ctl_reservation_activity(step));
+		if (!str_empty(step->note) && x->n_noted < x->n_announced) {
+			ctl_work_say(&x->w, "Note: %s", step->note);
+			x->n_noted = x->n_announced;
+		}
+	}
+	if (plan->drive)
+		return 1;
+	if (str_empty(plan->error))
+		return ctl_error_set(x->w.e, -ECANCELED,
+				     "a dmg of release 0.3.0 has taken the restart over");
+	return report_pause(x, plan->error);
+}
+
+/* The plan is also gone after an abort, so each rank is compared with its own earlier incarnation. */
+static int
+check_finished(struct restart *x)
+{
+	_cleanup_(daosctl_system_query_resp_fini) struct daosctl_system_query_resp before =
+	    x->members;
+	size_t k = 0;
+	int    r;
+
+	x->members = (struct daosctl_system_query_resp){0};
+	r          = query_members(x, (struct daosctl_rank_filter){0});
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		while (k < before.n_members && before.members[k].rank < m->rank)
+			k++;
+		if (k < before.n_members && rank_set_has(&x->w.ranks, m->rank) &&
+		    m->state != DAOSCTL_STATE_ADMIN_EXCLUDED && m->incarnation <= x->incarnation &&
+		    m->incarnation == before.members[k].incarnation &&
+		    !rank_set_has(&x->restarted, m->rank))
+			r = ctl_error_set(x->w.e, -ECANCELED,
+					  "another command has aborted the restart");
+	}
+	x->n_expected = x->n_steps;
+	if (r == 0)
+		announce_steps(x, x->n_steps);
+	for (size_t i = 0; r == 0 && i < x->n_steps; i++)
+		x->steps[i].done = true;
+	return r;
+}
+
+static int
+abort_plan(struct restart *x, const Admin__Reservation *plan)
+{
+	char             *name = ctl_readonly("rolling_restart");
+	Admin__ReleaseReq req  = ADMIN__RELEASE_REQ__INIT;
+
+	if (plan == NULL)
+		return ctl_error_set(x->w.e, -ENOENT, "no rolling restart is unfinished");
+	if (find(x->w.facts, reservation_is_step) != NULL)
+		ctl_work_say(&x->w, "The hosts of the last step stay reserved until their ranks "
+				    "are back; see " CMD_NAME("dmg system maintenance exit"));
+	req.names   = &name;
+	req.n_names = 1;
+	return ctl_maintenance_call(x->w.c, "Release", &req.base, NULL, NULL, x->w.e);
+}
+
+static int
+run(struct restart *x)
+{
+	bool named = !str_empty(x->req->filter.ranks) || !str_empty(x->req->filter.hosts);
+	const Admin__Reservation *plan;
+	bool                      checks_steps;
+	int                       r;
+
+	if (x->req->abort)
+		return abort_plan(x, find(x->w.facts, reservation_is_plan));
+	/* Only the pools of the named ranks must answer anew. */
+	r = (named ? select_ranks(x, true, &x->w.ranks) : 0)
+		?: ctl_work_poll(&x->w, true) ?: ctl_work_require_driver(&x->w);
+	if (r != 0)
+		return r;
+	x->incarnation = UINT64_MAX;
+	plan           = find(x->w.facts, reservation_is_plan);
+	if (plan != NULL)
+		r = adopt_plan(x, plan, named) ?: require_replicas(x);
+	else
+		r = (named ? 0 : select_ranks(x, false, &x->w.ranks))
+			?: require_replicas(x) ?: check_ready(x);
+	checks_steps = r == HEALTH_REACHED && plan == NULL && (x->like.degrade || x->like.drain);
+	if (r >= 0)
+		r = list_steps(x);
+	if (r == 0 && checks_steps)
+		r = check_all_steps(x);
+	if (r != 0)
+		return r;
+	announce(x);
+	warn_of_engines(x);
+	if (x->req->dry_run)
+		return 0;
+	return submit(x, plan != NULL) ?: ctl_work_watch(&x->w, watch_plan, x) ?: check_finished(x);
+}
+
+int
+daosctl_rolling_restart_in_steps(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+				 unsigned flags, uint32_t max_hosts,
+				 struct daosctl_restart_plan *ret, struct daosctl_error *e)
+{
+	_cleanup_(restart_fini) struct restart x = {
+	    .w    = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg},
+	    .req  = req,
+	    .like = ADMIN__RESERVATION__INIT};
+	int r = ctl_work_begin(&x.w, NULL, false);
+
+	x.like.kind      = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
+	x.like.degrade   = (flags & DAOSCTL_DEGRADE) != 0;
+	x.like.force     = (flags & DAOSCTL_FORCE) != 0;
+	x.like.drain     = (flags & DAOSCTL_DRAIN) != 0;
+	x.like.max_hosts = max_hosts;
+	if (r == 0 && x.like.drain && x.like.degrade)
+		r = ctl_error_set(e, -EINVAL, "--degrade does not apply to a drain");
+	if (r == 0)
+		r = run(&x);
+	*ret = (struct daosctl_restart_plan){x.steps, x.n_steps, TAKE_PTR(x.w.memory)};
+	return r;
+}
+
+int
+daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+			     unsigned flags, struct daosctl_restart_plan *ret,
+			     struct daosctl_error *e)
+{
+	return daosctl_rolling_restart_in_steps(c, req, flags, 0, ret, e);
+}
+
+int
+daosctl_rolling_restart(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+			struct daosctl_restart_plan *ret, struct daosctl_error *e)
+{
+	return daosctl_rolling_restart_with(c, req, 0, ret, e);
+}
+
+void
+daosctl_restart_plan_fini(struct daosctl_restart_plan *plan)
+{
+	ctl_arena_free(plan->memory);
+	*plan = (struct daosctl_restart_plan){0};
+}

@@ -1,0 +1,118 @@
+/*
+ * The plan of a storage format: lines of text from each host, equal ones folded.
+ */
+#include <daos_control/storage.h>
+
+#include <string.h>
+
+#include "common/foreign_phrases.h"
+#include "control/control_private.h"
+#include "control/storage/format.h"
+#include "plan/plan.pb-c.h"
+
+struct plans {
+	struct ctl_fold *fold;
+	bool             has_steps;
+};
+
+/* Whether a plan does more than describe the storage. */
+static bool
+has_steps(const Plan__FormatPlanResp *m)
+{
+	if (m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__UNKNOWN)
+		return m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
+	for (size_t i = 0; i < m->n_lines; i++)
+		if (strstr(m->lines[i], FOREIGN_PLAN_FINDING) == NULL &&
+		    strstr(m->lines[i], FOREIGN_PLAN_IDLE) == NULL)
+			return true;
+	return false;
+}
+
+static void
+take_plan(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
+	  void *arg)
+{
+	const Plan__FormatPlanResp *m    = (const Plan__FormatPlanResp *)message;
+	struct plans               *plans = arg;
+	struct ctl_fold            *fold  = plans->fold;
+	struct ctl_arena           *a    = ctl_fold_memory(fold);
+	struct daosctl_host_plan    h    = {0};
+	struct strbuf               key  = STRBUF_INIT;
+	const char                **lines;
+
+	if (status->code != RPC_OK) {
+		ctl_fold_status(fold, host, status);
+		return;
+	}
+	plans->has_steps |= has_steps(m);
+	lines = ctl_arena_alloc(a, m->n_lines, sizeof(*lines));
+	for (size_t i = 0; lines != NULL && i < m->n_lines; i++) {
+		lines[i] = ctl_arena_text(a, m->lines[i]);
+		strbuf_addf(&key, "%s\n", lines[i]);
+	}
+	h.lines   = lines;
+	h.n_lines = lines ? m->n_lines : 0;
+	ctl_fold_value(fold, host, &key, &h, sizeof(h));
+}
+
+static int
+finish(struct ctl_fold *fold, struct daosctl_plan_resp *ret)
+{
+	struct daosctl_plan_resp  resp = {0};
+	struct daosctl_host_plan *hosts;
+	struct ctl_group         *groups;
+	int r = ctl_fold_take(fold, &resp.errors, &groups, &resp.n_hosts, &resp.memory);
+
+	if (r != 0)
+		return r;
+	hosts = ctl_arena_alloc(resp.memory, resp.n_hosts, sizeof(*hosts));
+	if (hosts == NULL && resp.n_hosts > 0) {
+		daosctl_plan_resp_fini(&resp);
+		return -ENOMEM;
+	}
+	for (size_t i = 0; i < resp.n_hosts; i++) {
+		hosts[i]         = *(const struct daosctl_host_plan *)groups[i].value;
+		hosts[i].hosts   = groups[i].hosts;
+		hosts[i].n_hosts = groups[i].n_hosts;
+		hosts[i].hash    = groups[i].hash;
+	}
+	resp.hosts = hosts;
+	*ret       = resp;
+	return 0;
+}
+
+int
+daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
+			    struct daosctl_plan_resp *ret, struct daosctl_error *e)
+{
+	Plan__FormatPlanReq m    = PLAN__FORMAT_PLAN_REQ__INIT;
+	struct plans        plans = {0};
+	int                 r     = ctl_fold_new(&plans.fold);
+
+	if (r != 0)
+		return ctl_error_set(e, r, "out of memory");
+	m.reformat = req->reformat;
+	m.replace  = req->replace;
+	r = ctl_hosts_sync(c, "StorageFormatPlan", &plan__plan_svc__descriptor, &m.base, NULL, 0,
+			   take_plan, &plans, e);
+	if (r == 0) {
+		r = finish(plans.fold, ret);
+		if (r != 0)
+			(void)ctl_error_set(e, r,
+					    "unable to read the answers to StorageFormatPlan");
+	}
+	(void)ctl_fold_free(plans.fold);
+	if (r == 0 && plans.has_steps) {
+		r = ctl_format_check_running(c, req, e);
+		if (r != 0)
+			daosctl_plan_resp_fini(ret);
+	}
+	return r;
+}
+
+void
+daosctl_plan_resp_fini(struct daosctl_plan_resp *r)
+{
+	(void)ctl_arena_free(r->memory);
+	*r = (struct daosctl_plan_resp){0};
+}

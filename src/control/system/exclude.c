@@ -1,0 +1,105 @@
+/*
+ * Exclusion of ranks by the administrator, and the check before it.
+ */
+#include "control/system/exclude.h"
+
+#include <daos_control/system.h>
+
+#include "control/control_private.h"
+#include "control/health/health_collect.h"
+#include "health/exclusion.h"
+#include "mgmt/system.pb-c.h"
+
+static int
+take_exclude(const ProtobufCMessage *message, void *arg)
+{
+	const Mgmt__SystemExcludeResp *m = (const Mgmt__SystemExcludeResp *)message;
+
+	return ctl_take_rank_results(m->results, m->n_results, "", "", arg);
+}
+
+int
+daosctl_system_exclude(struct daosctl *c, const struct daosctl_system_exclude_req *req,
+		       struct daosctl_rank_results *ret, struct daosctl_error *e)
+{
+	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
+	Mgmt__SystemExcludeReq                                 m = MGMT__SYSTEM_EXCLUDE_REQ__INIT;
+	struct daosctl_rank_results                            resp;
+	int                                                    r;
+
+	r = ctl_wire_filter_make(&req->filter, &filter, e);
+	if (r != 0)
+		return r;
+	if (str_empty(filter.ranks) && str_empty(filter.hosts))
+		return ctl_error_set(e, -EINVAL, "no ranks or hosts specified");
+	m.ranks = filter.ranks;
+	m.hosts = filter.hosts;
+	m.clear = req->clear;
+	r       = ctl_ms_sync(
+		  c,
+		  &(struct ctl_sync_opts){
+		      .method = "SystemExclude", .req = &m.base, .take = take_exclude, .arg = &resp},
+		  e);
+	if (r == 0)
+		*ret = resp;
+	return r;
+}
+
+#define SELECT_MS 2000
+
+/*
+ * The server resolves the filter as it will for the exclusion. The set stays empty if it refuses, which
+ * the exclusion then reports.
+ */
+static int
+select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ranks)
+{
+	const struct daosctl_system_query_req req = {.filter = filter};
+	struct daosctl_system_query_resp      resp;
+	struct daosctl_error                  e = {0};
+	int                                   r = daosctl_system_query_states(c, &req, &resp, &e);
+
+	if (r != 0)
+		return e.fault_code == FAULT_CLIENT_RPC_TIMEOUT ||
+			       e.fault_code == FAULT_CLIENT_CONNECTION_CLOSED
+			   ? -EAGAIN
+			   : 0;
+	if (str_empty(resp.absent_ranks) && str_empty(resp.absent_hosts))
+		for (size_t i = 0; r == 0 && i < resp.n_members; i++)
+			r = rank_set_add(ranks, resp.members[i].rank);
+	daosctl_system_query_resp_fini(&resp);
+	return r;
+}
+
+static int
+judge_pools(struct daosctl *c, const struct rank_set *ranks, struct strbuf *out)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
+	struct ctl_collection x     = {.context = c, .refresh = true, .ranks = ranks};
+	Health__SystemFacts  *facts = NULL;
+	int                   r     = ctl_arena_new(&memory);
+
+	x.memory = memory;
+	r        = r ?: ctl_collect_facts(&x, &facts);
+	if (r != 0)
+		return r;
+	return facts->has_database ? health_exclusion_harms(facts, ranks, out) : -ENODATA;
+}
+
+void
+ctl_exclusion_warning(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
+		      struct strbuf *out)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks      = RANK_SET_INIT;
+	uint64_t                                 timeout_ms = c->timeout_ms;
+	int                                      r;
+
+	daosctl_set_timeout(c, SELECT_MS);
+	r = select_ranks(c, filter, &ranks);
+	daosctl_set_timeout(c, limit_ms);
+	if (r == 0 && !rank_set_empty(&ranks))
+		r = judge_pools(c, &ranks, out);
+	daosctl_set_timeout(c, timeout_ms);
+	if (r != 0)
+		strbuf_add(out, "it could not be checked whether the exclusion harms pools\n");
+}
