@@ -146,7 +146,8 @@ corrections_report_add(struct corrections_writer *w, enum engine_defect defect, 
 	const struct engine_defect_info *info = &engine_defects[__builtin_ctz(defect)];
 	struct iovec                     line[LINE_PARTS];
 
-	if (reason != NULL && (atomic_fetch_or(&w->failed_faults, info->fault) & info->fault) == 0)
+	if (reason != NULL && info->fault != 0 &&
+	    (atomic_fetch_or(&w->failed_faults, info->fault) & info->fault) == 0)
 		add_to_summary(w, info->fault, reason);
 	(void)compose(line, DEFECT, info->id, reason ?: ACTIVE);
 	(void)!writev(w->fd, line, LINE_PARTS); /* a defect without a line counts as uncorrected */

@@ -25,6 +25,7 @@ const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT] = {
     {"stale-reads", ENGINE_FAULT_STALE_READS, .has_case = true},
     {"moved-shards", ENGINE_FAULT_MOVED_SHARDS, .has_case = true},
     {"faulty-targets", ENGINE_FAULT_FAULTY_TARGETS},
+    {"old-headers", .has_wrappers = true, .has_case = true},
 };
 
 uint32_t
@@ -67,8 +68,11 @@ engine_faults_are_uncorrected(uint32_t faults)
 struct engine_verdicts
 engine_verdicts_built_in(const char *version)
 {
-	uint32_t defects = engine_defects_with_wrappers(engine_release_find(version)->correctable);
+	const struct engine_release *release = engine_release_find(version);
+	uint32_t                     defects = engine_defects_with_wrappers(release->correctable);
 
+	if (release->corrects_old_headers)
+		defects |= DEFECT_OLD_HEADERS;
 	return (struct engine_verdicts){.install = defects, .corrected = defects};
 }
 

@@ -1,4 +1,4 @@
-/* The defects of spec/engine-defects.md that cause the faults of engine_faults.h. */
+/* The defects of spec/engine-defects.md that the server acts on. Most cause a fault of engine_faults.h. */
 #pragma once
 
 #include "common/engine_faults.h"
@@ -26,13 +26,14 @@ enum engine_defect {
 	DEFECT_STALE_READS            = 1 << 18,
 	DEFECT_MOVED_SHARDS           = 1 << 19,
 	DEFECT_FAULTY_TARGETS         = 1 << 20,
+	DEFECT_OLD_HEADERS            = 1 << 21,
 };
 
-#define ENGINE_DEFECT_COUNT 21
+#define ENGINE_DEFECT_COUNT 22
 
 struct engine_defect_info {
 	const char       *id;
-	enum engine_fault fault;
+	enum engine_fault fault; /* 0 if it harms no running pool, and so needs no precaution */
 	bool              has_wrappers; /* in src/corrections */
 	bool              has_case;     /* of daos_qualify */
 };

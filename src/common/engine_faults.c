@@ -12,7 +12,8 @@ engine_release_find(const char *version)
 	     ENGINE_FAULT_WRONG_PARITY | ENGINE_FAULT_WRONG_BLOCKS | ENGINE_FAULT_SKIPPED_OBJECTS |
 		 ENGINE_FAULT_ZEROED_BYTES | ENGINE_FAULT_FAILING_REBUILDS |
 		 ENGINE_FAULT_UNDONE_TRUNCATIONS | ENGINE_FAULT_RACING_OPENS |
-		 ENGINE_FAULT_STALE_SHARDS},
+		 ENGINE_FAULT_STALE_SHARDS,
+	     .corrects_old_headers = true},
 	    {"", ENGINE_FAULTS_ALL, 0},
 	};
 	const struct engine_release *release = releases;

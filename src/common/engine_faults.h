@@ -32,6 +32,7 @@ struct engine_release {
 	const char *version;     /* "2.8.0" or ENGINE_VERSION_EMBEDDED; "" for an unknown one */
 	uint32_t    faults;      /* without corrections */
 	uint32_t    correctable; /* those for which src/corrections knows its functions */
+	bool        corrects_old_headers; /* the same for a defect that causes no fault */
 };
 
 /* Never NULL: an unknown version has all faults, and no corrections. */

@@ -102,8 +102,8 @@ parse_verdict(const json_t *entry, uint32_t defect, struct engine_verdicts *verd
 
 	if (!json_is_boolean(install))
 		return invalid("install", f);
-	if (json_is_true(install))
-		verdicts->install |= defect & engine_defects_with_wrappers(ENGINE_FAULTS_ALL);
+	if (json_is_true(install) && engine_defects[__builtin_ctz(defect)].has_wrappers)
+		verdicts->install |= defect;
 	if (str_eq(verdict, "corrected"))
 		verdicts->corrected |= defect;
 	else if (str_eq(verdict, "not found"))

@@ -40,6 +40,7 @@ static const struct correction {
      {&aggregation_import, &rebuild_import, &last_write_import},
      DEFECT_PARITY_AFTER_RESTART},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
+    {DEFECT_OLD_HEADERS, {&header_import}},
 };
 
 static struct corrections_writer report;

@@ -202,7 +202,7 @@ explain(const struct corrections_report *report, uint32_t defects, struct strbuf
 		const char *fault = engine_fault_name(engine_defects[n].fault);
 		char        text[320];
 
-		if ((defects & (1U << n)) == 0)
+		if ((defects & (1U << n)) == 0 || engine_defects[n].fault == 0)
 			continue;
 		if (report->reasons[n] != NULL)
 			(void)snprintf(text, sizeof(text), "%s: %s", fault, report->reasons[n]);
@@ -242,6 +242,10 @@ apply_report(struct har_instance *i, const struct corrections_report *report,
 	explain(report, left & missing, failure);
 	log_faults(i, "runs with corrections for", ~i->faults.left & wrapped);
 	log_faults(i, "was found to have no", ~i->faults.left & ~wrapped);
+	if ((report->failed & DEFECT_OLD_HEADERS) != 0)
+		log_info(
+		    "engine %u lacks the correction that opens the MD-on-SSD pools of DAOS 2.6: %s",
+		    i->idx, report->reasons[__builtin_ctz(DEFECT_OLD_HEADERS)]);
 }
 
 /* Reports a library that a restart would not load either. */

@@ -30,6 +30,7 @@ class Access(NamedTuple):
     mount: Callable[[str, str, Optional[int]], Mount]  # takes the pool, the container and the snapshot
     engine_logs: str  # a pattern
     pool_sizes: List[str]  # options of dmg pool create
+    drives: str  # a pattern
 
     def dmg(self, *words: object) -> Any:
         """Returns the response."""

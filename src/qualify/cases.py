@@ -8,11 +8,12 @@ import random
 import time
 from typing import List
 
+import blob_headers
 from container import CELL, KIB, STRIPE, Container, for_each
 from engine_log import present_epoch
 from libdfs import CallFailed
-from outcome import End, Shown, Unfinished, outcome_of
-from pool import AGGREGATION_GAP_S, Pool, RebuildFailed
+from outcome import End, Shown, Unfinished, outcome_of, wait_for
+from pool import AGGREGATION_GAP_S, JOIN_LIMIT_S, Pool, RebuildFailed
 from writers import overwriters, repeat, repeating
 
 CHUNK = 4 * STRIPE  # as with the default sizes
@@ -350,3 +351,23 @@ def truncation_past_chunk(pool: Pool) -> None:
     container.write("file", 0, 2 * CHUNK)
     container.truncate("file", CHUNK + 1)
     pool.compare()
+
+
+# ---- storage of DAOS 2.6 ----
+
+def old_headers(pool: Pool) -> None:
+    """Only the headers are those of 2.6. The engine must refuse them with a wrong checksum, and else replace them."""
+    pool.allow_restarts()
+    write_files(pool.new_container("RP_2G1"), 20, 0, STRIPE)
+    headers = pool.find_headers()
+    for damaged in blob_headers.META, blob_headers.WAL:
+        if pool.starts_with_old(headers, damaged):
+            raise Shown("a pool starts although its old headers have a wrong checksum")
+    if not pool.starts_with_old(headers, None):
+        raise Shown("a pool with the headers of DAOS 2.6 does not start")
+    pool.compare_shards()
+    # This process had connections to the former engines, and each of those loses a request.
+    wait_for("a new connection", JOIN_LIMIT_S, lambda: outcome_of(pool.compare).end is not End.UNFINISHED)
+    pool.compare()
+    if pool.find_headers() != headers:
+        raise Shown("some headers of DAOS 2.6 were not replaced")

@@ -11,6 +11,7 @@ class Case(NamedTuple):
     seconds: int  # roughly; it orders the runs and gives the time left
     is_race: bool = False  # whether timing or chance decides if the defect shows
     restarts: bool = False  # its last rank, which must have asynchronous commits and no other pool
+    has_drives: bool = False  # it needs MD-on-SSD, and so a system of its own, whose ranks it may all restart
 
 
 class Defect(NamedTuple):
@@ -45,6 +46,7 @@ DEFECTS = [
     Defect("stale-reads", "stale reads", False, Case(cases.stale_reads, 3, 40, is_race=True, restarts=True)),
     Defect("moved-shards", "missing values", False, Case(cases.moved_shards, 3, 80, is_race=True)),
     Defect("faulty-targets", "faulty drives", False, None),
+    Defect("old-headers", "pools of 2.6", True, Case(cases.old_headers, 2, 90, restarts=True, has_drives=True)),
 ]
 
 ORDINARY_WORK = "ordinary-work"

@@ -2,12 +2,14 @@
 import glob
 import re
 import time
+from pathlib import Path
 from typing import Dict, Iterator, Set, Tuple
 
 # What the engines need so that they log these lines at once.
 LOG_MASK = "INFO,container=DEBUG"
 LOG_VARIABLES = ["DD_MASK=epc", "D_LOG_FLUSH=DEBUG", "D_LOG_FILE_APPEND_PID=1"]
 
+SET_UP = b"Service fully up"
 EPOCH_START_S = 1609459200
 EPOCHS_PER_S = 16 * 10**9
 BOUNDARY = re.compile(r": refresh ec_agg_eph ([0-9a-f]+)")
@@ -29,6 +31,7 @@ class EngineLog:
         self._running: Dict[Tuple[str, str], int] = {}
         self._finished: Set[Tuple[str, str, int]] = set()
         self._scans = 0
+        self._failed_starts = 0
 
     def _new_lines(self, path: str) -> Iterator[str]:
         with open(path, "rb") as file:
@@ -41,6 +44,7 @@ class EngineLog:
         for path in glob.glob(self._pattern):
             for line in self._new_lines(path):
                 self._scans += "rebuild_tgt_scan_handler" in line
+                self._failed_starts += "id: [pool_start_failed]" in line
                 for boundary in BOUNDARY.findall(line):
                     self._latest[path] = int(boundary, 16)
                     self._boundaries.add(self._latest[path])
@@ -53,6 +57,14 @@ class EngineLog:
     def rebuild_has_begun(self) -> bool:
         self._read()
         return self._scans > 0
+
+    def count_set_ups(self) -> int:
+        """How often an engine has been through the start of all its pools."""
+        return sum(Path(path).read_bytes().count(SET_UP) for path in glob.glob(self._pattern))
+
+    def count_failed_starts(self) -> int:
+        self._read()
+        return self._failed_starts
 
     def count_agreed(self, epoch: int) -> int:
         """The engines that have learnt that the parity of a container is complete beyond the epoch."""

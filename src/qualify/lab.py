@@ -6,9 +6,10 @@ import report
 import result
 import sandbox
 from batch import Batch, Ended
+from defects import CASES
 from installation import Installation
 from outcome import Refusal, Unfinished
-from system import System
+from system import SERVERS, System
 
 
 class Lab:
@@ -37,7 +38,11 @@ class Lab:
         return found
 
     def run(self, trial: result.Document, cases: List[str]) -> Generator[Ended, None, None]:
-        child = sandbox.start(lambda send: Batch(System(self._programs, trial), cases, send).run())
+        """Runs the cases that need the same kind of system as the first one."""
+        has_drives = CASES[cases[0]].has_drives
+        servers = CASES[cases[0]].ranks if has_drives else SERVERS
+        batch = [case for case in cases if CASES[case].has_drives == has_drives]
+        child = sandbox.start(lambda send: Batch(System(self._programs, trial, servers, has_drives), batch, send).run())
         try:
             yield from iter(child.receive, None)
         finally:

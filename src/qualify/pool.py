@@ -1,8 +1,9 @@
 """The pool of one case, and what an administrator does to it. Only a restart concerns other pools."""
 import contextlib
 import time
-from typing import Any, Iterator, List
+from typing import Any, Iterator, List, Optional
 
+import blob_headers
 from access import Access
 from container import STRIPE, Container
 from engine_log import EngineLog, present_epoch
@@ -31,6 +32,7 @@ class Pool:
         created = self._dmg("create", *access.pool_sizes, "--properties=rd_fac:1,svc_rf:1,reclaim:time",
                             "--ranks=" + ",".join(map(str, ranks)))
         self._log = EngineLog(access.engine_logs, created["uuid"])
+        self._uuid = str(created["uuid"])
 
     def _dmg(self, command: str, *words: str) -> Any:
         return self._access.dmg("pool", command, self._label, *words)
@@ -100,6 +102,19 @@ class Pool:
         self._access.dmg("system", "start", f"--ranks={rank}")
         wait_for("a restarted rank", JOIN_LIMIT_S,
                  lambda: any(member["rank"] == rank for member in self._access.joined()))
+
+    def find_headers(self) -> List[blob_headers.Header]:
+        return blob_headers.find(self._access.drives, self._uuid)
+
+    def starts_with_old(self, headers: List[blob_headers.Header], damaged: Optional[blob_headers.Kind]) -> bool:
+        """Restarts the whole system with those headers as of DAOS 2.6. Returns whether any engine opens the pool."""
+        goal = self._log.count_set_ups() + len(self.ranks)
+        failures = self._log.count_failed_starts()
+        self._access.dmg("system", "stop", "--force")
+        blob_headers.make_old(headers, damaged)
+        self._access.dmg("system", "start")
+        wait_for("the restarted ranks", JOIN_LIMIT_S, lambda: self._log.count_set_ups() >= goal)
+        return self._log.count_failed_starts() < failures + len(self.ranks)
 
     def await_pass(self, epoch: int, by_vos: bool) -> None:
         info = self._query()

@@ -1,6 +1,7 @@
 """Child processes, and namespaces whose processes, files and network all end with the command, however it ends."""
 import ctypes
 import fcntl
+import glob
 import os
 import resource
 import signal
@@ -102,6 +103,18 @@ def isolate() -> None:
     os.umask(0o022)
     DIRECTORY.mkdir(mode=0o700)
     os.chdir(DIRECTORY)
+
+
+def mock_hugepages() -> None:
+    """A server with drives writes their number to an ordinary file, and cannot clean up those of the host."""
+    for parent in "/sys/kernel/mm/hugepages", *glob.glob("/sys/devices/system/node/node*/hugepages"):
+        sizes = os.listdir(parent)
+        mount("tmpfs", parent)
+        for size in sizes:
+            Path(parent, size).mkdir()
+            Path(parent, size, "nr_hugepages").write_text("0")
+    if os.path.isdir("/dev/hugepages"):
+        mount("tmpfs", "/dev/hugepages")
 
 
 def start(function: Callable[[Send], None]) -> Child:

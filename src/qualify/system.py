@@ -1,4 +1,4 @@
-"""Starts a system of several servers in the sandbox, each with one engine on a ramdisk."""
+"""Starts a system of several servers in the sandbox, each with one engine on a ramdisk, or with MD-on-SSD on a file."""
 import functools
 import json
 import os
@@ -37,16 +37,25 @@ def write_config(path: Path, keys: Dict[str, Any]) -> str:
     return str(path)
 
 
-def server_config(programs: Installation, server: int) -> Dict[str, Any]:
-    variables = [f"LD_PRELOAD={programs.idle_library}", "DAOS_TARGET_OVERSUBSCRIBE=1", "DAOS_SCHED_RELAX_INTVL=4",
+def server_config(programs: Installation, server: int, has_drives: bool) -> Dict[str, Any]:
+    libraries = [programs.idle_library]
+    if has_drives:
+        libraries.append(str(Path(programs.idle_library).with_name("no_hugepages.so")))
+    variables = [f"LD_PRELOAD={':'.join(libraries)}", "DAOS_TARGET_OVERSUBSCRIBE=1", "DAOS_SCHED_RELAX_INTVL=4",
                  "DAOS_MD_CAP=128", f"DAOS_DTX_BATCHED_ULT_MAX={32 if server == SERVERS - 1 else 0}", *LOG_VARIABLES]
+    storage: List[Dict[str, Any]] = [{"class": "ram", "scm_size": 4, "scm_mount": f"{home(server)}/scm"}]
+    keys: Dict[str, Any] = {"disable_hugepages": True}
+    if has_drives:
+        variables += ["DAOS_DMA_INIT_PCT=2", "DAOS_BS_CLUSTER_MB=32"]
+        storage.append({"class": "file", "bdev_list": [f"{home(server)}/drive"], "bdev_size": 2,
+                        "bdev_roles": ["wal", "meta", "data"]})
+        keys = {"allow_thp": True, "control_metadata": {"path": str(home(server))}}
     engine = {"targets": TARGETS, "nr_xs_helpers": 0, "first_core": 0, "fabric_iface": "lo",
               "fabric_iface_port": 20000 + 100 * server, "log_mask": LOG_MASK, "log_file": f"{home(server)}/engine.log",
-              "env_vars": variables, "env_pass_through": ["LD_LIBRARY_PATH", *BUFFERS],
-              "storage": [{"class": "ram", "scm_size": 4, "scm_mount": f"{home(server)}/scm"}]}
+              "env_vars": variables, "env_pass_through": ["LD_LIBRARY_PATH", *BUFFERS], "storage": storage}
     return {"control_addr": address(server), "mgmt_svc_replicas": [address(0)], "fault_path": f"/host{server}",
-            "socket_dir": str(home(server)), "provider": "ofi+tcp", "crt_timeout": 30, "disable_hugepages": True,
-            "disable_vmd": True, "system_ram_reserved": 1, "engine_path": programs.engine, "engines": [engine]}
+            "socket_dir": str(home(server)), "provider": "ofi+tcp", "crt_timeout": 30, "disable_vmd": True,
+            "system_ram_reserved": 1, "engine_path": programs.engine, "engines": [engine], **keys}
 
 
 def set_environment() -> None:
@@ -60,20 +69,24 @@ def set_environment() -> None:
 class System:
     """With a trial result, the engines get the wrappers that it names. Without one, they get their usual ones."""
 
-    def __init__(self, programs: Installation, trial: Optional[result.Document], servers: int = SERVERS) -> None:
+    def __init__(self, programs: Installation, trial: Optional[result.Document], servers: int,
+                 has_drives: bool = False) -> None:
         set_environment()
+        if has_drives:
+            sandbox.mock_hugepages()
         self._servers = range(servers)
         self._processes: Dict[Path, "subprocess.Popen[bytes]"] = {}
         self.access = Access([programs.dmg, "-o", write_config(TOP / "control.yml", {"hostlist": [address(0)]})],
                              programs.daos, functools.partial(Mount, programs.libdfs), f"{TOP}/server*/engine.log*",
-                             ["--scm-size=128MiB"])
+                             ["--meta-size=128MiB", "--data-size=0"] if has_drives else ["--scm-size=128MiB"],
+                             f"{TOP}/server*/drive")
         keys = {}
         if trial is not None:
             result.save(trial, TOP / "trial.json")
             keys["engine_qualification"] = f"{TOP}/trial.json"
         for server in self._servers:
             home(server).mkdir()
-            config = write_config(home(server) / "server.yml", {**server_config(programs, server), **keys})
+            config = write_config(home(server) / "server.yml", {**server_config(programs, server, has_drives), **keys})
             self._launch([programs.server, "start", "--auto-format", "-o", config], home(server) / "output")
         config = write_config(TOP / "agent.yml", {
             "access_points": [address(0)], "runtime_dir": str(TOP), "log_file": f"{TOP}/agent.log",

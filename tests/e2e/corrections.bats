@@ -226,6 +226,17 @@ teardown() { end_host; }
 	fails_for 'ds_cont_fetch_ec_agg_boundary() in libobj.so: some calls could bypass the wrapper'
 }
 
+@test "an engine that cannot get the correction for the pools of DAOS 2.6 is logged, and has no fault" {
+	mv "$H/modules/libbio.so" "$H/modules/libother.so"
+	use_script "LD_PRELOAD=\$LD_PRELOAD:$H/modules/libother.so exec $STAND_IN/engine_lazy"
+	cp "$STAND_IN/libsite.so" "$H/modules/libbio.so"
+	start
+	shows headers
+	server_said 'lacks the correction that opens the MD-on-SSD pools of DAOS 2.6: bio_read() in libbio.so: it is not imported'
+	reports ''
+	[ "$(head -c 4095 "$H/run/.daos_engine0.corrections" | grep ': ' | grep -cv ': active$')" = 0 ]
+}
+
 @test "a library that LD_PRELOAD cannot name is reported" {
 	mv "$INSTALLED" "$H/my bin"
 	INSTALLED="$H/my bin" start

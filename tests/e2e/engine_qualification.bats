@@ -23,7 +23,8 @@ inherited-epoch epochs
 small-extents small
 hole-epochs holes
 overlooked-writes rebuild keys
-early-aggregation encoding early'
+early-aggregation encoding early
+old-headers headers'
 export IDS='CORRECT|QUALIF'
 
 setup() {
@@ -159,6 +160,21 @@ is_ignored_because() {
 	server_said 'was found to have no stale reads, racing opens'
 	IDS=COMMITS reports ''
 	run -1 grep 'wrong blocks: active' "$REPORT"
+}
+
+@test "a result that does not cover the headers of DAOS 2.6 causes no warning" {
+	is_quiet() {
+		shows headers
+		IDS='CORRECT|ENGINE_|QUALIF' reports ''
+		run -0 dmg system rolling-restart --dry-run
+		[[ $output != *Warning* ]]
+	}
+	use_result 'del(defect("old-headers"))'
+	start DAOS_DTX_BATCHED_ULT_MAX=0
+	is_quiet
+	qualify 'defect("old-headers") += {verdict: "remains", install: false}'
+	restart_engine
+	is_quiet
 }
 
 @test "a corrected defect counts only while its wrappers are active" {

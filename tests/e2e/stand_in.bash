@@ -3,7 +3,7 @@
 
 STAND_IN=$LIB/stand_in
 # shellcheck disable=SC2034 # for the tests
-ALL="objects restart epochs rebuild keys small encoding snapshot parity holes early zeroed failing undone twice merged opens discard moved"
+ALL="objects restart epochs rebuild keys small encoding snapshot parity holes early zeroed failing undone twice merged opens discard moved headers"
 LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens, stale shards'
 
 new_stand_in_host() {
@@ -19,6 +19,7 @@ use_stand_in() {
 	ln -sf "$STAND_IN/engine_$1" "$H/engine"
 	mkdir -p "$H/modules"
 	cp "$STAND_IN/libobject_$2.so" "$H/modules/libobj.so"
+	cp "$STAND_IN/libbio_$2.so" "$H/modules/libbio.so"
 	cp "$STAND_IN/libcontainer_$2.so" "$H/modules/libcont.so"
 	cp "$STAND_IN/libpool_$2.so" "$H/modules/libpool.so"
 	cp "$STAND_IN/librebuild_$2.so" "$H/modules/librebuild.so"

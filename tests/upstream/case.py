@@ -57,7 +57,7 @@ class DfuseMount:
 
 mount = DfuseMount if "--dfuse" in options else functools.partial(Mount, str(upstream.parent / "lib64/libdfs.so"))
 access = Access([dmg, "-o", f"{site}/conf/control.yml"], str(upstream / "daos"), mount, f"{site}/*/log/engine0.log*",
-                ["--meta-size=256M", "--data-size=2560MiB"])
+                ["--meta-size=256M", "--data-size=2560MiB"], f"{site}/*/slots/*")
 case = CASES[defect]
 for number in range(runs_to_rule_out(case) if "--until-shown" in options else 1):
     outcome = outcome_of(lambda: case.run(Pool(access, f"{defect}-{number}", list(range(case.ranks)))))

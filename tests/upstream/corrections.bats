@@ -148,6 +148,17 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 	ends clean destroyed-snapshot 3 --dfuse
 }
 
+@test "off: a pool with the headers of DAOS 2.6 does not start" {
+	UNCORRECTED=1 shows 'does not start' old-headers 2
+	engines_logged 'Meta header is corrupted'
+}
+
+@test "on: a pool with the headers of DAOS 2.6 starts, unless their checksum is wrong" {
+	ends clean old-headers 2
+	engines_logged 'Meta header is corrupted'
+	engines_logged 'WAL header is corrupted'
+}
+
 # The server cannot correct the following. engine_faults.bats has the first with synchronous commits.
 @test "off: a restart under writes gives stale reads" {
 	BATCHED=32 shows 'missed an acknowledged write' stale-reads 3

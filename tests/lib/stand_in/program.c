@@ -63,6 +63,7 @@ stand_in_start(void)
 	void *listener;
 	void (*print)(void);
 
+	(void)load("libbio.so");
 	(void)load("libvos_srv.so");
 	(void)load("librebuild.so");
 	(void)load("libcont.so");

@@ -171,6 +171,26 @@ int  vos_aggregate(uint64_t container, const uint64_t epochs[2], void *yield, vo
 void     vos_ilog_last_update(const uint64_t *key, uint32_t type, uint64_t *ret, bool standalone);
 uint64_t last_write_of(uint64_t key);
 
+/* bio.c */
+#define BLOB_FLAGS 0x0102030405060708
+
+struct blob {
+	uint32_t words[64];
+	int      error; /* of each read */
+};
+
+struct blob_address {
+	uint64_t offset, flags;
+};
+
+struct blob_buffer {
+	uint32_t *words;
+	uint64_t  capacity, length;
+};
+
+int  bio_read(const struct blob *blob, struct blob_address address, struct blob_buffer *buffer);
+bool refuses_old_headers(void);
+
 /* container.c */
 void open_one(void);
 bool opens_overlap(void);

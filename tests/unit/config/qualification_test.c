@@ -85,7 +85,8 @@ result_of_the_real_engine_equals_its_built_in_row(void **state)
 	struct cfg_qualification     q;
 
 	assert_int_equal(cfg_qualification_parse(text, strlen(text), &q, NULL), 0);
-	assert_int_equal(q.verdicts.install, built_in.install);
+	/* That result is older than this correction. */
+	assert_int_equal(q.verdicts.install, built_in.install & ~DEFECT_OLD_HEADERS);
 	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install),
 			 faults_left(&built_in, built_in.install));
 }
