@@ -27,11 +27,13 @@ struct rule {
 	bool        needs_pools;
 };
 
-/* Such an error has the status of the rebuild, not of a request. */
+/* Such an error has the status of the rebuild or upgrade, not of a request. */
 static const struct rule rebuild_rules[] = {
     {"rebuild-timeout", .phrase = CAUSE_TEXT_REBUILD_TIMEOUT},
     {"rebuild-stopped", .phrase = CAUSE_TEXT_REBUILD_STOPPED},
     {"rebuild-failed", .phrase = CAUSE_TEXT_REBUILD_FAILED},
+    {"upgrade-timeout", .phrase = CAUSE_TEXT_UPGRADE_TIMEOUT},
+    {"upgrade-failed", .phrase = CAUSE_TEXT_UPGRADE_FAILED},
 };
 
 static const struct rule specific_rules[] = {

@@ -33,6 +33,8 @@
 #define CAUSE_TEXT_REBUILD_TIMEOUT " rebuild did not complete within "
 #define CAUSE_TEXT_REBUILD_STOPPED " rebuild stopped before completing"
 #define CAUSE_TEXT_REBUILD_FAILED  " rebuild failed: "
+#define CAUSE_TEXT_UPGRADE_TIMEOUT " upgrade did not complete within "
+#define CAUSE_TEXT_UPGRADE_FAILED  " is closed, because its upgrade has failed"
 
 /* A static text, or NULL if the cause has no name. Some causes need a request about pools. */
 const char *error_cause_of_coded(uint32_t fault_code, int32_t daos_status, const char *text,

@@ -12,6 +12,14 @@
 /* What an engine reports for a pool without a label. */
 #define POOL_LABEL_UNSET "pool_label_not_set"
 
+/* The values of the property upgrade_status. */
+enum pool_upgrade_status {
+	POOL_UPGRADE_NOT_STARTED,
+	POOL_UPGRADE_IN_PROGRESS,
+	POOL_UPGRADE_COMPLETED,
+	POOL_UPGRADE_FAILED,
+};
+
 enum pool_prop_kind {
 	POOL_PROP_TEXT,   /* the label */
 	POOL_PROP_CHOICE, /* one of some names, each with a number */

@@ -11,8 +11,8 @@
 /* What counts as free when an SCM tier is exhausted by extents of 1 MiB, the default size; measured. */
 #define ALLOCATOR_SHARE 0.24
 
-static double
-hidden_bytes(bool nvme, double target_bytes)
+double
+health_reserved_bytes(bool nvme, double target_bytes)
 {
 	double share = MIN(target_bytes * FRAGMENTATION_SHARE, FRAGMENTATION_MAX_BYTES);
 
@@ -36,7 +36,7 @@ unusable_bytes(const Health__PoolStatus *status, bool nvme, double target_bytes)
 
 	if (!nvme && status->n_tiers == 1)
 		share = MAX(share, ALLOCATOR_SHARE);
-	return MAX(target_bytes * share - hidden_bytes(nvme, target_bytes), 0.0);
+	return MAX(target_bytes * share - health_reserved_bytes(nvme, target_bytes), 0.0);
 }
 
 unsigned

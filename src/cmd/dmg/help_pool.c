@@ -54,10 +54,16 @@ const struct cli_page dmg_pool_help[] = {
 		 "dmg pool set-prop tank label:archive"},
     {.path = "pool upgrade",
      .description =
-	 "Converts the pool to the storage format of the installed engine, and keeps its "
-	 "data. Upstream's engine disconnects all clients, and accepts none until it has "
-	 "finished. No command undoes an upgrade. `dmg pool list` shows which pools need one.",
-     .examples = "dmg pool upgrade tank"},
+	 "Converts the pool to the layout of the installed engine, and keeps its data. An "
+	 "upgrade cannot be undone, and clients of DAOS 2.6 cannot connect afterwards, so "
+	 "update all clients first. `dmg pool list` shows which pools have an old layout.\n"
+	 "The upgrade continues in the background. It disconnects all clients, and the pool "
+	 "accepts none until it has succeeded. A pool from before DAOS 2.6.4 must copy its data, "
+	 "and the command refuses if the pool certainly lacks the space for that. In a newer pool, "
+	 "the containers of clients older than 2.6.4 become unreadable. Read \"Upgrade a pool\" in "
+	 "docs/pools.md first.",
+     .examples = "dmg pool upgrade tank --dry-run\n"
+		 "dmg pool upgrade tank --wait"},
     {.path = "pool destroy",
      .description =
 	 "The pool and all data in it are lost for good, and the command does not ask. It "

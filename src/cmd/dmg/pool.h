@@ -30,7 +30,7 @@ struct dmg_texts {
 struct dmg_pool_args {
 	struct dmg_id pool;
 	const char   *ranks, *targets;
-	bool          recursive, force;
+	bool          recursive, force, dry_run;
 
 	struct dmg_wait rebuild;
 };

@@ -60,6 +60,15 @@ static const struct cli_option pool_reintegrate_options[] = {
     CLI_OPTIONS_END,
 };
 
+static const struct cli_option pool_upgrade_options[] = {
+    POOL_FLAG(0, "dry-run", dry_run, "Check the layout and the space; nothing is changed"),
+    WAIT_OPTION(struct dmg_pool_args, rebuild,
+		"Return when the upgrade has ended; fail after TIMEOUT, as in 30m or 2h"),
+    POOL_FLAG('f', "force", force,
+	      "Also if the pool lacks the space; a failed upgrade leaves it closed"),
+    CLI_OPTIONS_END,
+};
+
 static const struct cli_option pool_rebuild_stop_options[] = {
     POOL_FLAG('f', "force", force,
 	"Also interrupt a cleanup that keeps failing after a failed rebuild"),

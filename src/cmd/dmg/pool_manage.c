@@ -1,5 +1,5 @@
 /*
- * dmg pool: destroy, evict, extend, upgrade, rebuild, and what is done to single ranks; dmg container set-owner.
+ * dmg pool: destroy, evict, extend, rebuild, and what is done to single ranks; dmg container set-owner.
  */
 #include <string.h>
 #include <unistd.h>
@@ -159,18 +159,6 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 			return waited;
 	}
 	return report(call, "Extend", "succeeded", "failed", r, &error, e);
-}
-
-int
-dmg_pool_upgrade(struct cli_call *call, void *args, struct cli_error *e)
-{
-	const struct dmg_pool_args *a = args;
-	struct daosctl_error        error;
-	int                         r = daosctl_pool_upgrade(dmg_control(call), a->pool.s, &error);
-
-	r = report_success(call, "Pool-upgrade command succeeded\n", r, &error, e);
-	cli_error_wrap(e, "pool upgrade failed"); /* twice, like every program of DAOS 2.8 */
-	return r;
 }
 
 int

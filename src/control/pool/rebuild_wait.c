@@ -412,16 +412,14 @@ _printf_(2, 3) static void note_trouble(struct wait *w, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Outages have many forms, and the rebuild goes on meanwhile. So only these end the wait. */
-static bool
-is_final(const struct wait *w, int err)
+/* Outages have many forms, and the pool's work goes on meanwhile. So only these end a wait. */
+bool
+ctl_ends_pool_wait(int err, const struct rpc_status *s, const struct daosctl_error *e)
 {
-	const struct rpc_status *s = &w->status;
-
 	return err != -EREMOTEIO || s->detail == RPC_DETAIL_POOL_NOT_FOUND ||
 	       s->code == RPC_UNAUTHENTICATED || ctl_status_is_mismatch(s) ||
-	       ctl_status_is_uninitialized(s) || w->error.daos_status == -DER_INVAL ||
-	       w->error.fault_code == FAULT_SYSTEM_CHECKER_ENABLED;
+	       ctl_status_is_uninitialized(s) || e->daos_status == -DER_INVAL ||
+	       e->fault_code == FAULT_SYSTEM_CHECKER_ENABLED;
 }
 
 static void
@@ -435,7 +433,7 @@ poll_pool(struct wait *w, struct pool *p)
 	if (r != 0) {
 		if (w->req->is_for_all_pools && w->status.detail == RPC_DETAIL_POOL_NOT_FOUND)
 			p->has_ended = true;
-		else if (is_final(w, r))
+		else if (ctl_ends_pool_wait(r, &w->status, &w->error))
 			fail(w, p, r, "waiting for rebuild: ");
 		else
 			note_trouble(w, "pool %s does not answer: %s", p->name, w->error.brief);

@@ -42,6 +42,10 @@ uint32_t ctl_pool_map_version(struct daosctl *c, const char *pool);
 int ctl_rebuild_wait(struct daosctl *c, const struct ctl_rebuild_wait *req,
 		     struct daosctl_error *e);
 
+struct rpc_status;
+/* Whether a query that has failed like this is not worth repeating. */
+bool ctl_ends_pool_wait(int err, const struct rpc_status *s, const struct daosctl_error *e);
+
 /* daosctl_system_drain(), which also says whether an earlier copy of the request may have acted. */
 int ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
 		     struct daosctl_pool_results *ret, bool *ret_was_repeated,

@@ -3,6 +3,11 @@ new_system 3
 block create-and-inspect-a-pool
 printed '^tank .*Ready'
 
+block upgrade-a-pool
+printed 'has the newest layout'
+block upgrade-a-pool 2
+printed 'Pool-upgrade command succeeded'
+
 block access-control
 [ "$(dmg pool get-acl tank | grep '^A' | sort)" = "$(sort tank.acl)" ]
 

@@ -1,0 +1,272 @@
+/*
+ * dmg pool upgrade. The check of the space is here and not in the server, because upstream's dmg and
+ * the C API could not override it. A pool that cannot be examined is upgraded all the same.
+ */
+#include "common/der.h"
+#include "common/error_cause.h"
+#include "common/escape.h"
+#include "control/pool/upgrade.h"
+#include "pool.h"
+#include "wait.h"
+
+#define MANUAL "\"Upgrade a pool\" in docs/pools.md"
+#define CLOSES "a failed upgrade leaves the pool closed to all clients"
+
+struct upgrade {
+	const struct dmg_pool_args *args;
+	const char                 *pool;
+	bool                        is_examined;
+	struct ctl_upgrade_plan     plan;
+	struct daosctl_error        error;    /* why it is not examined */
+	struct strbuf               warnings; /* each ends in a newline */
+};
+
+static void
+upgrade_fini(struct upgrade *u)
+{
+	strbuf_fini(&u->warnings);
+}
+
+static bool
+is_current(const struct upgrade *u)
+{
+	return u->plan.newest_layout > 0 && u->plan.layout >= u->plan.newest_layout;
+}
+
+/* The engine refuses to skip a layout. */
+static bool
+is_too_old(const struct upgrade *u)
+{
+	return u->plan.newest_layout > 1 && u->plan.layout < u->plan.newest_layout - 1;
+}
+
+static bool
+is_refused(const struct upgrade *u)
+{
+	return u->plan.has_space && u->plan.space.fit == CTL_UPGRADE_DOES_NOT_FIT &&
+	       !u->args->force;
+}
+
+/* ---- texts ---- */
+
+static void
+add_figures(const struct upgrade *u, struct strbuf *out)
+{
+	strbuf_addf(out, "%s to %s, depending on the object classes, and its %s tier has %s free",
+		    dmg_size(u->plan.space.least_bytes), dmg_size(u->plan.space.most_bytes),
+		    u->plan.tier_name, dmg_size(u->plan.space.free_bytes));
+}
+
+static void
+add_unchecked(struct upgrade *u, const struct daosctl_error *why)
+{
+	escape_addf(&u->warnings, "the space of pool %s was not checked (%s), and " CLOSES "\n",
+		    u->pool, why->brief);
+}
+
+static void
+find_warnings(struct upgrade *u)
+{
+	const struct ctl_upgrade_plan *plan = &u->plan;
+
+	if (is_current(u) || is_too_old(u) || is_refused(u))
+		return;
+	escape_addf(&u->warnings,
+		    "the upgrade of pool %s disconnects its clients, continues in the background "
+		    "and cannot be undone; afterwards, clients of DAOS 2.6 cannot connect\n",
+		    u->pool);
+	if (!u->is_examined) {
+		add_unchecked(u, &u->error);
+	} else if (!str_empty(plan->space_error.text)) {
+		add_unchecked(u, &plan->space_error);
+	} else if (plan->has_space && plan->space.fit != CTL_UPGRADE_FITS) {
+		escape_addf(&u->warnings, "pool %s %s the space: the upgrade copies ", u->pool,
+			    plan->space.fit == CTL_UPGRADE_DOES_NOT_FIT ? "lacks" : "may lack");
+		add_figures(u, &u->warnings);
+		strbuf_add(&u->warnings, "; " CLOSES "\n");
+	}
+	if (u->plan.copies_data)
+		escape_addf(
+		    &u->warnings,
+		    "stop no rank of pool %s until the upgrade has ended, or the engines can "
+		    "crash at each start; see " MANUAL "\n",
+		    u->pool);
+	/* The engine then declares every container converted, and the servers cannot see which is not. */
+	if (u->is_examined && !plan->copies_data)
+		escape_addf(
+		    &u->warnings,
+		    "a container that a client older than DAOS 2.6.4 has created in pool %s "
+		    "is unreadable after the upgrade; see " MANUAL "\n",
+		    u->pool);
+}
+
+static int
+refuse(const struct upgrade *u, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf figures = STRBUF_INIT;
+
+	add_figures(u, &figures);
+	(void)cli_error_set(e, -ENOSPC,
+			    "pool %s lacks the space for its upgrade: it must copy %s; " CLOSES,
+			    u->pool, strbuf_str(&figures));
+	e->daos_status = -DER_NOSPACE;
+	e->cause       = CAUSE_NO_SPACE;
+	e->resolution  = str_format(
+            "%s, or add ranks: " CMD(
+                "dmg pool extend " ARG
+                " --ranks RANKS --wait") ". " MARK_OR "--force overrides this check; see " MANUAL,
+            u->plan.status == POOL_UPGRADE_FAILED
+		 ? "follow \"If an upgrade fails\" in docs/pools.md to delete data"
+		 : "the pool keeps working with its old layout. Delete or move data first",
+            u->pool);
+	return -ENOSPC;
+}
+
+static int
+explain_too_old(const struct upgrade *u, struct cli_error *e)
+{
+	(void)cli_error_set(e, -EOPNOTSUPP,
+			    "pool %s has layout %u, and its engines upgrade only from layout %u",
+			    u->pool, u->plan.layout, u->plan.newest_layout - 1);
+	e->daos_status = -DER_NOTSUPPORTED;
+	e->resolution  = strdup("keep using the pool as it is, or copy its data to a new pool");
+	return -EOPNOTSUPP;
+}
+
+/* ---- the dry run ---- */
+
+static const char *
+space_word(const struct upgrade *u)
+{
+	static const char *const words[] = {[CTL_UPGRADE_FITS]         = "enough",
+					    [CTL_UPGRADE_MAY_NOT_FIT]  = "uncertain",
+					    [CTL_UPGRADE_DOES_NOT_FIT] = "lacking"};
+
+	if (!u->plan.copies_data)
+		return words[CTL_UPGRADE_FITS];
+	return u->plan.has_space ? words[u->plan.space.fit] : "unchecked";
+}
+
+static void
+write_plan(struct cli_json *j, const void *data)
+{
+	const struct upgrade *u = data;
+
+	cli_json_object(j);
+	cli_json_set_bool(j, "dry_run", true);
+	cli_json_set_string(j, "uuid", u->plan.uuid.s);
+	cli_json_set_u64(j, "pool_layout_ver", u->plan.layout);
+	cli_json_set_u64(j, "upgrade_layout_ver", u->plan.newest_layout);
+	cli_json_set_bool(j, "copies_data", u->plan.copies_data);
+	cli_json_set_string(j, "space", space_word(u));
+	cli_json_key(j, "warnings");
+	cli_json_array(j);
+	for (const char *at = strbuf_str(&u->warnings); *at != '\0'; at = strchr(at, '\n') + 1) {
+		_cleanup_(freep) char *line = strndup(at, strcspn(at, "\n"));
+
+		cli_json_string(j, line);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+static void
+add_plan(const struct upgrade *u, struct strbuf *out)
+{
+	if (is_current(u)) {
+		escape_addf(out, "Pool %s has the newest layout of its engines already", u->pool);
+	} else if (u->plan.status == POOL_UPGRADE_IN_PROGRESS) {
+		escape_addf(out, "The upgrade of pool %s is in progress", u->pool);
+	} else {
+		escape_addf(out, "Would upgrade pool %s from layout %u to %u, and copy ", u->pool,
+			    u->plan.layout, u->plan.newest_layout);
+		if (u->plan.has_space)
+			add_figures(u, out);
+		else
+			strbuf_add(out, u->plan.copies_data ? "its data" : "no data");
+	}
+	strbuf_add(out, "; nothing was changed\n");
+}
+
+static int
+dry_run(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	int                                  r;
+
+	if (is_too_old(u)) {
+		r = explain_too_old(u, e);
+	} else if (is_refused(u)) {
+		r = refuse(u, e);
+	} else {
+		add_plan(u, &out);
+		r = dmg_print_text(call, &out, e);
+	}
+	cli_notice_lines(strbuf_str(&u->warnings));
+	cli_print_envelope(call, write_plan, u, e);
+	return r;
+}
+
+/* ---- the upgrade ---- */
+
+static int
+await_upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
+{
+	/* A pool with the newest layout may still free the copies of an earlier command. */
+	const struct ctl_upgrade_wait wait = {.name            = u->pool,
+					      .uuid            = u->plan.uuid.s,
+					      .may_have_copies = u->plan.copies_data ||
+								 is_current(u) || !u->is_examined,
+					      .timeout_ms  = u->args->rebuild.timeout_ms,
+					      .on_progress = dmg_show_activity};
+	struct daosctl_error          error;
+	int                           r = ctl_upgrade_wait(dmg_control(call), &wait, &error);
+
+	dmg_show_activity("");
+	return r == 0 ? 0 : dmg_error(e, r, &error);
+}
+
+static int
+upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
+{
+	bool                 waits = u->args->rebuild.is_wanted;
+	struct daosctl_error error;
+	int                  r = daosctl_pool_upgrade(dmg_control(call), u->pool, &error);
+
+	if (r != 0 && waits && error.daos_status == -DER_INPROGRESS)
+		r = 0; /* an earlier command has begun it */
+	if (r != 0) {
+		(void)dmg_error(e, r, &error);
+		cli_error_wrap(e,
+			       "pool upgrade failed"); /* twice, like every program of DAOS 2.8 */
+		if (is_too_old(u))
+			cli_error_add_reason(e, "its engines upgrade only from layout %u",
+					     u->plan.newest_layout - 1);
+		return r;
+	}
+	if (is_current(u))
+		cli_notice("pool %s has the newest layout of its engines already", u->pool);
+	cli_notice_lines(strbuf_str(&u->warnings));
+	r = waits ? await_upgrade(call, u, e) : 0;
+	if (r == 0)
+		cli_print(call, "Pool-upgrade command succeeded\n");
+	return r;
+}
+
+int
+dmg_pool_upgrade(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct dmg_pool_args            *a = args;
+	_cleanup_(upgrade_fini) struct upgrade u = {.args = a, .pool = a->pool.s};
+	int r = ctl_upgrade_plan(dmg_control(call), u.pool, &u.plan, &u.error);
+
+	if (r != 0 && a->dry_run)
+		return dmg_error(e, r, &u.error);
+	u.is_examined = r == 0;
+	find_warnings(&u);
+	if (strbuf_error(&u.warnings) != 0)
+		return cli_error_set(e, -ENOMEM, "out of memory");
+	if (a->dry_run)
+		return dry_run(call, &u, e);
+	return is_refused(&u) && !is_too_old(&u) ? refuse(&u, e) : upgrade(call, &u, e);
+}
