@@ -50,5 +50,8 @@ health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
 	health_apply_mutes(&run);
 	health_find_causes(&run);
 	health_merge_reintegrations(&run);
-	return health_run_finish(&run, ret);
+	r = health_run_finish(&run, ret);
+	if (r == 0 && (r = health_note_layouts(facts, ret)) < 0)
+		health_report_fini(ret);
+	return r;
 }

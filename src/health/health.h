@@ -172,6 +172,14 @@ struct health_problem {
 	size_t similar_to; /* the first pool that has the same problem, cause and fix */
 };
 
+/* Something to know that is no problem. It changes no status and no count, and cannot be muted. */
+struct health_note {
+	const char *id, *summary, *advice; /* static */
+	VEC(const char *) pools;           /* their names, which are part of the facts */
+};
+
+enum health_note_kind { HEALTH_NOTE_OLD_LAYOUT, HEALTH_NOTE_TOO_OLD_LAYOUT, _HEALTH_NOTE_MAX };
+
 enum health_destination { HEALTH_TO_RUNNING, HEALTH_TO_BLANK, _HEALTH_DESTINATION_MAX };
 
 /* The next step towards a destination. Both are NULL while the management service works. */
@@ -184,6 +192,7 @@ struct health_report {
 	VEC(struct health_problem) problems; /* errors first */
 	VEC(struct health_item) items;
 	struct health_next_step next_steps[_HEALTH_DESTINATION_MAX];
+	struct health_note      notes[_HEALTH_NOTE_MAX]; /* one without pools does not apply */
 	/* Problems by check; unused for ok-to-stop. */
 	unsigned counts[_HEALTH_CHECK_MAX], muted_counts[_HEALTH_CHECK_MAX];
 };

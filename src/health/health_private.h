@@ -7,6 +7,7 @@
 #include "health/health.h"
 #include "health/planned.h"
 #include "health/pool_history.h"
+#include "health/pool_upgrade.h"
 #include "health/pool_usage.h"
 
 struct health_run {
@@ -275,6 +276,23 @@ void health_check_rebuild(struct health_run *run, const Health__Pool *pool,
 
 void health_check_missing_answers(struct health_run *run, const Health__Pool *pool,
 				  const struct health_pool_loss *loss);
+
+/* ---- pool_start.c ---- */
+
+/* For a pool that does not answer. Returns whether it has reported that engines could not start it. */
+bool health_check_pool_start(struct health_run *run, const Health__Pool *pool,
+			     const struct health_pool_loss *loss);
+/* Appends ": " and the errors of the engines that could not start the pool, if any are known. */
+void health_add_start_errors(const Health__Pool *pool, char summary[HEALTH_TEXT_SIZE]);
+
+/* ---- pool_upgrade.c ---- */
+
+/* The pool must have a status. */
+void health_check_upgrade(struct health_run *run, const Health__Pool *pool);
+/* Adds a reason and returns false if the engines work on an upgrade of the pool. It must have a status. */
+bool health_check_upgrade_stop(struct health_run *run, const Health__Pool *pool);
+/* Fills in the notes. -ENOMEM. */
+int health_note_layouts(const Health__SystemFacts *facts, struct health_report *report);
 
 /* ---- pool_storage.c ---- */
 

@@ -374,6 +374,9 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
 	if ((loss.stop_affects_service || excludes) && !loss.service_has_quorum)
 		report_service(run, pool, &loss, stop);
+	if (status != NULL && (loss.stop_affects_data || excludes) &&
+	    !health_check_upgrade_stop(run, pool))
+		return;
 	if (stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL)
 		return; /* health_check_drain() has judged its data */
 	assert(stop->purpose == HEALTH_FOR_HOLD || stop->purpose == HEALTH_FOR_DEGRADE);

@@ -418,7 +418,7 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 		return (struct obstacle){
 		    .progress = HEALTH_BLOCKED,
 		    .text     = "moves no data, because of reintegration:no_data_sync"};
-	if (status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
+	if (health_pool_has_rebuild(status))
 		return rebuild_obstacle(run, pool, ranks);
 	if (status->degraded && (whole || !status->single_copy))
 		return degraded_obstacle(run, status, &loss);

@@ -36,7 +36,8 @@ enum step {
 	STEP_SPACE,
 };
 
-enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, SERVICE_RANKS, PROPERTIES };
+/* The last one is asked only of a pool with an old layout. */
+enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, SERVICE_RANKS, UPGRADE, PROPERTIES };
 
 struct health_pool_probe {
 	enum step            step;
@@ -80,8 +81,9 @@ health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service
 		      struct health_pool_probe **ret)
 {
 	/* The leader compares the label and the service ranks with its record. */
-	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb",      "self_heal",
-						       "label",  "reintegration", "svc_list"};
+	static const char *const names[PROPERTIES] = {"rd_fac",        "space_rb",      "self_heal",
+						      "label",         "reintegration", "svc_list",
+						      "upgrade_status"};
 	struct health_pool_probe *p = calloc(1, sizeof(*p) + n * sizeof(*service_ranks));
 
 	if (p == NULL)
@@ -106,7 +108,7 @@ health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service
 		p->property_list[i]     = &p->properties[i];
 	}
 	p->get_prop.properties   = p->property_list;
-	p->get_prop.n_properties = PROPERTIES;
+	p->get_prop.n_properties = UPGRADE;
 	if (p->query.sys == NULL || p->query.id == NULL) {
 		health_pool_probe_free(p);
 		return -ENOMEM;
@@ -422,6 +424,10 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	status->single_copy      = values != NULL;
 	status->has_leader       = true;
 	status->leader           = resp->svc_ldr;
+	status->layout           = resp->pool_layout_ver;
+	status->newest_layout    = resp->upgrade_layout_ver;
+	if (status->layout < status->newest_layout)
+		p->get_prop.n_properties = PROPERTIES;
 	if (values != NULL)
 		status->used_ranks = keep(p, values->used_ranks);
 	if (values != NULL && values->unavailable != NULL)
@@ -470,6 +476,8 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 			p->status.rd_fac     = (uint32_t)prop->numval;
 		} else if (prop->number == p->properties[REINTEGRATION].number) {
 			p->status.reintegration = (Health__PoolStatus__Reintegration)prop->numval;
+		} else if (prop->number == p->properties[UPGRADE].number) {
+			p->status.upgrade = (Health__PoolStatus__Upgrade)prop->numval;
 		} else if (prop->number == p->properties[SPACE_RB].number) {
 			p->status.space_rb = (uint32_t)prop->numval;
 		} else if (prop->number == p->properties[SELF_HEAL].number) {
@@ -516,7 +524,7 @@ void
 health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessage *response)
 {
 	if (status_of(response) != 0) {
-		health_pool_probe_fail(p, der_name(status_of(response)));
+		health_pool_probe_fail(p, der_name(status_of(response)) ?: "an unknown error");
 	} else if (p->step == STEP_MAP) {
 		take_map(p, (const Mgmt__PoolQueryResp *)response);
 	} else if (p->step == STEP_TARGETS) {

@@ -22,8 +22,13 @@ report(const struct rebuild_check *c, enum health_check check, enum health_kind 
 }
 
 static struct health_fix
-fix_for_failing_rebuild(int32_t error)
+fix_for_failing_rebuild(const Health__PoolStatus *status)
 {
+	int32_t error = status->rebuild_error;
+
+	if (error == -DER_NOSPACE && health_pool_is_closed(status))
+		return FIX(INSPECT, "no client can free space while the pool is closed, so "
+				    "first " HEALTH_FOLLOW_FAILED_UPGRADE);
 	if (error == -DER_NOSPACE)
 		return FIX(INSPECT, "free space on the pool's ranks, for example by destroying a "
 				    "container that is not needed; the next retry then uses it");
@@ -51,7 +56,7 @@ report_failing_rebuild(const struct rebuild_check *c)
 	(void)marks_snprintf(summary, sizeof(summary), "the rebuild fails again and again with %s",
 			     der_name(error));
 	report(c, HEALTH_POOL_REBUILD_FAILED, KIND(ONLY), summary, NULL,
-	       fix_for_failing_rebuild(error));
+	       fix_for_failing_rebuild(c->pool->status));
 }
 
 /* With the ranks that a maintenance drains or reintegrates, which makes it a result of that. */
@@ -76,6 +81,9 @@ check_rebuild(const struct rebuild_check *c)
 	int32_t                     error = c->pool->status->rebuild_error;
 	char                        summary[HEALTH_TEXT_SIZE];
 
+	if (!c->pool->status->degraded && (health_pool_is_upgrading(c->pool->status) ||
+					   !health_pool_has_rebuild(c->pool->status)))
+		return; /* none, or that of an upgrade, which pool_upgrade.c reports */
 	if (c->pool->status->rebuild_keeps_failing) {
 		report_failing_rebuild(c);
 		return;

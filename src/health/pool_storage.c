@@ -8,6 +8,7 @@ struct storage_check {
 	struct health_run             *run;
 	const Health__Pool            *pool;
 	const struct health_pool_loss *loss;
+	char                           shard_missing[HEALTH_TEXT_SIZE]; /* the summary */
 };
 
 static void
@@ -48,7 +49,7 @@ static void
 report_shards_on_drives(const struct storage_check *c, const struct rank_set *ranks)
 {
 	report_ranks(
-	    c, HEALTH_POOL_SHARD_MISSING, ranks, SHARD_MISSING,
+	    c, HEALTH_POOL_SHARD_MISSING, ranks, c->shard_missing,
 	    health_exceeds_redundancy(c->pool, c->loss)
 		? FIX(INSPECT, "the pool cannot rebuild their data: bring back any rank "
 			       "that is down, and keep the drives of these")
@@ -75,7 +76,7 @@ check_storage(const struct storage_check *c)
 	report_shards_on_drives(c, &on_drives);
 	health_note_error(c->run, rank_set_copy(&on_scm, &c->loss->no_shard)
 				      ?: health_ranks_remove(&on_scm, &on_drives));
-	report_ranks(c, HEALTH_POOL_SHARD_MISSING, &on_scm, SHARD_MISSING,
+	report_ranks(c, HEALTH_POOL_SHARD_MISSING, &on_scm, c->shard_missing,
 		     health_exceeds_redundancy(c->pool, c->loss)
 			 ? FIX(INSPECT,
 			       "the pool cannot rebuild their data: bring back any rank that is "
@@ -99,5 +100,8 @@ void
 health_check_pool_storage(struct health_run *run, const Health__Pool *pool,
 			  const struct health_pool_loss *loss)
 {
-	check_storage(&(struct storage_check){run, pool, loss});
+	struct storage_check c = {run, pool, loss, SHARD_MISSING};
+
+	health_add_start_errors(pool, c.shard_missing);
+	check_storage(&c);
 }

@@ -504,8 +504,8 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 	struct health_fix fix;
 	char              summary[HEALTH_TEXT_SIZE];
 
-	if (tier->total_bytes == 0)
-		return;
+	if (tier->total_bytes == 0 || health_pool_is_upgrading(c->pool->status))
+		return; /* an upgrade frees the old copies at its end */
 	percent = health_tier_used_percent(c->pool->status, tier);
 	if (percent < HEALTH_NEARLY_FULL_PERCENT)
 		return;
@@ -516,6 +516,10 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 		  ? FIX(EXTEND_POOL,
 			"delete data; added ranks take only new containers: " RUN_POOL_EXTEND)
 		  : FIX(EXTEND_POOL, "delete data, or add ranks: " RUN_POOL_EXTEND);
+	if (health_pool_is_closed(c->pool->status))
+		fix = FIX(EXTEND_POOL,
+			  "no client can delete data while the pool is closed, but it can get "
+			  "more ranks: " RUN_POOL_EXTEND);
 	report_finding(
 	    c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
 	    (struct health_finding){.summary = summary,
@@ -705,6 +709,8 @@ check_pool(struct pool_check *c)
 	check_restored(c);
 	health_check_closed_containers(c->run, c->pool);
 	health_check_data_risks(c->run, c->pool);
+	if (status == NULL && health_check_pool_start(c->run, c->pool, &c->loss))
+		return;
 	health_check_pool_storage(c->run, c->pool, &c->loss);
 	health_check_awaited(c->run, c->pool, &c->loss);
 	if (!check_service(c))
@@ -717,6 +723,7 @@ check_pool(struct pool_check *c)
 	check_label(c);
 	check_availability(c);
 	check_targets(c);
+	health_check_upgrade(c->run, c->pool);
 	health_check_rebuild(c->run, c->pool, &c->loss);
 	check_self_heal(c);
 	for (size_t i = 0; i < status->n_tiers; i++)

@@ -421,5 +421,7 @@ health_report_fini(struct health_report *report)
 		free(report->next_steps[i].text);
 		free(report->next_steps[i].advice);
 	}
+	for (size_t i = 0; i < _HEALTH_NOTE_MAX; i++)
+		vec_fini(&report->notes[i].pools);
 	*report = (struct health_report){0};
 }

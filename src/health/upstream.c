@@ -59,6 +59,7 @@ works_with_upstream(const char *command)
             CMD_NAME("dmg pool rebuild"),
             CMD_NAME("dmg pool reintegrate"),
             CMD_NAME("dmg pool set-prop"),
+            CMD_NAME("dmg pool upgrade"),
             CMD_NAME("dmg storage"),
             CMD_NAME("dmg system clear-exclude"),
             CMD_NAME("dmg system drain"),

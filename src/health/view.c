@@ -275,7 +275,7 @@ health_find_item_pool(const Health__SystemFacts *facts, const struct health_item
 bool
 health_pool_lacks_redundancy(const Health__PoolStatus *status)
 {
-	return status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+	return status->degraded || health_pool_has_rebuild(status);
 }
 
 /* The leader starts the rebuild once another rank has failed. */

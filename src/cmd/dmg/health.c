@@ -10,6 +10,7 @@
 
 #include "common/error_cause.h"
 #include "common/escape.h"
+#include "control/health/health_notes.h"
 
 #define WATCH_INTERVAL_S 2
 
@@ -111,6 +112,26 @@ write_next_steps(struct cli_json *j, const struct daosctl_health_report *report)
 	cli_json_object_end(j);
 }
 
+static void
+write_notes(struct cli_json *j, const struct daosctl_health_report *report)
+{
+	const struct ctl_health_note *note;
+
+	if (ctl_health_note_at(report, 0) == NULL)
+		return;
+	cli_json_key(j, "notes");
+	cli_json_array(j);
+	for (size_t i = 0; (note = ctl_health_note_at(report, i)) != NULL; i++) {
+		cli_json_object(j);
+		cli_json_set_string(j, "id", note->id);
+		cli_json_set_string(j, "summary", note->summary);
+		cli_json_set_strings(j, "pools", note->pools, note->n_pools);
+		cli_json_set_string(j, "advice", note->advice);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+}
+
 void
 dmg_json_health(struct cli_json *j, const void *data)
 {
@@ -119,6 +140,7 @@ dmg_json_health(struct cli_json *j, const void *data)
 	cli_json_object(j);
 	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
 	dmg_json_problems(j, "problems", report);
+	write_notes(j, report);
 	write_next_steps(j, report);
 	cli_json_object_end(j);
 }
@@ -153,6 +175,7 @@ add_report(struct strbuf *out, const struct daosctl_health_report *report, bool 
 
 	diag_verdict(&layout, daosctl_health_status_name(report->status));
 	dmg_add_problems(&layout, report, false, verbose);
+	dmg_add_notes(&layout, report, verbose);
 	if (running == NULL)
 		return;
 	add_next_step(&layout, "To get the system back:", running);

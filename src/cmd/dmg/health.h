@@ -40,6 +40,8 @@ void dmg_json_problems(struct cli_json *j, const char *key,
 /* is_verdict: the reasons of ok-to-stop. verbose: every problem in full. */
 void dmg_add_problems(const struct diag_layout *layout, const struct daosctl_health_report *report,
 		      bool is_verdict, bool verbose);
+void dmg_add_notes(const struct diag_layout *layout, const struct daosctl_health_report *report,
+		   bool verbose);
 /* `2 problems, 1 muted`, without results and without the repeats for further pools; or nothing. */
 void dmg_add_problem_count(struct strbuf *out, const struct daosctl_health_report *report);
 /* Whether a condition of a stop is about ramdisks. It has the same id as one about containers. */

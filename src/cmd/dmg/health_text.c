@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/diagnostic.h"
+#include "control/health/health_notes.h"
 #include "health.h"
 #include "health_fixes.h"
 
@@ -305,5 +306,28 @@ dmg_add_problems(const struct diag_layout *layout, const struct daosctl_health_r
 	} else {
 		add_folded(&x, false);
 		add_folded(&x, true);
+	}
+}
+
+void
+dmg_add_notes(const struct diag_layout *layout, const struct daosctl_health_report *report,
+	      bool verbose)
+{
+	const struct printer          x = {.layout = layout};
+	const struct ctl_health_note *note;
+
+	for (size_t i = 0; (note = ctl_health_note_at(report, i)) != NULL; i++) {
+		size_t named = verbose ? note->n_pools : MIN(note->n_pools, (size_t)POOLS_NAMED);
+		struct strbuf text = STRBUF_INIT;
+
+		strbuf_addf(&text, "[NOTE] %s (pool%s", note->id, note->n_pools > 1 ? "s" : "");
+		for (size_t k = 0; k < named; k++)
+			strbuf_addf(&text, "%s %s", k > 0 ? "," : "", note->pools[k]);
+		if (named < note->n_pools)
+			strbuf_addf(&text, " and %zu more", note->n_pools - named);
+		strbuf_add_char(&text, ')');
+		add_line(&x, diag_verdict, &text);
+		diag_reason(layout, note->summary);
+		diag_advice(layout, note->advice);
 	}
 }

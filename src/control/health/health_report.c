@@ -6,6 +6,7 @@
 
 #include "config/config.h"
 #include "control/health/health_collect.h"
+#include "control/health/health_notes.h"
 #include "health/conditions.h"
 #include "health/health.h"
 #include "health/upstream.h"
@@ -60,6 +61,8 @@ struct rows {
 	struct {
 		const char *text, *advice;
 	} next_steps[_HEALTH_DESTINATION_MAX];
+	struct ctl_health_note        notes[_HEALTH_NOTE_MAX];
+	size_t                        n_notes;
 	struct daosctl_health_problem v[];
 };
 
@@ -108,6 +111,35 @@ daosctl_health_next_step(const struct daosctl_health_report *report, enum daosct
 	if (rows->next_steps[goal].text != NULL)
 		*ret_advice = rows->next_steps[goal].advice;
 	return rows->next_steps[goal].text;
+}
+
+const struct ctl_health_note *
+ctl_health_note_at(const struct daosctl_health_report *report, size_t index)
+{
+	const struct rows *rows;
+
+	if (report->problems == NULL)
+		return NULL;
+	rows = container_of(report->problems, struct rows, v);
+	return index < rows->n_notes ? &rows->notes[index] : NULL;
+}
+
+static void
+export_notes(const struct health_report *report, struct ctl_arena *memory, struct rows *rows)
+{
+	for (size_t i = 0; i < _HEALTH_NOTE_MAX; i++) {
+		const struct health_note *note  = &report->notes[i];
+		const char              **pools = note->pools.n > 0
+						      ? ctl_arena_alloc(memory, note->pools.n, sizeof(*pools))
+						      : NULL;
+
+		if (pools == NULL)
+			continue;
+		for (size_t k = 0; k < note->pools.n; k++)
+			pools[k] = ctl_arena_text(memory, note->pools.v[k]);
+		rows->notes[rows->n_notes++] = (struct ctl_health_note){
+		    note->id, note->summary, note->advice, pools, note->pools.n};
+	}
 }
 
 static size_t
@@ -188,6 +220,7 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 		rows->next_steps[i].text   = ctl_arena_text(memory, report->next_steps[i].text);
 		rows->next_steps[i].advice = ctl_arena_text(memory, report->next_steps[i].advice);
 	}
+	export_notes(report, memory, rows);
 	if (ctl_arena_error(memory) != 0)
 		return -ENOMEM;
 	out.problems = rows->v;

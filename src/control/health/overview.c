@@ -7,6 +7,7 @@
 #include "control/maintenance/planned_work.h"
 #include "health/conditions.h"
 #include "health/pool_space.h"
+#include "health/pool_upgrade.h"
 
 #define SUPPORT_MS 300 /* a server without FactsSvc says so at once */
 
@@ -135,7 +136,7 @@ add_pool(struct ctl_overview *o, const Health__Pool *pool, enum health_pool_cond
 	}
 	o->n_degraded += status->degraded || !str_empty(status->unavailable_ranks);
 	add_space(o, rebuild.pool, status, &o->pools.v[o->pools.n - 1]);
-	if (status->rebuild == HEALTH__POOL_STATUS__REBUILD__IDLE)
+	if (!health_pool_has_rebuild(status))
 		return 0;
 	if (status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		rebuild.state = "busy";

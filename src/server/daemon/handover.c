@@ -12,6 +12,7 @@
 #include "server/db/handover.h"
 #include "server/engines/handover.h"
 #include "server/eventlog/handover.h"
+#include "server/health/handover.h"
 
 #define STATE_MAX_BYTES (16 * MIB) /* each engine can have a configuration of its own */
 
@@ -109,6 +110,7 @@ draft_init(struct draft *d, const struct srv_opts *opts, const struct srv_host *
 	state->engines           = d->engines.list;
 	state->n_engines         = har_harness_count(srv_engines_harness(modules->engines));
 	srv_eventlog_save(modules->eventlog, state);
+	srv_health_save(modules->health, state);
 	return draft_addresses(d, &host->net) ?: srv_engines_save(modules->engines, &d->engines);
 }
 

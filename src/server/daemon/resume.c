@@ -14,6 +14,7 @@
 #include "server/db/handover.h"
 #include "server/engines/handover.h"
 #include "server/eventlog/handover.h"
+#include "server/health/handover.h"
 #include "server/exporter/export.h"
 #include "server/host/orphans.h"
 #include "server/host/preflight.h"
@@ -183,6 +184,7 @@ srv_resume_modules(const struct srv_resume *r, struct srv_modules *m, struct fau
 		return err;
 	srv_ctl_resume(m->ctl);
 	srv_eventlog_restore(m->eventlog, r->state);
+	srv_health_restore(m->health, r->state);
 	if (r->after_crash)
 		database.serving = false; /* it is compared with the others, as after a restart */
 	if (database.mounted && r->state->n_engines > 0) /* opening the database needs space */

@@ -30,7 +30,7 @@ on_event(const struct srv_event *e, void *arg)
 
 	if (e->id == SRV_EVENT_SWIM_RANK_DEAD && !srv_db_is_leading(s->deps.database))
 		srv_discovery_check_in(s->deps.discovery);
-	srv_pool_dirs_on_event(e, s);
+	srv_failed_pools_on_event(s, e);
 }
 
 struct sys_db *
@@ -126,8 +126,7 @@ srv_health_free(struct srv_health *s)
 	srv_client_certs_fini(&s->client_certs);
 	srv_config_edit_fini(&s->config_edit);
 	vec_fini(&s->accounted);
-	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
-		vec_fini(&s->failed_pools[i].pools);
+	srv_failed_pools_fini(s);
 	free(s);
 	return NULL;
 }

@@ -7,6 +7,8 @@
 #include "common/str.h"
 #include "server/health/health_private.h"
 
+#define ERRORS_MAX 4
+
 /* What a member's engine has listed. */
 struct srv_listing {
 	const Health__EnginePools  *pools; /* NULL: nothing that is current */
@@ -18,6 +20,8 @@ struct srv_shards {
 	uint8_t         uuid[UUID_BYTES];
 	uint64_t        next; /* the rank after the last one with its directory */
 	struct rank_set absent, failed;
+	int32_t         errors[ERRORS_MAX]; /* the different ones of the failed ranks */
+	size_t          n_errors;
 };
 
 int
@@ -103,12 +107,38 @@ same_uuids(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 	return a->len == b->len && (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
 }
 
+static bool
+same_listing(const Health__EnginePools *a, const Health__EnginePools *b)
+{
+	return same_uuids(&a->uuids, &b->uuids) && same_uuids(&a->failed_uuids, &b->failed_uuids) &&
+	       a->n_failed_errors == b->n_failed_errors &&
+	       (a->n_failed_errors == 0 || memcmp(a->failed_errors, b->failed_errors,
+						  a->n_failed_errors * sizeof(int32_t)) == 0);
+}
+
+static void
+index_errors(struct srv_defects *d, const Health__EnginePools *pools)
+{
+	for (size_t i = 0; i < MIN(pools->n_failed_errors, pools->failed_uuids.len / UUID_BYTES);
+	     i++) {
+		struct srv_shards *x     = shards_of(d, pools->failed_uuids.data + i * UUID_BYTES);
+		int32_t            error = pools->failed_errors[i];
+		size_t             at    = 0;
+
+		while (x != NULL && at < x->n_errors && x->errors[at] != error)
+			at++;
+		if (x != NULL && error != 0 && at == x->n_errors && at < ERRORS_MAX)
+			x->errors[x->n_errors++] = error;
+	}
+}
+
 /* All ranks from lo to hi that have a listing have this one. */
 static int
 index_listing(struct srv_defects *d, const Health__EnginePools *pools, uint32_t lo, uint32_t hi)
 {
 	int r = 0;
 
+	index_errors(d, pools);
 	for (size_t at = 0; r == 0 && at + UUID_BYTES <= pools->uuids.len; at += UUID_BYTES) {
 		struct srv_shards *x = shards_of(d, pools->uuids.data + at);
 
@@ -137,8 +167,7 @@ index_shards(struct srv_defects *d)
 	for (size_t i = 0; r == 0 && i < d->members.n; i++) {
 		const Health__EnginePools *pools = d->listings[i].pools;
 
-		if (pools == NULL || (run != NULL && same_uuids(&run->uuids, &pools->uuids) &&
-				      same_uuids(&run->failed_uuids, &pools->failed_uuids)))
+		if (pools == NULL || (run != NULL && same_listing(run, pools)))
 			continue;
 		if (run != NULL)
 			r = index_listing(d, run, run->rank, pools->rank - 1);
@@ -185,11 +214,13 @@ find_shards(struct srv_defects *d, const struct srv_health_pool *pool, const uin
 	    Health__Pool *ret)
 {
 	_cleanup_(rank_set_fini) struct rank_set absent = RANK_SET_INIT, failed = RANK_SET_INIT;
-	int r = (d->shards.n == 0 ? index_shards(d) : 0) ?: find_valid(d, pool);
-	const struct srv_shards *x = r == 0 ? shards_of(d, uuid) : NULL;
+	int                r = (d->shards.n == 0 ? index_shards(d) : 0) ?: find_valid(d, pool);
+	struct srv_shards *x = r == 0 ? shards_of(d, uuid) : NULL;
 
 	if (x == NULL)
 		return r;
+	ret->start_errors   = x->errors;
+	ret->n_start_errors = x->n_errors;
 	return rank_set_intersect(&d->valid, &x->absent, &absent)
 		   ?: rank_set_intersect(&d->valid, &x->failed, &failed)
 		   ?: srv_defects_keep_ranks(d, &absent, &ret->ranks_without_directory)

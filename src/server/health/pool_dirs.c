@@ -137,43 +137,6 @@ on_listed(void *arg)
 	srv_local_take_pool_dirs(dirs->owner, dirs);
 }
 
-void
-srv_pool_dirs_on_event(const struct srv_event *e, void *arg)
-{
-	struct srv_health       *s = arg;
-	struct har_instance     *engine;
-	struct srv_failed_pools *failed;
-	struct uuid              pool;
-
-	if (e->id != SRV_EVENT_POOL_START_FAILED || s->detached || str_empty(e->pool_uuid) ||
-	    uuid_from_text(e->pool_uuid, &pool) < 0)
-		return;
-	engine = har_harness_find_rank(s->deps.harness, e->rank);
-	if (engine == NULL)
-		return;
-	failed = &s->failed_pools[har_instance_index(engine)];
-	if (failed->pid != har_instance_pid(engine))
-		failed->pools.n = 0;
-	failed->pid = har_instance_pid(engine);
-	/* Without the record, the pool is still reported for its unanswered space query. */
-	if (failed->pools.n < POOLS_MAX)
-		(void)vec_push(&failed->pools, pool);
-}
-
-static void
-list_failed(const struct srv_failed_pools *failed, pid_t pid, ProtobufCBinaryData *ret)
-{
-	if (failed->pid != pid || failed->pools.n == 0)
-		return;
-	ret->data = calloc(failed->pools.n, UUID_BYTES);
-	if (ret->data == NULL)
-		return;
-	for (size_t i = 0; i < failed->pools.n; i++)
-		uuid_to_bytes(&failed->pools.v[i], ret->data + i * UUID_BYTES);
-	qsort(ret->data, failed->pools.n, UUID_BYTES, compare_uuids);
-	ret->len = failed->pools.n * UUID_BYTES;
-}
-
 bool
 srv_pool_dirs_list(struct srv_health *s)
 {
@@ -201,8 +164,7 @@ srv_pool_dirs_list(struct srv_health *s)
 		health__engine_pools__init(&dirs->engines[i]);
 		dirs->engines[i].rank = har_instance_rank(engine);
 		dirs->mounts[i]       = strdup(scm->scm_mount);
-		list_failed(&s->failed_pools[i], har_instance_pid(engine),
-			    &dirs->engines[i].failed_uuids);
+		srv_failed_pools_list(s, i, &dirs->engines[i]);
 	}
 	if (loop_work_submit(s->loop, list_mounts, on_listed, dirs) < 0) {
 		srv_pool_dirs_free(dirs);
@@ -224,6 +186,7 @@ srv_pool_dirs_free(struct srv_pool_dirs *dirs)
 		free(dirs->engines[i].uuids.data);
 		free(dirs->engines[i].serviceless_uuids.data);
 		free(dirs->engines[i].failed_uuids.data);
+		free(dirs->engines[i].failed_errors);
 	}
 	free(dirs->raft_dir);
 	free(dirs);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "alloc_fault.h"
+#include "common/der.h"
 #include "common/str.h"
 #include "health/closed_containers.h"
 #include "health/conditions.h"
@@ -2089,6 +2090,111 @@ a_pool_can_give_up_a_rank_that_is_no_member(void **state)
 	assert_false(advises("dmg pool exclude") || advises("reintegrate"));
 }
 
+static void
+a_pool_that_no_engine_has_started_is_an_error(void **state)
+{
+	int32_t errors[] = {-DER_CSUM, -9999};
+
+	s.pool.status            = NULL;
+	s.pool.ranks_not_started = TEXT("6-15");
+	s.pool.start_errors      = errors;
+	s.pool.n_start_errors    = 2;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	assert_string_equal(report.problems.v[0].ranks, "6-15");
+	assert_non_null(strstr(report.problems.v[0].summary, "DER_CSUM"));
+	assert_non_null(strstr(report.problems.v[0].summary, "-9999"));
+	assert_true(advises("docs/migration.md"));
+	s.pool.not_asked = true;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	/* One replica, or a rank that the pool may have excluded, does not account for a silence. */
+	s.pool.ranks_not_started = TEXT("6");
+	assert_string_equal(problems(), "POOL_UNCHECKED");
+	s.pool.not_asked         = false;
+	s.pool.ranks_not_started = TEXT("7");
+	assert_string_equal(problems(), "POOL_UNCHECKED");
+	s.pool.status    = &s.status;
+	s.status.n_tiers = 0;
+	assert_non_null(strstr(summary_of("POOL_SHARD_MISSING"), "DER_CSUM"));
+}
+
+static void
+the_answer_of_an_engine_shows_a_failed_start_too(void **state)
+{
+	Health__EngineVersion embedded = HEALTH__ENGINE_VERSION__INIT;
+
+	s.pool.status = NULL;
+	s.pool.error  = TEXT("DER_NO_SERVICE");
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	assert_string_equal(report.problems.v[0].ranks, "6,8,10");
+	embedded.text        = TEXT("embedded");
+	s.engines[6].version = &embedded;
+	assert_string_equal(problems(), "POOL_UNCHECKED");
+}
+
+static void
+an_upgrade_in_progress_closes_the_pool_and_forbids_a_stop(void **state)
+{
+	s.status.upgrade  = HEALTH__POOL_STATUS__UPGRADE__IN_PROGRESS;
+	s.status.rebuild  = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	s.tier.free_bytes = 0;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	assert_non_null(strstr(report.problems.v[0].summary, "upgrade is in progress"));
+	assert_string_equal(reasons(HOST(7)), "STOP_POOL_REBUILDING");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REBUILDING(f)");
+	assert_string_equal(reasons(HOST(30)), "");
+	s.tier.free_bytes = 1000;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_POOL_REBUILDING(-)");
+}
+
+static void
+a_failed_upgrade_gets_no_advice_that_needs_a_client(void **state)
+{
+	s.status.upgrade       = HEALTH__POOL_STATUS__UPGRADE__UPGRADE_FAILED;
+	s.status.rebuild       = HEALTH__POOL_STATUS__REBUILD__FAILED;
+	s.status.rebuild_error = -DER_NOSPACE;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	assert_non_null(strstr(report.problems.v[0].summary, "DER_NOSPACE"));
+	assert_false(advises("rebuild start"));
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REBUILDING(f)");
+	assert_int_equal(progress_of("14", HEALTH_GOAL_WHOLE, ""), HEALTH_REACHED);
+	s.status.rebuild_keeps_failing = true;
+	s.tier.free_bytes              = 0;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE POOL_FULL");
+	assert_false(advises("delete data, or"));
+	exclude_last_host();
+	s.status.degraded = true;
+	assert_string_not_equal(summary_of("POOL_REBUILD_FAILED"), "");
+	assert_false(advises("destroying a container"));
+}
+
+static void
+a_failed_upgrade_is_reported_after_a_restart(void **state)
+{
+	s.status.layout        = 3;
+	s.status.newest_layout = 4;
+	s.status.upgrade       = HEALTH__POOL_STATUS__UPGRADE__UPGRADE_FAILED;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE");
+	assert_int_equal(report.notes[HEALTH_NOTE_OLD_LAYOUT].pools.n, 0);
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+}
+
+static void
+an_old_layout_is_a_note_and_no_problem(void **state)
+{
+	/* On DAOS 2.6, layout 3 is the newest. */
+	s.status.layout = s.status.newest_layout = 3;
+	assert_string_equal(problems(), "");
+	assert_int_equal(report.notes[HEALTH_NOTE_OLD_LAYOUT].pools.n, 0);
+	s.status.newest_layout = 4;
+	s.status.upgrade       = HEALTH__POOL_STATUS__UPGRADE__COMPLETED; /* that to layout 3 */
+	assert_string_equal(problems(), "");
+	assert_string_equal(report.notes[HEALTH_NOTE_OLD_LAYOUT].pools.v[0], "tank");
+	s.status.layout = 2;
+	assert_string_equal(problems(), "");
+	assert_int_equal(report.notes[HEALTH_NOTE_OLD_LAYOUT].pools.n, 0);
+	assert_int_equal(report.notes[HEALTH_NOTE_TOO_OLD_LAYOUT].pools.n, 1);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 static void
@@ -2573,6 +2679,12 @@ main(void)
 	    CASE(one_command_is_not_advised_if_any_pool_must_do_without_the_ranks),
 	    CASE(one_command_is_not_advised_for_a_muted_pool),
 	    CASE(one_command_and_the_conditions_survive_a_lack_of_memory),
+	    CASE(a_pool_that_no_engine_has_started_is_an_error),
+	    CASE(the_answer_of_an_engine_shows_a_failed_start_too),
+	    CASE(an_upgrade_in_progress_closes_the_pool_and_forbids_a_stop),
+	    CASE(a_failed_upgrade_gets_no_advice_that_needs_a_client),
+	    CASE(a_failed_upgrade_is_reported_after_a_restart),
+	    CASE(an_old_layout_is_a_note_and_no_problem),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -196,6 +196,23 @@ older_settings_and_a_failed_start_are_taken_over(void **state)
 }
 
 static void
+a_pool_that_did_not_start_is_handed_over(void **state)
+{
+	_cleanup_(closep) int       fd     = open_fixture("failed-pool");
+	struct srv_resume          *resume = NULL;
+	const Handover__FailedPool *failed;
+
+	assert_int_equal(srv_resume_open(fd, &resume, NULL), 0);
+	assert_int_equal(resume->state->version, 1); /* earlier releases can take it over */
+	assert_int_equal(resume->state->n_failed_pools, 1);
+	failed = resume->state->failed_pools[0];
+	assert_int_equal(failed->pid, resume->state->engines[failed->engine]->process->pid);
+	assert_string_equal(failed->uuid, "11111111-0000-4000-8000-000000000001");
+	assert_int_equal(failed->error, -2021);
+	srv_resume_free(resume);
+}
+
+static void
 a_newer_version_is_refused(void **state)
 {
 	_cleanup_(closep) int fd     = open_fixture("1");
@@ -228,6 +245,7 @@ main(void)
 	    cmocka_unit_test(version_1_is_taken_over),
 	    cmocka_unit_test(version_2_is_taken_over_with_its_joining_engine),
 	    cmocka_unit_test(older_settings_and_a_failed_start_are_taken_over),
+	    cmocka_unit_test(a_pool_that_did_not_start_is_handed_over),
 	    cmocka_unit_test(a_newer_version_is_refused),
 	    cmocka_unit_test(every_truncated_state_is_refused),
 	};
