@@ -29,6 +29,7 @@
 
 #define CFG_MAX_ENGINES        64 /* more in a file is a problem; a host has two to eight */
 #define CFG_SOCKET_DIR         "/var/run/daos_server" /* default */
+#define CFG_ACTIVE_NAME        ".daos_server.active.yml" /* in socket_dir */
 #define CFG_RAMDISK_MIN_GIB    4ULL
 #define CFG_SCAN_MIN_HUGEPAGES 128 /* what a scan for NVMe devices needs */
 #define CFG_RESTART_DELAY_SEC  300 /* engine_auto_restart_min_delay 0 stands for this */
@@ -306,6 +307,9 @@ int cfg_server_derive_affinity(struct cfg_server *cfg, const int *detected,
 /* Sets nr_hugepages and each engine's mem_size_mib and hugepage_size_mib. */
 int cfg_server_derive_hugepages(struct cfg_server *cfg, const struct cfg_host *host,
 				struct cfg_problems *problems);
+/* The bytes that memory would leave for each ramdisk with this reserve, after the hugepages. Needs an engine. */
+uint64_t cfg_server_ramdisk_limit(const struct cfg_server *cfg, const struct cfg_host *host,
+				  int64_t system_ram_reserved);
 /* Sets or checks scm_size of class ram, after the hugepages. */
 int cfg_server_derive_ramdisk(struct cfg_server *cfg, const struct cfg_host *host,
 			      struct cfg_problems *problems);
@@ -327,6 +331,8 @@ int cfg_server_hugepage_nodes(const struct cfg_server *cfg, unsigned **ret_nodes
 const char *cfg_class_name(enum cfg_class c); /* "" for NONE */
 bool        cfg_class_is_scm(enum cfg_class c);
 bool        cfg_class_is_bdev(enum cfg_class c);
+/* Whether the file has this key, such as "engines[0].targets". `s` may be NULL. */
+bool cfg_source_has(const struct cfg_source *s, const char *key);
 /* The engine's SCM tier, or NULL (only before validation). */
 struct cfg_tier *cfg_engine_scm(const struct cfg_engine *e);
 bool             cfg_engine_has_bdevs(const struct cfg_engine *e);

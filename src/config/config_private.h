@@ -129,7 +129,6 @@ int                cfg_source_new(struct cfg_source **ret);
 struct cfg_source *cfg_source_free(struct cfg_source *s);
 /* Remembers where a key stands; lines and columns from 1. 0 or -ENOMEM. */
 int cfg_source_add(struct cfg_source *s, const char *key, unsigned line, unsigned column);
-bool cfg_source_has(const struct cfg_source *s, const char *key);
 /* The place of a key, or of the nearest key around it that is in the file; 0, 0 when there is none.
  */
 void cfg_source_find(const struct cfg_source *s, const char *key, unsigned *ret_line,

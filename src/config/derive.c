@@ -299,6 +299,25 @@ engine_reserve(const struct cfg_engine *e)
 	return MAX((uint64_t)MAX(e->targets, 0) * TARGET_RESERVE_BYTES, ENGINE_RESERVE_MIN);
 }
 
+static uint64_t
+reserved_bytes(const struct cfg_server *cfg, const struct cfg_host *host,
+	       int64_t system_ram_reserved)
+{
+	return (uint64_t)MAX(cfg->nr_hugepages, 0) * host->hugepage_kib * KIB +
+	       (uint64_t)MAX(system_ram_reserved, 0) * GIB +
+	       engine_reserve(&cfg->engines[0]) * cfg->n_engines;
+}
+
+uint64_t
+cfg_server_ramdisk_limit(const struct cfg_server *cfg, const struct cfg_host *host,
+			 int64_t system_ram_reserved)
+{
+	uint64_t total    = host->mem_total_kib * KIB;
+	uint64_t reserved = reserved_bytes(cfg, host, system_ram_reserved);
+
+	return total > reserved ? (total - reserved) / cfg->n_engines : 0;
+}
+
 /* Applies the largest possible size to an engine's ramdisk, or holds the configured one against it.
  */
 static int
@@ -339,9 +358,7 @@ cfg_server_derive_ramdisk(struct cfg_server *cfg, const struct cfg_host *host,
 
 	if (scm == NULL || scm->class != CFG_CLASS_RAM)
 		return 0;
-	reserved = (uint64_t)MAX(cfg->nr_hugepages, 0) * host->hugepage_kib * KIB +
-		   (uint64_t)MAX(cfg->system_ram_reserved, 0) * GIB +
-		   engine_reserve(&cfg->engines[0]) * n;
+	reserved = reserved_bytes(cfg, host, cfg->system_ram_reserved);
 	needed = reserved + CFG_RAMDISK_MIN_GIB * GIB * n;
 	if (total < reserved) {
 		(void)fault_plain(&f, -ENOMEM,
@@ -355,7 +372,7 @@ cfg_server_derive_ramdisk(struct cfg_server *cfg, const struct cfg_host *host,
 			      cfg->system_ram_reserved, cfg->nr_hugepages);
 		return add_problem(cfg, problems, CFG_ERROR, "engines", &f);
 	}
-	max = (total - reserved) / n;
+	max = cfg_server_ramdisk_limit(cfg, host, cfg->system_ram_reserved);
 	if (max < CFG_RAMDISK_MIN_GIB * GIB) {
 		(void)fault_set(&f, FAULT_SCM_RAMDISK_LOW_MEM,
 				"Total memory is too small for ramdisks of %llu GiB: %s are "

@@ -9,8 +9,7 @@
 #include "config/diagnose.h"
 #include "config/scalar.h"
 
-#define INDENT      2
-#define ACTIVE_NAME ".daos_server.active.yml"
+#define INDENT 2
 
 struct printer {
 	struct strbuf *out;
@@ -329,7 +328,7 @@ int
 cfg_server_save_active(const struct cfg_server *cfg, struct fault *f)
 {
 	_cleanup_(freep) char *text = NULL;
-	_cleanup_(freep) char *path = str_format("%s/%s", cfg->socket_dir, ACTIVE_NAME);
+	_cleanup_(freep) char *path = str_format("%s/%s", cfg->socket_dir, CFG_ACTIVE_NAME);
 	int                    r    = path != NULL ? cfg_server_print(cfg, &text) : -ENOMEM;
 
 	if (r < 0)

@@ -85,6 +85,7 @@ har_forecast(const struct cfg_server *cfg, size_t index, const char *path,
 	if (cfg->disable_engine_corrections || release->faults == 0)
 		return forecast;
 	forecast.left &= ~release->correctable;
+	forecast.opens_old_pools = release->corrects_old_headers;
 	if (str_empty(cfg->engine_qualification))
 		return forecast;
 	if (cfg_qualification_load(cfg, &q, &f) == 0) {
@@ -94,12 +95,15 @@ har_forecast(const struct cfg_server *cfg, size_t index, const char *path,
 			read_modules(&cfg->engines[index], path, last, &next);
 		forecast.has_result = compare(&q.identity, &next, &f) == 0;
 	}
-	if (forecast.has_result)
-		forecast.left =
-		    engine_defects_faults(engine_verdicts_left(&q.verdicts, q.verdicts.install));
-	else
+	if (forecast.has_result) {
+		uint32_t defects = engine_verdicts_left(&q.verdicts, q.verdicts.install);
+
+		forecast.left            = engine_defects_faults(defects);
+		forecast.opens_old_pools = (defects & DEFECT_OLD_HEADERS) == 0;
+	} else {
 		(void)snprintf(forecast.ignored, sizeof(forecast.ignored),
 			       "engine_qualification %.256s is ignored, because %s",
 			       cfg->engine_qualification, f.description);
+	}
 	return forecast;
 }

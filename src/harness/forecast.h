@@ -9,8 +9,9 @@
 #include "config/config.h"
 
 struct har_forecast {
-	uint32_t left;         /* the faults that stay if all wrappers fit */
-	bool     has_result;   /* engine_qualification applies */
+	uint32_t left;            /* the faults that stay if all wrappers fit */
+	bool     has_result;      /* engine_qualification applies */
+	bool     opens_old_pools; /* those that DAOS 2.6 has created with MD-on-SSD */
 	char     ignored[512]; /* a sentence on why it does not; "" if it is unset or not needed */
 };
 

@@ -9,6 +9,7 @@
 #include "harness/commits.h"
 #include "harness/forecast.h"
 #include "harness/launch.h"
+#include "old_release.h"
 
 struct check {
 	const struct cfg_server *cfg;
@@ -83,7 +84,7 @@ check_engine(struct check *c, size_t index, const char *self)
 	struct engine_program program;
 	struct har_forecast   forecast;
 	char                 *path;
-	int                   r;
+	int                   r = 0;
 
 	/* Only --with-hardware requires the program. */
 	if (har_launch_find_binary(c->cfg, &c->cfg->engines[index], self, getenv("PATH"), &path,
@@ -91,9 +92,9 @@ check_engine(struct check *c, size_t index, const char *self)
 		return 0;
 	program  = engine_program_read(path);
 	forecast = har_forecast(c->cfg, index, path, &program, NULL);
-	r        = check_result(c, path, &forecast);
-	if (r == 0)
-		r = check_version(c, index, path, program.version, forecast.left);
+	if (ds_engine_age(&program) == DS_ENGINE_CURRENT) /* an older one will never run here */
+		r = check_result(c, path, &forecast)
+			?: check_version(c, index, path, program.version, forecast.left);
 	free(c->previous);
 	c->previous = path;
 	return r < 0 ? r : check_commits(c, index, &program, forecast.left);

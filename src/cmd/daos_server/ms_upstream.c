@@ -7,6 +7,7 @@
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/pool_prop.h"
+#include "old_release.h"
 #include "server/host/preflight.h"
 #include "storage/offline.h"
 #include "system/attr_message.h"
@@ -162,34 +163,43 @@ note_unmounted_database(const struct cfg_server *cfg, const char *dir)
 	(void)stor_host_free(storage); /* always NULL */
 }
 
-int
-ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
+/* Appends what a start would do with upstream's database. Sets whether this host is a replica. */
+static int
+preview_database(const struct cfg_server *cfg, const char *dir, bool *is_replica,
+		 struct strbuf *text, struct fault *f)
 {
-	_cleanup_(strbuf_fini) struct strbuf text  = STRBUF_INIT;
-	_cleanup_(strbuf_fini) struct strbuf out   = STRBUF_INIT;
-	_cleanup_(freep) char               *dir   = NULL;
-	_cleanup_(freep) char               *local = NULL;
-	_cleanup_(freep) char               *peers = NULL;
-	struct fault                         f     = FAULT_INIT;
-	size_t                               n_replicas;
-	int                                  r;
+	_cleanup_(freep) char *local = NULL;
+	_cleanup_(freep) char *peers = NULL;
+	size_t                 n_replicas;
 
-	/* The hardware check reports a missing engine and names that do not resolve. */
-	if (cfg_server_database_dir(cfg, &dir) < 0)
-		return 0;
 	if (eaccess(dir, R_OK | X_OK) != 0 && errno == EACCES)
 		log_notice("%s was not checked for a takeover: permission denied", dir);
-	if (srv_replica_addresses(cfg, &local, &peers, NULL) < 0 || str_empty(local))
+	/* The hardware check reports names that do not resolve. */
+	*is_replica = srv_replica_addresses(cfg, &local, &peers, NULL) == 0 && !str_empty(local);
+	if (!*is_replica)
 		return 0;
 	note_unmounted_database(cfg, dir);
-	if (mig_dir_kind(dir) == MIG_DIR_OWN)
-		return 0;
 	n_replicas = str_empty(peers) ? 1 : 2;
 	for (const char *c = peers; !str_empty(c); c++)
 		n_replicas += *c == ',';
-	r = mig_preview(dir, n_replicas, &text, &f);
-	if (r == 0 && mig_dir_kind(dir) == MIG_DIR_UPSTREAM)
-		ds_add_takeover_changes(cfg, &text);
+	return mig_preview(dir, n_replicas, text, f);
+}
+
+int
+ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
+	_cleanup_(freep) char               *dir  = NULL;
+	struct ds_takeover_host              host = {.has_2_6 = ds_host_has_2_6(cfg)};
+	struct fault                         f    = FAULT_INIT;
+	int                                  r;
+
+	if (cfg_server_database_dir(cfg, &dir) < 0)
+		return 0; /* the hardware check reports a missing engine */
+	r = preview_database(cfg, dir, &host.is_replica, &text, &f);
+	if (r == 0 && (host.has_2_6 || (host.is_replica && mig_dir_kind(dir) == MIG_DIR_UPSTREAM)))
+		r = ds_add_takeover_changes(cfg, host, &text, &f);
 	escape_add_lines(&out, strbuf_str(&text));
 	(void)marks_fputs(strbuf_str(&out), stdout);
 	if (r == 0)

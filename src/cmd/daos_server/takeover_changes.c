@@ -15,12 +15,18 @@
 #include "harness/corrections.h"
 #include "harness/forecast.h"
 #include "harness/launch.h"
+#include "old_defaults.h"
+#include "old_release.h"
+
+#define NEXT_ENGINE "2.8.0" /* which is assumed to replace that of 2.6 */
 
 struct preview {
 	const struct cfg_server *cfg;
+	struct ds_takeover_host  host;
 	struct strbuf           *out;
 	struct strbuf            settings;   /* the lines about those that the site should add */
 	bool                     has_faults; /* an engine is, or may be, upstream's */
+	bool                     has_closed_pools; /* an engine will not open those of 2.6 */
 };
 
 static void
@@ -65,27 +71,95 @@ add_library(const struct preview *p, const struct engine_program *program,
 		strbuf_addf(p->out, "      %s.\n", forecast->ignored);
 }
 
+/* For an engine with MD-on-SSD on a host that has DAOS 2.6. */
+static void
+add_old_pools(struct preview *p, const struct engine_program *program,
+	      const struct har_forecast *forecast)
+{
+	_cleanup_(freep) char *library = NULL;
+	const char *way_on = "Install engine " NEXT_ENGINE ", or test this one with daos_qualify "
+			     "until it finds old-headers corrected or absent";
+
+	if (engine_release_find(program->version)->faults == 0)
+		way_on = "Set engine_path to upstream's engine";
+	else if (p->cfg->disable_engine_corrections)
+		way_on = "Remove disable_engine_corrections until every pool has started once";
+	else if (har_corrections_find_library(&library, NULL) < 0)
+		way_on = "Install this server again, with its library";
+	else if (forecast->opens_old_pools) {
+		strbuf_add(p->out, "      The engine will open the MD-on-SSD pools of 2.6.\n");
+		return;
+	} else if (forecast->has_result)
+		way_on =
+		    "The result does not have old-headers as corrected. Use engine " NEXT_ENGINE
+		    " without engine_qualification, or qualify the engine again";
+	else if (program->is_script) {
+		strbuf_add(p->out,
+			   "      Warning: the MD-on-SSD pools of 2.6 will open only if the "
+			   "script passes the library on to engine " NEXT_ENGINE ".\n");
+		return;
+	}
+	strbuf_addf(
+	    p->out,
+	    "      Warning: the MD-on-SSD pools of 2.6 will not open without the correction "
+	    "for them (docs/engine-faults.md).\n      %s.\n",
+	    way_on);
+	p->has_closed_pools = true;
+}
+
+/* Returns the faults that the engine will have. */
+static uint32_t
+add_program(struct preview *p, size_t index, const char *path)
+{
+	struct engine_program program = engine_program_read(path);
+	enum ds_engine_age    age     = ds_engine_age(&program);
+	struct har_forecast   forecast;
+
+	strbuf_addf(p->out, "    Engine %zu (%s%s%s) ", index, path,
+		    str_empty(program.version) ? "" : ", ", program.version);
+	if (age == DS_ENGINE_BEFORE_2_6) {
+		strbuf_add(p->out, "is too old for a takeover. Upgrade this system to upstream's "
+				   "2.6 first.\n");
+		return ENGINE_FAULTS_ALL;
+	}
+	if (age == DS_ENGINE_2_6) {
+		strbuf_add(p->out, "must be replaced by upstream's 2.8 after the stop, and is an "
+				   "error until then.\n      Engine " NEXT_ENGINE " ");
+		/* As behind a script, its files cannot be compared with a result yet. */
+		program = (struct engine_program){.version = NEXT_ENGINE, .is_script = true};
+	}
+	forecast = har_forecast(p->cfg, index, path, &program, NULL);
+	program.is_script &= age == DS_ENGINE_CURRENT;
+	add_library(p, &program, &forecast);
+	if (p->host.has_2_6 && cfg_engine_md_on_ssd(&p->cfg->engines[index]))
+		add_old_pools(p, &program, &forecast);
+	if (age == DS_ENGINE_2_6)
+		strbuf_addf(
+		    p->out,
+		    "      Another version of 2.8 gets no corrections%s unless you qualify it "
+		    "(docs/qualification.md).\n"
+		    "      So repeat this check with the new packages, before the start.\n",
+		    cfg_engine_md_on_ssd(&p->cfg->engines[index])
+			? ", and will not open the MD-on-SSD pools of 2.6,"
+			: "");
+	return forecast.left;
+}
+
 static void
 add_engine(struct preview *p, size_t index, const char *self)
 {
-	const struct cfg_engine *engine   = &p->cfg->engines[index];
-	_cleanup_(freep) char   *path     = NULL;
-	struct engine_program    program  = {0};
-	struct har_forecast      forecast = {.left = ENGINE_FAULTS_ALL};
+	const struct cfg_engine *engine = &p->cfg->engines[index];
+	_cleanup_(freep) char   *path   = NULL;
+	uint32_t                 left   = ENGINE_FAULTS_ALL;
 
-	if (har_launch_find_binary(p->cfg, engine, self, getenv("PATH"), &path, NULL) < 0) {
+	if (har_launch_find_binary(p->cfg, engine, self, getenv("PATH"), &path, NULL) < 0)
 		strbuf_addf(p->out,
 			    "    Engine %zu was not checked, because its program is missing.\n",
 			    index);
-	} else {
-		program  = engine_program_read(path);
-		forecast = har_forecast(p->cfg, index, path, &program, NULL);
-		strbuf_addf(p->out, "    Engine %zu (%s%s%s) ", index, path,
-			    str_empty(program.version) ? "" : ", ", program.version);
-		add_library(p, &program, &forecast);
-	}
-	p->has_faults |= forecast.left != 0;
-	if ((forecast.left & ENGINE_FAULT_STALE_READS) != 0 && !har_commits_are_configured(engine))
+	else
+		left = add_program(p, index, path);
+	p->has_faults |= left != 0;
+	if ((left & ENGINE_FAULT_STALE_READS) != 0 && !har_commits_are_configured(engine))
 		strbuf_addf(&p->settings,
 			    "    " ENGINE_SYNC_COMMITS " in env_vars of engine %zu: without it, a "
 			    "restart can lose updates, and health warns.\n      It costs "
@@ -149,19 +223,76 @@ add_backups(struct preview *p)
 		    "otherwise it saves no backups, and health warns.\n");
 }
 
-void
-ds_add_takeover_changes(const struct cfg_server *cfg, struct strbuf *out)
+static void
+add_move(struct strbuf *out)
+{
+	strbuf_add(
+	    out,
+	    "  From DAOS 2.6 to 2.8 (\"Move from 2.6\" in docs/migration.md):\n"
+	    "    You cannot go back to 2.6 once an engine of 2.8 has started.\n"
+	    "    This server refuses the dmg of 2.6, so install ours on the admin hosts.\n"
+	    "    Clients of 2.6 can use a present pool until you upgrade it, but no new pool.\n"
+	    "    The pools keep their rd_fac, which is 0 by default in 2.6. With such a pool, "
+	    "maintenance of a host needs --allow-unavailable.\n"
+	    "    By default, new pools get an rd_fac of up to 3, and new containers get "
+	    "checksums.\n");
+}
+
+static void
+add_settings(const struct preview *p, const struct ds_old_defaults *old)
+{
+	bool has_any = old->needed.len + p->settings.len > 0;
+
+	if (p->host.has_2_6 && (has_any || old->optional.len > 0))
+		strbuf_add(p->out, "  Add the following settings after the server of 2.6 has "
+				   "stopped, and before this one starts.\n"
+				   "    2.6 does not start with a key that it does not know.\n");
+	strbuf_addf(p->out, "  Settings to add:%s\n%s%s", has_any ? "" : " none",
+		    strbuf_str(&old->needed), strbuf_str(&p->settings));
+	if (old->optional.len > 0)
+		strbuf_addf(p->out,
+			    "  Settings that keep other defaults of 2.6, if you want them:\n%s",
+			    strbuf_str(&old->optional));
+}
+
+static int
+judge(const struct preview *p, const struct ds_old_defaults *old, struct fault *f)
+{
+	if (p->has_closed_pools)
+		return fault_plain(f, -EINVAL,
+				   "the MD-on-SSD pools of DAOS 2.6 will not open; " MARK_FIX
+				   "follow the warning under \"Engines\"");
+	if (old->is_ramdisk_too_small)
+		return fault_plain(f, -ENOSPC,
+				   "the ramdisks will be too small; " MARK_FIX
+				   "set system_ram_reserved before the start");
+	return 0;
+}
+
+int
+ds_add_takeover_changes(const struct cfg_server *cfg, struct ds_takeover_host host,
+			struct strbuf *out, struct fault *f)
 {
 	_cleanup_(freep) char *self = realpath("/proc/self/exe", NULL);
-	struct preview         p    = {.cfg = cfg, .out = out, .settings = STRBUF_INIT};
+	_cleanup_(ds_old_defaults_fini) struct ds_old_defaults old = {0};
+	struct preview p = {.cfg = cfg, .host = host, .out = out, .settings = STRBUF_INIT};
+	int            r = host.has_2_6 ? ds_old_defaults_compare(cfg, &old, f) : 0;
 
-	strbuf_add(out, "What will change:\n  Engines:\n");
+	if (r < 0)
+		return r;
+	strbuf_add(out, "What will change:\n");
+	if (host.has_2_6)
+		add_move(out);
+	strbuf_add(out, "  Engines:\n");
 	for (size_t i = 0; i < cfg->n_engines; i++)
 		add_engine(&p, i, self);
+	if (old.ramdisks.len > 0)
+		strbuf_addf(out, "  Ramdisks, with the file as it is:\n%s",
+			    strbuf_str(&old.ramdisks));
 	add_pools(&p);
-	add_backups(&p);
-	strbuf_addf(out, "  Settings to add:%s\n%s", p.settings.len > 0 ? "" : " none",
-		    strbuf_str(&p.settings));
+	if (host.is_replica)
+		add_backups(&p);
+	add_settings(&p, &old);
 	if (p.has_faults)
 		strbuf_add(out, "  Containers:\n"
 				"    The takeover repairs no earlier damage. Check each container "
@@ -169,4 +300,5 @@ ds_add_takeover_changes(const struct cfg_server *cfg, struct strbuf *out)
 				"      see \"Check the containers\" in docs/migration.md.\n");
 	out->error = out->error ?: p.settings.error;
 	strbuf_fini(&p.settings);
+	return judge(&p, &old, f);
 }

@@ -4,5 +4,11 @@
 #include "common/str.h"
 #include "config/config.h"
 
-/* For the configuration of a replica, and the programs of this host. It blocks. */
-void ds_add_takeover_changes(const struct cfg_server *cfg, struct strbuf *out);
+struct ds_takeover_host {
+	bool is_replica;
+	bool has_2_6;
+};
+
+/* For the programs of this host. It blocks. Fails after the whole text if the pools would not start. */
+int ds_add_takeover_changes(const struct cfg_server *cfg, struct ds_takeover_host host,
+			    struct strbuf *out, struct fault *f);
