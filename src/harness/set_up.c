@@ -1,10 +1,12 @@
 /*
  * SetRank and SetUp: the two calls that make a joined engine operational, one after the other.
  */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/der.h"
+#include "config/config.h"
 #include "drpc/last_start.h"
 #include "harness/harness_private.h"
 #include "mgmt/svc.pb-c.h"
@@ -76,9 +78,25 @@ har_set_up_forget(struct har_instance *i)
 		s->i = NULL; /* freed with the answer to its call */
 }
 
-/* NULL when the body is a DaosResp with status 0; otherwise *f says why not. */
+/* With MD-on-SSD, SetUp allocates the files of all pools on the new ramdisk. */
+static void
+explain_lack_of_space(const struct har_instance *i, const char *status, struct fault *ret)
+{
+	const struct cfg_server *cfg = i->h->opts.cfg;
+	const struct cfg_tier   *ram = cfg_engine_scm(&cfg->engines[i->idx]);
+
+	fault_plain(ret, -EIO,
+		    "%s: its pools do not fit into the ramdisk at %s, which has %" PRIu64
+		    " GiB; " MARK_FIX "raise or remove scm_size if it is set, lower "
+		    "system_ram_reserved (now %" PRId64 "; DAOS 2.6 had 16 by default), and restart "
+		    "daos_server. Do not format",
+		    status, ram->scm_mount, ram->scm_size, cfg->system_ram_reserved);
+}
+
+/* NULL when the body is a DaosResp with status 0; otherwise *f says why not. `i` may be NULL. */
 static const struct fault *
-check_daos_resp(int err, const struct fault *f, const void *body, size_t len, struct fault *ret)
+check_daos_resp(const struct har_instance *i, int err, const struct fault *f, const void *body,
+		size_t len, struct fault *ret)
 {
 	Mgmt__DaosResp *resp;
 	char            text[256];
@@ -90,7 +108,10 @@ check_daos_resp(int err, const struct fault *f, const void *body, size_t len, st
 		fault_plain(ret, -EPROTO, "the engine's answer cannot be read");
 		return ret;
 	}
-	if (resp->status != 0)
+	if (resp->status == -DER_NOSPACE && i != NULL &&
+	    cfg_engine_md_on_ssd(&i->h->opts.cfg->engines[i->idx]))
+		explain_lack_of_space(i, der_format(resp->status, text, sizeof(text)), ret);
+	else if (resp->status != 0)
 		fault_plain(ret, -EIO, "%s", der_format(resp->status, text, sizeof(text)));
 	mgmt__daos_resp__free_unpacked(resp, NULL);
 	return ret->set ? ret : NULL;
@@ -102,7 +123,7 @@ set_up_replied(int err, const struct fault *f, const void *body, size_t len, voi
 	struct har_set_up *s    = arg;
 	struct fault       copy = FAULT_INIT;
 
-	set_up_finish(s, check_daos_resp(err, f, body, len, &copy));
+	set_up_finish(s, check_daos_resp(s->i, err, f, body, len, &copy));
 }
 
 static void
@@ -110,7 +131,7 @@ set_rank_replied(int err, const struct fault *f, const void *body, size_t len, v
 {
 	struct har_set_up  *s    = arg;
 	struct fault        copy = FAULT_INIT;
-	const struct fault *bad  = check_daos_resp(err, f, body, len, &copy);
+	const struct fault *bad  = check_daos_resp(NULL, err, f, body, len, &copy);
 	int                 r;
 
 	if (bad == NULL && s->i == NULL) {

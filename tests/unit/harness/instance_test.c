@@ -593,6 +593,23 @@ test_bad_engines_are_errors_at_once(void **state)
 }
 
 static void
+test_lack_of_space_at_the_set_up_names_the_ramdisk(void **state)
+{
+	struct fixture fx = {.dir      = "/tmp/instance_test.XXXXXX",
+			     .script   = "listen; notify; serve 1; status -1007; serve",
+			     .metadata = true};
+
+	begin(&fx, fake_engine(), 0, 0);
+	har_harness_start(fx.h);
+	run_until_count(&fx, &fx.n_failed, 1);
+	assert_non_null(strstr(fx.failure, "DER_NOSPACE"));
+	assert_non_null(strstr(fx.failure, "/scm, which has 4 GiB"));
+	assert_non_null(strstr(fx.failure, "system_ram_reserved"));
+	run_until_state(&fx, HAR_STATE_STOPPED);
+	tear_down(&fx);
+}
+
+static void
 test_program_that_cannot_run_is_named(void **state)
 {
 	static const struct {
@@ -967,6 +984,7 @@ main(void)
 	    cmocka_unit_test(test_stopped_means_that_the_storage_is_free),
 	    cmocka_unit_test(test_stop_gives_up_a_start_that_is_at_its_storage),
 	    cmocka_unit_test(test_bad_engines_are_errors_at_once),
+	    cmocka_unit_test(test_lack_of_space_at_the_set_up_names_the_ramdisk),
 	    cmocka_unit_test(test_program_that_cannot_run_is_named),
 	    cmocka_unit_test(test_damaged_superblock_stops_the_start_and_stays),
 	    cmocka_unit_test(test_rank_is_known_when_the_storage_is_refused),
