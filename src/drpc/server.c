@@ -7,20 +7,17 @@
 #include "drpc/drpc.h"
 
 #include <assert.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/queue.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include "common/log.h"
 #include "common/message_marks.h"
 #include "common/open_files.h"
 #include "common/vec.h"
 #include "drpc/hold.h"
+#include "drpc/server_private.h"
 #include "drpc/server_socket.h"
-#include "drpc/peer_private.h"
-#include "drpc/public.h"
 #include "drpc/socket_private.h"
 
 #define DEFAULT_MAX_SESSIONS     16384
@@ -29,117 +26,8 @@
 #define ACCEPT_PAUSE_MS          100 /* after running out of descriptors */
 /* A public server empties the queue of its listener quickly: one user may have filled it. */
 #define PUBLIC_ACCEPTS_PER_EVENT 1024
-/* Sessions that wait for an answer cannot be displaced, so an eighth is kept for users with few. */
-#define FEW_SESSIONS             4
 #define BODY_TAG                 0x1a /* field 3 of drpc.Response, length-delimited */
 #define VARINT_MAX_BYTES         10
-
-enum session_state {
-	SESSION_READING,
-	SESSION_SERVING,
-	SESSION_SENDING,
-};
-
-/* The sessions of one uid on a public server, oldest first. */
-struct user {
-	uid_t  uid;
-	size_t n_sessions;
-	TAILQ_HEAD(, drpc_session) sessions;
-	LIST_ENTRY(user) link;
-};
-
-struct drpc_session {
-	struct drpc_server   *server;
-	int                   fd;
-	struct loop_fd       *watch;
-	struct loop_timer    *stalled; /* runs while the peer does not read */
-	enum session_state    state;
-	struct drpc_assembler in;
-	struct drpc_output    out;
-	struct drpc_call     *call; /* while serving */
-	struct ucred          peer;
-	struct user          *user; /* NULL unless the server is public */
-	LIST_ENTRY(drpc_session) link;
-	TAILQ_ENTRY(drpc_session) user_link;
-};
-
-struct drpc_call {
-	struct drpc_server  *server;      /* NULL when it is gone */
-	struct drpc_session *session;     /* NULL when the peer is gone */
-	bool                 dispatching; /* its handler has not returned yet */
-	bool                 held;        /* by drpc_call_hold() */
-	Drpc__Call          *msg;
-	struct ucred         peer;
-	LIST_ENTRY(drpc_call) link;
-};
-
-struct module {
-	int32_t                   id;
-	const struct drpc_method *methods;
-	size_t                    n_methods;
-	void                     *arg;
-};
-
-struct drpc_server {
-	struct loop            *loop;
-	char                    path[DRPC_MAX_PATH + 1];
-	int                     fd;
-	struct loop_fd         *watch;
-	struct loop_timer      *accept_pause;
-	struct drpc_server_opts opts;
-	struct drpc_counters    counters;
-	size_t                  n_sessions;
-	size_t                  n_held;
-	bool                    paused;
-	bool                    is_public;
-	struct drpc_public_opts public_opts;
-	LIST_HEAD(, user) users;
-	VEC(struct module) modules;
-	LIST_HEAD(, drpc_session) sessions;
-	LIST_HEAD(, drpc_call) calls;
-};
-
-/* ---- users of a public server ---- */
-
-static struct user *
-find_user(struct drpc_server *server, uid_t uid)
-{
-	struct user *u;
-
-	LIST_FOREACH(u, &server->users, link)
-		if (u->uid == uid)
-			return u;
-	return NULL;
-}
-
-static int
-user_add_session(struct drpc_session *s)
-{
-	struct user *u = find_user(s->server, s->peer.uid);
-
-	if (u == NULL) {
-		u = calloc(1, sizeof(*u));
-		if (u == NULL)
-			return -ENOMEM;
-		u->uid = s->peer.uid;
-		TAILQ_INIT(&u->sessions);
-		LIST_INSERT_HEAD(&s->server->users, u, link);
-	}
-	TAILQ_INSERT_TAIL(&u->sessions, s, user_link);
-	u->n_sessions++;
-	s->user = u;
-	return 0;
-}
-
-static void
-user_remove_session(struct drpc_session *s)
-{
-	TAILQ_REMOVE(&s->user->sessions, s, user_link);
-	if (--s->user->n_sessions == 0) {
-		LIST_REMOVE(s->user, link);
-		free(s->user);
-	}
-}
 
 /* ---- sessions ---- */
 
@@ -166,15 +54,15 @@ session_await_call(struct drpc_session *s)
 		loop_timer_start(s->stalled, s->server->public_opts.idle_timeout_ms, 0);
 }
 
-static void
-session_free(struct drpc_session *s)
+void
+drpc_session_free(struct drpc_session *s)
 {
 	bool was_full = is_full(s->server);
 
 	if (s->call != NULL)
 		s->call->session = NULL;
 	if (s->user != NULL)
-		user_remove_session(s);
+		drpc_user_remove_session(s);
 	LIST_REMOVE(s, link);
 	s->server->n_sessions--;
 	if (was_full)
@@ -195,7 +83,7 @@ session_fail(struct drpc_session *s, int err)
 		s->server->counters.broken++;
 	if (err != -ENOTCONN)
 		log_debug("dRPC session on %s closed: %s", s->server->path, strerror(-err));
-	session_free(s);
+	drpc_session_free(s);
 }
 
 static void
@@ -389,36 +277,6 @@ drpc_call_hold_essential(struct drpc_call *c)
 	return hold(c, 7);
 }
 
-const struct ucred *
-drpc_call_peer(const struct drpc_call *c)
-{
-	return &c->peer;
-}
-
-pid_t
-drpc_call_peer_pid(const struct drpc_call *c)
-{
-	struct ucred peer;
-	socklen_t    len = sizeof(peer);
-
-	assert(c->dispatching && c->session != NULL);
-	return getsockopt(c->session->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.pid : 0;
-}
-
-int
-drpc_call_open_pidfd(const struct drpc_call *c)
-{
-	assert(c->dispatching && c->session != NULL);
-	return drpc_peer_open_pidfd(c->session->fd, c->peer.pid);
-}
-
-int
-drpc_call_security_context(const struct drpc_call *c, char *buf, size_t size)
-{
-	assert(c->dispatching && c->session != NULL);
-	return drpc_peer_security_context(c->session->fd, buf, size);
-}
-
 int32_t
 drpc_call_method(const struct drpc_call *c)
 {
@@ -567,7 +425,7 @@ session_new(struct drpc_server *server, int fd, const struct ucred *peer)
 	if (r == 0)
 		r = loop_fd_want(s->watch, LOOP_READABLE);
 	if (r == 0 && server->is_public)
-		r = user_add_session(s);
+		r = drpc_user_add_session(s);
 	if (r < 0) {
 		loop_fd_free(s->watch);
 		loop_timer_free(s->stalled);
@@ -579,41 +437,6 @@ session_new(struct drpc_server *server, int fd, const struct ucred *peer)
 	server->counters.sessions++;
 	session_await_call(s);
 	return 0;
-}
-
-/* Whether a public server can take a session of this user, if need be in place of another. */
-static bool
-make_room(struct drpc_server *server, uid_t uid)
-{
-	struct user         *loser = find_user(server, uid), *u;
-	size_t               limit = server->opts.max_sessions;
-	struct drpc_session *s;
-
-	if (loser != NULL && loser->n_sessions >= FEW_SESSIONS)
-		limit -= limit / 8;
-	if (loser == NULL || loser->n_sessions < server->public_opts.max_user_sessions) {
-		if (server->n_sessions < limit)
-			return true;
-		LIST_FOREACH(u, &server->users, link)
-			if (loser == NULL || u->n_sessions > loser->n_sessions)
-				loser = u;
-	}
-	TAILQ_FOREACH(s, &loser->sessions, user_link) {
-		if (s->state != SESSION_SERVING) {
-			server->counters.broken++;
-			session_free(s);
-			return true;
-		}
-	}
-	return false;
-}
-
-static bool
-admit(struct drpc_server *server, int fd, struct ucred *ret_peer)
-{
-	if (!server->is_public)
-		return true;
-	return drpc_peer_credentials(fd, ret_peer) == 0 && make_room(server, ret_peer->uid);
 }
 
 static void
@@ -640,7 +463,7 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 		}
 		if (fd < 0)
 			return;
-		if (!admit(s, fd, &peer)) {
+		if (!drpc_server_admit(s, fd, &peer)) {
 			s->counters.refused++;
 			close(fd);
 		} else if (session_new(s, fd, &peer) < 0) {
@@ -733,17 +556,6 @@ drpc_server_new_take(struct loop *l, const struct drpc_server_opts *opts, int fd
 }
 
 int
-drpc_server_make_public(struct drpc_server *s, const struct drpc_public_opts *opts, struct fault *f)
-{
-	assert(s->n_sessions == 0 && opts->max_user_sessions > 0);
-	if (fchmodat(AT_FDCWD, s->path, 0666, AT_SYMLINK_NOFOLLOW) != 0)
-		return fault_plain(f, -errno, "socket %s: %s", s->path, strerror(errno));
-	s->is_public   = true;
-	s->public_opts = *opts;
-	return 0;
-}
-
-int
 drpc_server_add_module(struct drpc_server *s, int32_t module, const struct drpc_method *methods,
 		       size_t n, void *arg)
 {
@@ -780,7 +592,7 @@ drpc_server_free(struct drpc_server *s, bool unlink_path)
 	if (s == NULL)
 		return NULL;
 	while (!LIST_EMPTY(&s->sessions))
-		session_free(LIST_FIRST(&s->sessions));
+		drpc_session_free(LIST_FIRST(&s->sessions));
 	while ((c = LIST_FIRST(&s->calls)) != NULL) {
 		assert(!c->dispatching);
 		LIST_REMOVE(c, link);
