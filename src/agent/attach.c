@@ -170,6 +170,7 @@ add_telemetry_variables(struct request *req, Mgmt__ClientNetHint *hint)
 {
 	static char enable[]   = "D_CLIENT_METRICS_ENABLE=1";
 	static char announce[] = "D_CLIENT_METRICS_REGISTER=1";
+	static char retain[]   = "D_CLIENT_METRICS_RETAIN=1"; /* makes libdaos 2.6 register */
 	char      **variables  = calloc(hint->n_env_vars + 2, sizeof(*variables));
 
 	if (variables == NULL)
@@ -178,9 +179,24 @@ add_telemetry_variables(struct request *req, Mgmt__ClientNetHint *hint)
 		variables[i] = hint->env_vars[i];
 	variables[hint->n_env_vars++] = enable;
 	if (agent_process_filter_admits(req->attach->filter, req->caller.name))
-		variables[hint->n_env_vars++] = announce;
+		variables[hint->n_env_vars++] = drpc_call_is_bare(req->call) ? retain : announce;
 	hint->env_vars = variables;
 	return variables;
+}
+
+static bool
+fits_framing(const struct request *req, const Mgmt__GetAttachInfoResp *resp)
+{
+	if (!drpc_call_is_bare(req->call) ||
+	    protobuf_c_message_get_packed_size(&resp->base) + req->info->rest->len <=
+		DRPC_MAX_BARE_BODY)
+		return true;
+	agent_client_log(
+	    req->caller.uid, LOG_LEVEL_ERROR,
+	    "pid:%d (%s): this system's list of ranks exceeds the 128 KiB that libdaos "
+	    "2.6 can receive; give the program libdaos 2.8",
+	    req->caller.pid, req->caller.name);
+	return false;
 }
 
 static void
@@ -204,11 +220,17 @@ reply(struct agent_waiter *w, int32_t status)
 	resp.client_net_hint          = &hint;
 	resp.numa_fabric_interfaces   = list.node_pointers;
 	resp.n_numa_fabric_interfaces = list.n_nodes;
+	if (!fits_framing(req, &resp)) {
+		free(variables);
+		refuse(req, -DER_AGENT_INCOMPAT);
+		return;
+	}
 	drpc_call_reply_with_tail(req->call, &resp.base, req->info->rest);
 	agent_client_log(req->caller.uid, LOG_LEVEL_INFO,
-			 "pid:%d (%s): numa:%u iface:%.64s dom:%.64s prov:%s srx:%d",
+			 "pid:%d (%s): numa:%u iface:%.64s dom:%.64s prov:%s srx:%d%s",
 			 req->caller.pid, req->caller.name, req->numa_node, hint.interface,
-			 hint.domain, hint.provider, hint.srv_srx_set);
+			 hint.domain, hint.provider, hint.srv_srx_set,
+			 drpc_call_is_bare(req->call) ? " libdaos:2.6" : "");
 	free(variables);
 	request_free(req);
 }

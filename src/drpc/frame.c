@@ -9,6 +9,8 @@
 
 #include "drpc/drpc.h"
 
+#define MODULE_TAG 0x08 /* field 1 of drpc.Call, a varint */
+
 static_assert(sizeof(struct drpc_chunk_header) == DRPC_HEADER_BYTES, "the header has no padding");
 static_assert(DRPC_HEADER_BYTES + DRPC_MAX_CHUNK_DATA == DRPC_MAX_DATAGRAM, "sizes agree");
 
@@ -50,12 +52,46 @@ append(struct drpc_assembler *a, const void *p, size_t len)
 	return 0;
 }
 
+/*
+ * A packed call begins with the tag of its module. A header can begin with that byte too, but it
+ * holds the length of its data with five zero bytes, which no call has in that place.
+ */
+static bool
+is_bare_call(const uint8_t *datagram, size_t len)
+{
+	struct drpc_chunk_header h;
+
+	if (len == 0 || datagram[0] != MODULE_TAG)
+		return false;
+	if (len < DRPC_HEADER_BYTES)
+		return true;
+	memcpy(&h, datagram, sizeof(h));
+	return h.chunk_bytes > DRPC_MAX_DATAGRAM;
+}
+
+static int
+add_bare(struct drpc_assembler *a, const void *datagram, size_t len, bool *ret_complete)
+{
+	int r;
+
+	if (len > a->max_bytes)
+		return -EMSGSIZE;
+	a->is_bare     = true;
+	a->total_bytes = len;
+	r              = append(a, datagram, len);
+	if (r == 0)
+		*ret_complete = true;
+	return r;
+}
+
 int
 drpc_assembler_add(struct drpc_assembler *a, const void *datagram, size_t len, bool *ret_complete)
 {
 	struct drpc_chunk_header h;
 	int                      r;
 
+	if (a->accepts_bare && !a->started && is_bare_call(datagram, len))
+		return add_bare(a, datagram, len, ret_complete);
 	if (len < DRPC_HEADER_BYTES || len > DRPC_MAX_DATAGRAM)
 		return -EPROTO;
 	memcpy(&h, datagram, sizeof(h));
@@ -77,7 +113,7 @@ void
 drpc_assembler_reset(struct drpc_assembler *a)
 {
 	free(a->data);
-	*a = (struct drpc_assembler){.max_bytes = a->max_bytes};
+	*a = (struct drpc_assembler){.max_bytes = a->max_bytes, .accepts_bare = a->accepts_bare};
 }
 
 void

@@ -1,6 +1,7 @@
 /*
  * Framing: a message travels as chunks, one datagram each, a 24-byte header in host byte order
- * before the data. Pure: no socket, no loop.
+ * before the data. DAOS 2.6 sends a bare message instead: one datagram without a header.
+ * Pure: no socket, no loop.
  */
 #pragma once
 
@@ -22,6 +23,8 @@ struct drpc_chunk_header {
 /* A message on its way in. Zeroed is empty. */
 struct drpc_assembler {
 	size_t   max_bytes; /* of a message */
+	bool     accepts_bare;
+	bool     is_bare;
 	bool     started;   /* at least one chunk arrived */
 	uint64_t total_bytes;
 	uint32_t count; /* chunks announced */
@@ -38,7 +41,7 @@ struct drpc_assembler {
  */
 int drpc_assembler_add(struct drpc_assembler *a, const void *datagram, size_t len,
 		       bool *ret_complete);
-/* Forgets the message and its memory; max_bytes stays. */
+/* Forgets the message and its memory; max_bytes and accepts_bare stay. */
 void drpc_assembler_reset(struct drpc_assembler *a);
 
 /* A message on its way out. Zeroed is idle. */

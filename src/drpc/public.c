@@ -18,8 +18,10 @@ find_user(struct drpc_server *server, uid_t uid)
 	struct user *u;
 
 	LIST_FOREACH(u, &server->users, link)
+	{
 		if (u->uid == uid)
 			return u;
+	}
 	return NULL;
 }
 
@@ -66,10 +68,13 @@ make_room(struct drpc_server *server, uid_t uid)
 		if (server->n_sessions < limit)
 			return true;
 		LIST_FOREACH(u, &server->users, link)
+		{
 			if (loser == NULL || u->n_sessions > loser->n_sessions)
 				loser = u;
+		}
 	}
-	TAILQ_FOREACH(s, &loser->sessions, user_link) {
+	TAILQ_FOREACH(s, &loser->sessions, user_link)
+	{
 		if (s->state != SESSION_SERVING) {
 			server->counters.broken++;
 			drpc_session_free(s);
@@ -126,4 +131,10 @@ drpc_call_security_context(const struct drpc_call *c, char *buf, size_t size)
 {
 	assert(c->dispatching && c->session != NULL);
 	return drpc_peer_security_context(c->session->fd, buf, size);
+}
+
+bool
+drpc_call_is_bare(const struct drpc_call *c)
+{
+	return c->is_bare;
 }

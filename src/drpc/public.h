@@ -36,6 +36,13 @@ int drpc_call_open_pidfd(const struct drpc_call *c);
 int drpc_call_security_context(const struct drpc_call *c, char *buf, size_t size);
 
 /*
+ * A public server also accepts the framing of libdaos 2.6, one datagram without a header, and
+ * answers such a call alike. A reply with a larger body than this may end the session instead.
+ */
+#define DRPC_MAX_BARE_BODY (DRPC_MAX_CHUNK_DATA - 16)
+bool drpc_call_is_bare(const struct drpc_call *c);
+
+/*
  * Replies with `resp` followed by the packed fields in `tail`, which together are one message. The
  * tail is not copied, so many slow readers of a large response cost its memory once.
  */

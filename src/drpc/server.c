@@ -113,7 +113,7 @@ session_set_state(struct drpc_session *s, enum session_state state)
 static int
 session_flush(struct drpc_session *s)
 {
-	int r = drpc_socket_flush(s->fd, &s->out);
+	int r = (s->is_bare ? drpc_socket_flush_bare : drpc_socket_flush)(s->fd, &s->out);
 
 	if (r == -EAGAIN) {
 		session_set_state(s, SESSION_SENDING);
@@ -356,6 +356,7 @@ serve_message(struct drpc_session *s)
 	*c = (struct drpc_call){.server = server, .session = s, .dispatching = true, .peer = s->peer};
 	LIST_INSERT_HEAD(&server->calls, c, link);
 	c->msg = drpc__call__unpack(NULL, s->in.len, s->in.data);
+	s->is_bare = c->is_bare = s->in.is_bare;
 	drpc_assembler_reset(&s->in);
 	s->call = c;
 	if (c->msg == NULL) {
@@ -418,8 +419,9 @@ session_new(struct drpc_server *server, int fd, const struct ucred *peer)
 	if (s == NULL)
 		return -ENOMEM;
 	*s = (struct drpc_session){.server = server, .fd = fd, .state = SESSION_READING, .peer = *peer};
-	s->in.max_bytes = server->opts.max_message_bytes;
-	r               = loop_timer_new(server->loop, session_stalled, s, &s->stalled);
+	s->in.max_bytes    = server->opts.max_message_bytes;
+	s->in.accepts_bare = server->is_public;
+	r                  = loop_timer_new(server->loop, session_stalled, s, &s->stalled);
 	if (r == 0)
 		r = loop_fd_new(server->loop, fd, session_ready, s, &s->watch);
 	if (r == 0)

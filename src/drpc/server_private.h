@@ -29,7 +29,8 @@ struct drpc_session {
 	enum session_state    state;
 	struct drpc_assembler in;
 	struct drpc_output    out;
-	struct drpc_call     *call; /* while serving */
+	bool                  is_bare; /* the last call had no header, so its answer has none */
+	struct drpc_call     *call;    /* while serving */
 	struct ucred          peer;
 	struct user          *user; /* NULL unless the server is public */
 	LIST_ENTRY(drpc_session) link;
@@ -41,6 +42,7 @@ struct drpc_call {
 	struct drpc_session *session;     /* NULL when the peer is gone */
 	bool                 dispatching; /* its handler has not returned yet */
 	bool                 held;        /* by drpc_call_hold() */
+	bool                 is_bare;
 	Drpc__Call          *msg;
 	struct ucred         peer;
 	LIST_ENTRY(drpc_call) link;

@@ -172,6 +172,22 @@ drpc_socket_flush(int fd, struct drpc_output *o)
 }
 
 int
+drpc_socket_flush_bare(int fd, struct drpc_output *o)
+{
+	struct drpc_chunk_header h;
+	struct iovec             iov[2];
+	struct msghdr            msg = {.msg_iov = iov, .msg_iovlen = ARRAY_SIZE(iov)};
+
+	if (o->count > 1)
+		return -EMSGSIZE;
+	drpc_output_parts(o, &h, iov);
+	if (TEMP_FAILURE_RETRY(sendmsg(fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT)) < 0)
+		return -errno;
+	drpc_output_advance(o);
+	return 0;
+}
+
+int
 drpc_socket_read(int fd, struct drpc_assembler *a, bool *ret_complete)
 {
 	uint8_t datagram[DRPC_MAX_DATAGRAM]; /* only the pages that data reaches are ever touched */

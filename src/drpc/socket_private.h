@@ -20,6 +20,8 @@ int drpc_socket_connect(const char *path, int *ret_fd);
  * end the connection.
  */
 int drpc_socket_flush(int fd, struct drpc_output *o);
+/* The same without a header. -EMSGSIZE for a message of more than one chunk. */
+int drpc_socket_flush_bare(int fd, struct drpc_output *o);
 /*
  * Reads one datagram into the assembler. 0; -EAGAIN: none there; -ENOTCONN: the peer closed; errors
  * of the assembler and of the socket.

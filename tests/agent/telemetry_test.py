@@ -64,6 +64,11 @@ class Telemetry(AgentTest):
             self.assertEqual(self.variables("dfuse"), [enable, *other])
             self.stop()
 
+    def test_libdaos_2_6_gets_the_variable_that_makes_it_register(self):
+        self.start_exporter("")
+        hint = unpack(unpack(wire.call_2_6(self.socket, ATTACH)[1])[4][0])
+        self.assertEqual(hint[8][1:], [b"D_CLIENT_METRICS_ENABLE=1", b"D_CLIENT_METRICS_RETAIN=1"])
+
     @needs_root
     @unittest.skipUnless(platform.machine() == "x86_64", "writes the layout of x86_64")
     def test_metrics_are_exported_until_after_the_client_has_ended(self):

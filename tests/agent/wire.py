@@ -103,6 +103,16 @@ def receive(sock):
     return (fields[2] or [0])[0], (fields[3] or [b""])[0]
 
 
+def call_2_6(path, method, body=b""):
+    """As libdaos 2.6 calls: sequence number 0, no headers, and one datagram in each direction."""
+    with connect(path) as sock:
+        sock.send(pack((1, 1 if method == CREDENTIALS else 2), (2, method), *([(4, body)] if body else [])))
+        datagram, _, flags, _ = sock.recvmsg(131072)
+    assert not flags & socket.MSG_TRUNC
+    fields = unpack(datagram)
+    return (fields[2] or [0])[0], (fields[3] or [b""])[0]
+
+
 def call(path, method, body=b"", **who):
     with connect(path, **who) as sock:
         return receive(send(sock, method, body))

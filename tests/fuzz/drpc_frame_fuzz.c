@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct drpc_assembler a = {.max_bytes = LIMIT};
+	struct drpc_assembler a = {.max_bytes = LIMIT, .accepts_bare = true};
 
 	while (size >= 2) {
 		uint16_t len;
