@@ -289,7 +289,7 @@ void health_add_start_errors(const Health__Pool *pool, char summary[HEALTH_TEXT_
 
 /* The pool must have a status. */
 void health_check_upgrade(struct health_run *run, const Health__Pool *pool);
-/* Adds a reason and returns false if the engines work on an upgrade of the pool. It must have a status. */
+/* Adds a reason and returns false if the pool is being upgraded. It must have a status. */
 bool health_check_upgrade_stop(struct health_run *run, const Health__Pool *pool);
 /* Fills in the notes. -ENOMEM. */
 int health_note_layouts(const Health__SystemFacts *facts, struct health_report *report);

@@ -7,7 +7,6 @@
 #include "common/der.h"
 #include "health/health_private.h"
 
-#define CLEANUP_TEXT "stop none of its ranks until the engine has removed the copies"
 #define FIX_WAIT_FOR_UPGRADE                                                                       \
 	FIX(WAIT, "keep its ranks running, and wait; to follow the upgrade: " RUN_POOL_QUERY)
 
@@ -67,15 +66,15 @@ report_failure(struct health_run *run, const Health__Pool *pool)
 		       "its upgrade has failed%s%s, so the pool is closed to all clients, unless "
 		       "the checker has reopened it since",
 		       error != NULL ? " with " : "", error ?: "");
-	report(
-	    run, pool, HEALTH_KIND_UPGRADE_FAILED, summary,
-	    FIXES(
-		STEP(INSPECT, CLEANUP_TEXT
-		     ". To see when it has, and to reopen the pool, " HEALTH_FOLLOW_FAILED_UPGRADE),
-		STEP(EXTEND_POOL, "If no rank stopped before then and the pool lacked space, add "
-				  "ranks: " RUN_POOL_EXTEND_WAIT "; then: " RUN_POOL_UPGRADE_WAIT),
-		STEP(UPGRADE_POOL, "If no rank stopped before then and another cause is "
-				   "gone: " RUN_POOL_UPGRADE_WAIT)));
+	report(run, pool, HEALTH_KIND_UPGRADE_FAILED, summary,
+	       FIXES(STEP(INSPECT,
+			  "stop none of its ranks until the engine has removed the copies. To see "
+			  "when it has, and to reopen the pool, " HEALTH_FOLLOW_FAILED_UPGRADE),
+		     STEP(EXTEND_POOL,
+			  "If no rank stopped before then and the pool lacked space, add "
+			  "ranks: " RUN_POOL_EXTEND_WAIT "; then: " RUN_POOL_UPGRADE_WAIT),
+		     STEP(UPGRADE_POOL, "If no rank stopped before then and another cause is "
+					"gone: " RUN_POOL_UPGRADE_WAIT)));
 }
 
 /* No answer of the engine shows whether the checker has reopened a pool. */
@@ -92,24 +91,18 @@ health_check_upgrade(struct health_run *run, const Health__Pool *pool)
 		report_failure(run, pool);
 }
 
+/* The cleanup after a failure must not be interrupted either, but no answer of the pool shows it. */
 bool
 health_check_upgrade_stop(struct health_run *run, const Health__Pool *pool)
 {
-	struct health_finding finding = {.summary =
-					     "the pool's upgrade is in progress; if it is "
-					     "interrupted, the engines can crash at each start",
-					 .fix  = FIX_WAIT_FOR_UPGRADE,
-					 .pool = pool};
-
-	/* The engine reports only the beginning of that cleanup. */
-	if (shows_upgrade_error(pool->status)) {
-		finding.summary = "the pool's upgrade has just failed; an interrupted cleanup can "
-				  "damage its data";
-		finding.fix     = FIX(WAIT, CLEANUP_TEXT "; " HEALTH_FOLLOW_FAILED_UPGRADE);
-	} else if (!health_pool_is_upgrading(pool->status)) {
+	if (!health_pool_is_upgrading(pool->status))
 		return true;
-	}
-	health_add_reason(run, "STOP_POOL_REBUILDING", finding);
+	health_add_reason(run, "STOP_POOL_REBUILDING",
+			  (struct health_finding){
+			      .summary = "the pool's upgrade is in progress; if it is interrupted, "
+					 "the engines can crash at each start",
+			      .fix     = FIX_WAIT_FOR_UPGRADE,
+			      .pool    = pool});
 	return false;
 }
 

@@ -12,6 +12,6 @@ bool health_pool_is_upgrading(const Health__PoolStatus *status);
 bool health_pool_is_closed(const Health__PoolStatus *status);
 /*
  * Whether a rebuild runs, has failed or was stopped. The engine reports a failed upgrade as a failed
- * rebuild while it removes the copies, but that has reduced no redundancy and does not count.
+ * rebuild until it restarts, but that has reduced no redundancy and does not count.
  */
 bool health_pool_has_rebuild(const Health__PoolStatus *status);

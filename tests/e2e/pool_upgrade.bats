@@ -91,7 +91,7 @@ upgrades_reach() { [ "$(calls PoolUpgrade | wc -l)" -ge "$1" ]; }
 	grep -q 'its upgrade has failed: DER_NOSPACE' "$H/out"
 	wait_until 20 closed_for 'upgrade has failed with DER_NOSPACE'
 
-	# Once it has removed the copies, the engine reports no rebuild.
+	# While it removes the copies, and after a restart, the engine reports no rebuild.
 	pool_is 3 3 '"state": "IDLE"'
 	wait_until 20 closed_for 'upgrade has failed, '
 	[[ $(dmg pool list) == *'tank Unavailable'* ]]

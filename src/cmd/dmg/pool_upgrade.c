@@ -9,6 +9,8 @@
 #include "pool.h"
 #include "wait.h"
 
+#define LAYOUT_OF_2_6 3
+
 #define MANUAL "\"Upgrade a pool\" in docs/pools.md"
 #define CLOSES "a failed upgrade leaves the pool closed to all clients"
 
@@ -73,8 +75,9 @@ find_warnings(struct upgrade *u)
 		return;
 	escape_addf(&u->warnings,
 		    "the upgrade of pool %s disconnects its clients, continues in the background "
-		    "and cannot be undone; afterwards, clients of DAOS 2.6 cannot connect\n",
-		    u->pool);
+		    "and cannot be undone; afterwards, clients of %s cannot connect\n",
+		    u->pool,
+		    plan->newest_layout == LAYOUT_OF_2_6 ? "earlier releases" : "DAOS 2.6");
 	if (!u->is_examined) {
 		add_unchecked(u, &u->error);
 	} else if (!str_empty(plan->space_error.text)) {

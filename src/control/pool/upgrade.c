@@ -203,7 +203,7 @@ ctl_upgrade_plan(struct daosctl *c, const char *pool, struct ctl_upgrade_plan *r
 
 /* ---- the wait ---- */
 
-/* The engine keeps the cause only as the status of the rebuild, while it removes the copies. */
+/* The engine keeps the cause only as the status of the rebuild, and only until it restarts. */
 static int
 report_failure(struct reader *x, struct daosctl_error *e)
 {

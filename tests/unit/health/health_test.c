@@ -2155,7 +2155,8 @@ a_failed_upgrade_gets_no_advice_that_needs_a_client(void **state)
 	assert_string_equal(problems(), "POOL_UNAVAILABLE");
 	assert_non_null(strstr(report.problems.v[0].summary, "DER_NOSPACE"));
 	assert_false(advises("rebuild start"));
-	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REBUILDING(f)");
+	/* That error has reduced no redundancy, and stays until a restart. */
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
 	assert_int_equal(progress_of("14", HEALTH_GOAL_WHOLE, ""), HEALTH_REACHED);
 	s.status.rebuild_keeps_failing = true;
 	s.tier.free_bytes              = 0;
