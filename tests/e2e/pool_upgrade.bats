@@ -48,7 +48,7 @@ upgrades_reach() { [ "$(calls PoolUpgrade | wc -l)" -ge "$1" ]; }
 		\"pool_uuid\": \"$U1\", \"msg\": \"failed to start pool: DER_CSUM(-2021): 'Checksum error'\"}}"
 	wait_until 20 closed_for DER_CSUM
 	reports '.status == "ERROR" and .problems[0].ranks == "0"'
-	reexec
+	run -0 reexec
 	wait_until 20 closed_for DER_CSUM
 
 	# The next process of the engine has not failed.
