@@ -8,6 +8,7 @@
 #include "client_private.h"
 #include "common/str.h"
 #include "rpc/reuse.h"
+#include "rpc/translator.h"
 #include "security/tls.h"
 
 #define DEFAULT_CONNECT_MS 20000
@@ -23,19 +24,35 @@ rpc_channel_unref(struct rpc_channel *ch)
 	free(ch);
 }
 
+/* Releases what was sent and received. */
+static void
+clear_step(struct rpc_request *r)
+{
+	rpc_status_fini(&r->status);
+	r->arena = rpc_arena_free(r->arena);
+	rpc_body_fini(&r->body);
+	free(TAKE_PTR(r->path));
+	free(TAKE_PTR(r->out));
+	free(TAKE_PTR(r->grpc_message));
+	free(TAKE_PTR(r->grpc_details));
+	r->body         = (struct rpc_body){0};
+	r->resp         = NULL;
+	r->sent         = 0;
+	r->header_bytes = 0;
+	r->http_status  = 0;
+	r->grpc_content = false;
+	r->has_marks    = false;
+	r->stream_id    = -1;
+	r->grpc_status  = -1;
+}
+
 void
 rpc_request_unref(struct rpc_request *r)
 {
 	if (atomic_fetch_sub(&r->refs, 1) > 1)
 		return;
-	rpc_status_fini(&r->status);
-	rpc_arena_free(r->arena);
-	rpc_body_fini(&r->body);
+	clear_step(r);
 	SSL_CTX_free(r->ctx);
-	free(r->path);
-	free(r->out);
-	free(r->grpc_message);
-	free(r->grpc_details);
 	if (r->ch != NULL)
 		rpc_channel_unref(r->ch);
 	free(r);
@@ -99,21 +116,50 @@ rpc_channel_free(struct rpc_channel *ch)
 	return NULL;
 }
 
+/* step->req may point into the previous answer. */
+static int
+set_step(struct rpc_request *r, const struct rpc_io *io, const struct rpc_step *step)
+{
+	char    *path = str_format("/%s/%s", step->service->name, step->method->name);
+	uint8_t *out  = rpc_message_pack(step->req, false, &r->out_len);
+
+	if (path != NULL && io->system_id != NULL)
+		r->system_id = io->system_id(path, step->req, io->system_id_arg);
+	clear_step(r);
+	r->path        = path;
+	r->out         = out;
+	r->method      = step->method;
+	r->output      = step->output ?: step->method->output;
+	r->version     = step->version;
+	r->is_routine  = io->is_routine;
+	r->deadline_ms = r->call_deadline_ms;
+	if (step->limit_ms != 0)
+		r->deadline_ms = MIN(r->deadline_ms, rpc_now_ms() + step->limit_ms);
+	return path != NULL && out != NULL ? 0 : -ENOMEM;
+}
+
+static void
+end_exchange(struct rpc_request *r)
+{
+	if (r->exchange != NULL)
+		r->translator->end(TAKE_PTR(r->exchange));
+}
+
 static int
 fill_request(struct rpc_request *r, struct rpc_channel *ch,
 	     const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req)
 {
-	if (req != NULL) {
-		r->path = str_format("/%s/%s", service->name, r->method->name);
-		r->out  = rpc_message_pack(req, false, &r->out_len);
-		if (r->path == NULL || r->out == NULL)
-			return -ENOMEM;
-		r->is_routine = ch->io->is_routine;
-		if (ch->io->system_id != NULL)
-			r->system_id = ch->io->system_id(r->path, req, ch->io->system_id_arg);
-	}
-	if (ch->tls == NULL)
-		return 0;
+	struct rpc_step step = {.service = service, .method = r->called, .req = req};
+	int             e    = 0;
+
+	r->translator = ch->io->translator;
+	if (req != NULL && r->translator != NULL)
+		e = r->translator->begin(ch->io->translator_arg, ch->host, ch->port, &step,
+					 &r->exchange);
+	if (req != NULL && e == 0)
+		e = set_step(r, ch->io, &step);
+	if (e < 0 || ch->tls == NULL)
+		return e;
 	r->ctx = sec_tls_client_ctx(ch->tls);
 	if (r->ctx == NULL)
 		return -ENOMEM;
@@ -140,10 +186,13 @@ start_request(struct rpc_channel *ch, struct content what, uint64_t deadline_ms,
 	if (r == NULL)
 		return -ENOMEM;
 	atomic_init(&r->refs, 1);
-	r->method       = what.method;
-	r->connect_only = what.connect_only;
-	e               = fill_request(r, ch, what.service, what.req);
+	r->called           = what.method;
+	r->connect_only     = what.connect_only;
+	r->call_deadline_ms = deadline_ms != 0 ? rpc_now_ms() + deadline_ms : UINT64_MAX;
+	r->deadline_ms      = r->call_deadline_ms;
+	e                   = fill_request(r, ch, what.service, what.req);
 	if (e < 0) {
+		end_exchange(r);
 		rpc_request_unref(r);
 		return e;
 	}
@@ -153,7 +202,6 @@ start_request(struct rpc_channel *ch, struct content what, uint64_t deadline_ms,
 	r->arg         = arg;
 	r->stream_id   = -1;
 	r->grpc_status = -1;
-	r->deadline_ms = deadline_ms != 0 ? rpc_now_ms() + deadline_ms : UINT64_MAX;
 	r->next        = ch->open;
 	if (ch->open != NULL)
 		ch->open->prev = r;
@@ -210,6 +258,13 @@ rpc_io_set_system_id(struct rpc_io *io, rpc_system_id_fn fn, void *arg)
 	io->system_id_arg = arg;
 }
 
+void
+rpc_io_set_translator(struct rpc_io *io, const struct rpc_translator *t, void *arg)
+{
+	io->translator     = t;
+	io->translator_arg = arg;
+}
+
 unsigned
 rpc_io_connections_lost(const struct rpc_io *io)
 {
@@ -231,7 +286,7 @@ rpc_request_server_is_current(const struct rpc_request *r)
 bool
 rpc_request_may_have_run(const struct rpc_request *r)
 {
-	return r->sent > 0;
+	return r->sent > 0 && r->method == r->called;
 }
 
 const char *
@@ -240,14 +295,35 @@ rpc_request_peer(const struct rpc_request *r)
 	return r->peer;
 }
 
+/* Returns whether the translator has sent another step. */
+static bool
+continue_exchange(struct rpc_request *r)
+{
+	struct rpc_step step;
+
+	if (r->status.code != RPC_OK)
+		r->resp = NULL;
+	if (!r->translator->next(r->exchange, &r->status, &r->resp, &step))
+		return false;
+	if (set_step(r, r->ch->io, &step) < 0) {
+		rpc_status_set(&r->status, RPC_RESOURCE_EXHAUSTED, "out of memory");
+		return false;
+	}
+	rpc_loop_post(r->ch->loop, &r->msg, rpc_connection_start_request);
+	return true;
+}
+
 void
 rpc_request_done(struct rpc_msg *m)
 {
 	struct rpc_request *r = container_of(m, struct rpc_request, msg);
 
+	if (!r->cancelled && r->exchange != NULL && continue_exchange(r))
+		return;
 	if (!r->cancelled) {
 		unlink_open(r);
 		r->cb(&r->status, r->status.code == RPC_OK ? r->resp : NULL, r->arg);
 	}
+	end_exchange(r);
 	rpc_request_unref(r);
 }

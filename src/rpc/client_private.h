@@ -50,12 +50,20 @@ struct rpc_request {
 	uint64_t                         deadline_ms; /* UINT64_MAX: none */
 	struct rpc_system_id             system_id;   /* zero: none is sent */
 	bool                             is_routine;
+	const char                      *version; /* NULL: ours */
+	const ProtobufCMessageDescriptor *output;
 
 	/* state loop */
 	struct rpc_request *prev, *next;
 	rpc_reply_cb        cb;
 	void               *arg;
 	bool                cancelled;
+
+	/* state loop: with a translator, the fields above describe the current step */
+	const struct rpc_translator     *translator;
+	void                            *exchange; /* NULL: the call is not translated */
+	const ProtobufCMethodDescriptor *called;
+	uint64_t                         call_deadline_ms;
 
 	/* I/O loop */
 	struct rpc_connection *conn; /* NULL: finished */

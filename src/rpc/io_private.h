@@ -83,6 +83,9 @@ struct rpc_io {
 	void            *system_id_arg;
 	bool             is_routine;
 	struct rpc_loop *loops[RPC_IO_THREADS_MAX];
+
+	const struct rpc_translator *translator; /* may be NULL */
+	void                        *translator_arg;
 };
 
 /* Any thread. */

@@ -53,6 +53,7 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 {
 	const char           *scheme   = c->wire.ssl != NULL ? "https" : "http";
 	const char           *role     = sec_component_name(c->ch->component);
+	const char           *version  = r->version ?: DAOS_VERSION;
 	nghttp2_data_provider provider = {.read_callback = read_request};
 	char                  authority[300], timeout[RPC_TIMEOUT_TEXT_SIZE], system_id[17];
 	char                  database[DB_REF_TEXT_SIZE];
@@ -70,7 +71,7 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	nv[n++] = RPC_NV_LITERAL("te", "trailers");
 	if (c->ch->component != SEC_COMPONENT_UNDEFINED) {
 		nv[n++] = RPC_NV("x-daos-component", role, strlen(role));
-		nv[n++] = RPC_NV_LITERAL("x-daos-version", DAOS_VERSION);
+		nv[n++] = RPC_NV("x-daos-version", version, strlen(version));
 	}
 	if (r->is_routine)
 		nv[n++] = RPC_NV_LITERAL(RPC_ROUTINE_HEADER, "1");
@@ -266,7 +267,7 @@ decode_message(struct rpc_request *r)
 	}
 	if (r->body.prefix[0] != 0 && !decompress(r))
 		return;
-	r->resp = rpc_message_unpack(r->method->output, r->body.data, r->body.len, &r->arena);
+	r->resp = rpc_message_unpack(r->output, r->body.data, r->body.len, &r->arena);
 	if (r->resp == NULL)
 		fail(r, RPC_INTERNAL, "error unmarshalling response");
 	else if (!r->has_marks)
