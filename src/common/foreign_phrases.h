@@ -40,6 +40,13 @@
 /* DAOS 2.8, src/control/server/faults.go: fault 603, where only its text is passed on. */
 #define FOREIGN_WRONG_SYSTEM "request system does not match"
 
+/* The same file, from DAOS 2.2 on: in faults 616 and 617, the server's version follows these. */
+#define FOREIGN_SERVER_COMPONENT  "components server:"
+#define FOREIGN_INSECURE_VERSIONS "versions "
+
+/* The same file in DAOS 2.0: in fault 603, this follows the name that the request gave. */
+#define FOREIGN_NAMES_DIFFER " != "
+
 /* DAOS 2.8, src/control/lib/daos/pool_property.go: self_heal without a value, as dmg prints it. */
 #define FOREIGN_PROP_NOT_SET "not set"
 

@@ -3,6 +3,7 @@
 
 #include "common/foreign_phrases.h"
 #include "common/fs_memory.h"
+#include "health/daos26.h"
 #include "health/health_private.h"
 #include "health/upstream.h"
 
@@ -20,6 +21,11 @@ health_refusal_fix(const struct health_run *run, const Health__Host *host, struc
 		return false;
 	if (!str_empty(host->disk_failure)) {
 		*ret = FIX(INSPECT, HEALTH_FIX_DISK);
+		return true;
+	}
+	if (host->failure == HEALTH__HOST__FAILURE__INCOMPATIBLE) {
+		*ret = FIX(INSPECT, "use the dmg of the servers' release; this one works with DAOS "
+				    "2.8, and reads DAOS 2.6");
 		return true;
 	}
 	if (strstr(host->error, FOREIGN_WRONG_SYSTEM) == NULL)
@@ -237,6 +243,30 @@ check_engine_crashes(struct health_run *run, const Health__Host *host, const Hea
 			"(docs/engine-faults.md). An hour without a crash clears this warning")});
 }
 
+/* The servers of one system have the same minor version, although only some were asked for it. */
+static void
+report_upstream(struct health_run *run, const Health__Host *host)
+{
+	bool is_old = health_daos26_patch(run->facts) >= 0;
+	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(
+	    summary, sizeof(summary),
+	    "upstream's server (%s) runs here. Not checked: drives, file systems, storage "
+	    "in memory, certificates, clocks, whether engines hang or crash, their "
+	    "versions and settings, the replicas' copies, backups, and past failures of "
+	    "pools",
+	    is_old ? "DAOS 2.6" : "or release 0.1.0");
+	health_format_fix(fix, sizeof(fix),
+			  "that is expected in a trial (docs/trial.md). %sTo get these "
+			  "checks, " HEALTH_FOLLOW_MIGRATION,
+			  is_old ? "Run the commands of this report with the dmg of DAOS 2.6. "
+				 : "");
+	health_add(
+	    run, HEALTH_SERVER_UNSUPPORTED,
+	    (struct health_finding){.host = host, .summary = summary, .fix = FIX(INSPECT, fix)});
+}
+
 static void
 check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 {
@@ -260,16 +290,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED) {
-		finding.summary =
-		    "upstream's server (or release 0.1.0) runs here. Not checked: drives, file "
-		    "systems, storage in memory, certificates, clocks, whether engines hang or "
-		    "crash, "
-		    "their versions and settings, the replicas' copies, backups, and past failures "
-		    "of pools";
-		finding.fix =
-		    FIX(INSPECT, "that is expected in a trial (docs/trial.md). To get these "
-				 "checks, " HEALTH_FOLLOW_MIGRATION);
-		health_add(run, HEALTH_SERVER_UNSUPPORTED, finding);
+		report_upstream(run, host);
 	} else {
 		finding.summary = "there are no recent facts about these hosts";
 		finding.fix     = FIX(INSPECT, RUN_HEALTH_REFRESH);

@@ -166,6 +166,8 @@ health_find_next_steps(struct health_run *run, unsigned known, struct health_rep
 	const struct health_problem *outage  = find_outage(report);
 	struct step_builder          next_steps[_HEALTH_DESTINATION_MAX] = {0};
 
+	if (run->facts->no_answer && health_find_incompatible(run) != NULL)
+		return; /* the system may well run */
 	if (orphans != NULL)
 		advise_blank_orphans(orphans, &next_steps[HEALTH_TO_BLANK]);
 	else if (outage != NULL && (known & (ADVICE_QUORUM | ADVICE_NO_SYSTEM)) == 0)

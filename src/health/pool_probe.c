@@ -492,7 +492,8 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 static void
 take_space(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 {
-	p->status.tiers = p->tier_list;
+	p->status.tiers     = p->tier_list;
+	p->status.md_on_ssd = resp->md_on_ssd_active;
 	for (size_t i = 0; i < MIN(resp->n_tier_stats, (size_t)HEALTH_POOL_TIERS); i++) {
 		const Mgmt__StorageUsageStats *from = resp->tier_stats[i];
 		Health__PoolTier              *tier = &p->tiers[i];

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "common/der.h"
+#include "health/daos26.h"
 #include "health/health_private.h"
 
 #define FIX_WAIT_FOR_UPGRADE                                                                       \
@@ -117,6 +118,11 @@ health_note_layouts(const Health__SystemFacts *facts, struct health_report *repo
 	    .advice  = "first update all clients, because an upgrade locks out those of that "
 		       "release and cannot be undone. Then follow \"Upgrade a pool\" in "
 		       "docs/pools.md, which begins with: " RUN_POOL_UPGRADE_DRY_RUN};
+	if (health_daos26_patch(facts) >= 0)
+		report->notes[HEALTH_NOTE_OLD_LAYOUT].advice =
+		    "first update all clients, because an upgrade locks out those of that release "
+		    "and cannot be undone. Then upgrade each pool with the dmg of DAOS 2.6, as "
+		    "upstream's manual says";
 	report->notes[HEALTH_NOTE_TOO_OLD_LAYOUT] = (struct health_note){
 	    .id      = "POOL_LAYOUT_TOO_OLD",
 	    .summary = "the pools are more than one layout behind their engines, which cannot "

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "health/health_private.h"
+#include "health/upstream.h"
 
 #define FREE_MIN_BYTES    (4 * MIB)   /* what a replica needs to start */
 #define RESERVE_MIN_BYTES (512 * KIB) /* what a majority needs for a change */
@@ -457,24 +458,32 @@ check_replica(struct health_run *run, const Health__Host *host)
 	}
 }
 
+static void
+report_no_answer(struct health_run *run)
+{
+	const Health__Host *other = health_find_incompatible(run);
+	struct health_fix   fix =
+	    FIXES(STEP(START_SERVER, "on the servers: " RUN_SYSTEMCTL_START),
+		  STEP(EDIT_CONFIG, "If they run, check hostlist in daos_control.yml"));
+	char summary[HEALTH_TEXT_SIZE] = "no server reported on the system, so nothing was checked";
+
+	for (size_t i = 0; i < run->facts->n_hosts; i++)
+		if (health_refusal_fix(run, other ?: run->facts->hosts[i], &fix))
+			break;
+	if (other != NULL)
+		(void)marks_snprintf(summary, sizeof(summary), "nothing was checked: %s",
+				     other->error);
+	health_add(run, HEALTH_SYSTEM_UNREACHABLE,
+		   (struct health_finding){.summary = summary, .fix = fix});
+}
+
 void
 health_check_replicas(struct health_run *run)
 {
 	const Health__SystemFacts *facts = run->facts;
 
 	if (facts->no_answer) {
-		struct health_fix fix =
-		    FIXES(STEP(START_SERVER, "on the servers: " RUN_SYSTEMCTL_START),
-			  STEP(EDIT_CONFIG, "If they run, check hostlist in daos_control.yml"));
-
-		for (size_t i = 0; i < facts->n_hosts; i++)
-			if (health_refusal_fix(run, facts->hosts[i], &fix))
-				break;
-		health_add(
-		    run, HEALTH_SYSTEM_UNREACHABLE,
-		    (struct health_finding){
-			.summary = "no server reported on the system, so nothing was checked",
-			.fix     = fix});
+		report_no_answer(run);
 		return;
 	}
 	if (check_unformatted(run))

@@ -7,9 +7,8 @@
 
 #include <string.h>
 
+#include "health/daos26.h"
 #include "health/health_private.h"
-
-#define FOLLOW_STOP "follow \"Stop ranks without an exclusion\" in docs/trial.md"
 
 static bool
 is_upstream(const Health__Host *host)
@@ -37,6 +36,15 @@ health_has_upstream_host(const struct health_run *run)
 		if (is_upstream(run->facts->hosts[i]))
 			return true;
 	return false;
+}
+
+const Health__Host *
+health_find_incompatible(const struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_hosts; i++)
+		if (run->facts->hosts[i]->failure == HEALTH__HOST__FAILURE__INCOMPATIBLE)
+			return run->facts->hosts[i];
+	return NULL;
 }
 
 /* ---- advice ---- */
@@ -89,33 +97,36 @@ works_with_upstream(const char *command)
 	return true; /* a program of the clients or of the host */
 }
 
+/* `patch` is that of health_daos26_patch(), here and below. */
 static bool
-has_missing_command(const char *text)
+has_missing_command(const char *text, int patch)
 {
 	for (const char *s = text; *s != '\0'; s = marks_skip(s))
-		if (marks_at_command(s) && !works_with_upstream(s + MARK_LEN))
+		if (marks_at_command(s) && (!works_with_upstream(s + MARK_LEN) ||
+					    (patch >= 0 && health_daos26_lacks(s, patch))))
 			return true;
 	return false;
 }
 
-/* Parts of a step that have an equivalent. The rest of the step keeps its conditions and warnings. */
-static const struct equivalent {
-	const char        *ours, *upstream;
-	enum advice_action action; /* ADVICE_NONE: that of the step stays */
-} equivalents[] = {
-    {HEALTH_FIX_RESTART, FOLLOW_STOP, ADVICE_NONE},
-    {HARM_MAINTENANCE_ENTER_RANK_HOSTS, FOLLOW_STOP, ADVICE_INSPECT},
-    {HARM_MAINTENANCE_ENTER_ALLOW_UNAVAILABLE, FOLLOW_STOP, ADVICE_INSPECT},
-    {HARM_ROLLING_RESTART_RANKS, FOLLOW_STOP, ADVICE_INSPECT},
+static const struct health_equivalent equivalents[] = {
+    {HEALTH_FIX_RESTART, HEALTH_FOLLOW_STOP, ADVICE_NONE},
+    {HARM_MAINTENANCE_ENTER_RANK_HOSTS, HEALTH_FOLLOW_STOP, ADVICE_INSPECT},
+    {HARM_MAINTENANCE_ENTER_ALLOW_UNAVAILABLE, HEALTH_FOLLOW_STOP, ADVICE_INSPECT},
+    {HARM_ROLLING_RESTART_RANKS, HEALTH_FOLLOW_STOP, ADVICE_INSPECT},
     {RUN_REPLICA_LIST, CMD("dmg system leader-query"), ADVICE_NONE},
     {CMD_NAME("dmg system replica list"), CMD_NAME("dmg system leader-query"), ADVICE_NONE},
     {RUN_CERT_RENEW, "issue a new certificate", ADVICE_NONE},
     {RUN_CERT_SHOW, "check the files that transport_config names", ADVICE_NONE},
 };
 
-static const struct equivalent *
-find_equivalent(const char *s)
+static const struct health_equivalent *
+find_equivalent(const char *s, int patch)
 {
+	const struct health_equivalent *old =
+	    patch >= 0 ? health_daos26_equivalent(s, patch) : NULL;
+
+	if (old != NULL)
+		return old;
 	for (size_t i = 0; i < ARRAY_SIZE(equivalents); i++)
 		if (str_starts(s, equivalents[i].ours))
 			return &equivalents[i];
@@ -123,14 +134,14 @@ find_equivalent(const char *s)
 }
 
 static int
-use_equivalents(struct health_item_step *step)
+use_equivalents(struct health_item_step *step, int patch)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	char                                *text;
 
 	for (const char *s = step->text; *s != '\0';) {
-		const struct equivalent *e   = find_equivalent(s);
-		size_t                   len = e != NULL ? strlen(e->ours) : 1;
+		const struct health_equivalent *e   = find_equivalent(s, patch);
+		size_t                          len = e != NULL ? strlen(e->ours) : 1;
 
 		strbuf_add_len(&out, e != NULL ? e->upstream : s,
 			       e != NULL ? strlen(e->upstream) : 1);
@@ -157,15 +168,15 @@ substitute(enum advice_action action)
 
 /* A step can depend on those before it, so the fix ends at the first one that does not work. */
 static int
-adapt_fix(struct health_item_step *steps)
+adapt_fix(struct health_item_step *steps, int patch)
 {
 	enum advice_action first = steps[0].action;
 	size_t             n     = 0;
 
 	for (; n < HEALTH_MAX_STEPS && steps[n].action != ADVICE_NONE; n++) {
-		if (use_equivalents(&steps[n]) < 0)
+		if (use_equivalents(&steps[n], patch) < 0)
 			return -ENOMEM;
-		if (has_missing_command(steps[n].text))
+		if (has_missing_command(steps[n].text, patch))
 			break;
 	}
 	for (size_t i = n; i < HEALTH_MAX_STEPS; i++) {
@@ -184,10 +195,12 @@ adapt_fix(struct health_item_step *steps)
 void
 health_adapt_advice(struct health_run *run)
 {
+	int patch = health_daos26_patch(run->facts);
+
 	if (!health_service_is_upstream(run))
 		return;
 	vec_foreach (&run->items, item)
-		health_note_error(run, adapt_fix(item->steps));
+		health_note_error(run, adapt_fix(item->steps, patch));
 }
 
 /* ---- ok-to-stop ---- */

@@ -6,6 +6,9 @@
 
 #include <stdbool.h>
 
+#include "common/advice.h"
+#include "health/facts.pb-c.h"
+
 struct health_run;
 struct health_stop;
 
@@ -14,10 +17,20 @@ struct health_stop;
 
 #define HEALTH_FOLLOW_MIGRATION "follow docs/migration.md, or for release 0.1.0 docs/upgrade.md"
 
+#define HEALTH_FOLLOW_STOP "follow \"Stop ranks without an exclusion\" in docs/trial.md"
+
+/* A part of a step, and what replaces it. The rest of the step keeps its conditions and warnings. */
+struct health_equivalent {
+	const char        *ours, *upstream;
+	enum advice_action action; /* ADVICE_NONE: that of the step stays */
+};
+
 /* Whether the management service runs such a server, as far as any server has answered. */
 bool health_service_is_upstream(const struct health_run *run);
 /* Whether any host does. */
 bool health_has_upstream_host(const struct health_run *run);
+/* A host whose server runs, but refuses our version of DAOS; or NULL. */
+const Health__Host *health_find_incompatible(const struct health_run *run);
 /* Leaves only steps that work with the system's servers. Call it after the last change of a step. */
 void health_adapt_advice(struct health_run *run);
 /* Adds a condition for each thing that the stop depends on, and that the servers do not report. */

@@ -16,6 +16,9 @@
 #include "cli/json.h"
 #include "common/str.h"
 
+/* For usable_bytes of a device: the server does not report it. */
+#define SHOW_BYTES_UNKNOWN UINT64_MAX
+
 /* ---- programs ---- */
 /* Name (const char *), release and source of this program. */
 void show_program_json(struct cli_json *j, const void *name);

@@ -151,7 +151,10 @@ show_smd_device_json(struct cli_json *j, const struct daosctl_smd_device *d)
 	cli_json_set_u64(j, "rank", d->rank);
 	cli_json_set_u64(j, "total_bytes", d->total_bytes);
 	cli_json_set_u64(j, "avail_bytes", d->avail_bytes);
-	cli_json_set_u64(j, "usable_bytes", d->usable_bytes);
+	if (d->usable_bytes == SHOW_BYTES_UNKNOWN)
+		cli_json_set_null(j, "usable_bytes");
+	else
+		cli_json_set_u64(j, "usable_bytes", d->usable_bytes);
 	cli_json_set_u64(j, "cluster_size", d->cluster_size);
 	cli_json_set_u64(j, "meta_size", d->meta_size);
 	cli_json_set_u64(j, "meta_wal_size", d->meta_wal_size);

@@ -13,6 +13,7 @@
 
 struct space {
 	uint64_t total, free, usable;
+	bool     lacks_usable;
 };
 
 static void
@@ -22,6 +23,7 @@ add_device(struct space *s, const struct daosctl_nvme_device *d)
 		s->total += d->smd_devices[i].total_bytes;
 		s->free += d->smd_devices[i].avail_bytes;
 		s->usable += d->smd_devices[i].usable_bytes;
+		s->lacks_usable |= d->smd_devices[i].usable_bytes == SHOW_BYTES_UNKNOWN;
 	}
 }
 
@@ -38,6 +40,11 @@ add_cells(struct cli_table *t, size_t column, uint64_t total, uint64_t free_byte
 	char text[SIZE_TEXT_MAX];
 
 	cli_table_cell(t, column, "%s", size_format_si(total, text));
+	if (free_bytes == SHOW_BYTES_UNKNOWN) {
+		cli_table_cell(t, column + 1, "unknown");
+		cli_table_cell(t, column + 2, "unknown");
+		return;
+	}
 	cli_table_cell(t, column + 1, "%s", size_format_si(free_bytes, text));
 	cli_table_cell(t, column + 2, "%s", size_format_percent(total - free_bytes, total, text));
 }
@@ -221,9 +228,10 @@ print_ranks(const struct daosctl_storage_resp *r, const uint32_t tiers[TIERS_MAX
 			const struct space *s = &rows.v[i].tiers[k];
 			/* A tier of metadata without data holds no data that could be usable. */
 			bool net_of = usable && (tiers[k] & DAOSCTL_ROLE_DATA);
+			uint64_t left = s->lacks_usable ? SHOW_BYTES_UNKNOWN : s->usable;
 
 			if (rows.v[i].has[k])
-				add_cells(t, 1 + 3 * k, s->total, net_of ? s->usable : s->free);
+				add_cells(t, 1 + 3 * k, s->total, net_of ? left : s->free);
 			for (size_t c = 0; !rows.v[i].has[k] && c < 3; c++)
 				cli_table_cell(t, 1 + 3 * k + c, "-");
 		}

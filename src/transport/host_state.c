@@ -90,6 +90,8 @@ ctl_host_set_failure(struct ctl_host_state *h, const struct rpc_status *status)
 		h->health.tls_failure = tls_failure_of(status);
 		if (code == FAULT_SECURITY_INVALID_CERT || status->tls != RPC_TLS_NONE)
 			h->health.failure = HEALTH__HOST__FAILURE__TLS;
+		if (code == FAULT_SERVER_INCOMPATIBLE_COMPONENTS)
+			h->health.failure = HEALTH__HOST__FAILURE__INCOMPATIBLE;
 	}
 }
 

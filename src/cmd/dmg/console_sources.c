@@ -20,6 +20,7 @@
 #include "common/unknown_space.h"
 #include "control/host/server_release.h"
 #include "control/routine.h"
+#include "control/server_version.h"
 #include "event_text.h"
 #include "events.h"
 #include "health.h"
@@ -237,6 +238,7 @@ read_ranks(struct dmg_console_reader *reader, struct console_read *read, struct 
 	r = daosctl_system_query(reader->control, &(struct daosctl_system_query_req){0}, &resp, e);
 	if (r != 0)
 		return r;
+	resp.self_heal = ctl_daos26_reported(reader->control, resp.self_heal);
 	dmg_json_members(&read->json, &resp);
 	reader->all->n_ranks = resp.n_members;
 	read->interval_ms    = RANKS_MS + RANKS_RANK_MS * resp.n_members;

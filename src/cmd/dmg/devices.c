@@ -11,6 +11,7 @@
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "control/pool/pool_size.h"
+#include "control/server_version.h"
 #include "control/system/unmatched.h"
 #include "pool.h"
 
@@ -155,6 +156,20 @@ print_usage(struct cli_call *call, const struct daosctl_storage_resp *resp, bool
 	return r;
 }
 
+/* DAOS 2.6 computes the usable space only of drives that it finds by their PCI address. */
+static void
+mark_unreported_space(const struct daosctl_storage *s)
+{
+	for (size_t i = 0; i < s->n_nvme_devices; i++) {
+		const struct daosctl_nvme_device *drive = &s->nvme_devices[i];
+		struct daosctl_smd_device        *v = (void *)(uintptr_t)drive->smd_devices; /* ours */
+
+		for (size_t k = 0; str_empty(drive->pci_addr) && k < drive->n_smd_devices; k++)
+			if (v[k].usable_bytes == 0)
+				v[k].usable_bytes = SHOW_BYTES_UNKNOWN;
+	}
+}
+
 int
 dmg_storage_usage(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -172,6 +187,8 @@ dmg_storage_usage(struct cli_call *call, void *args, struct cli_error *e)
 	    &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
+	for (size_t i = 0; i < resp.n_hosts && ctl_daos26_version(dmg_control(call), NULL); i++)
+		mark_unreported_space(&resp.hosts[i].storage);
 	if (call->json) /* errors of hosts are told there and nowhere else */
 		cli_print_envelope(call, show_storage_json, &resp, NULL);
 	else

@@ -8,6 +8,7 @@
 #include "common/escape.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
+#include "control/server_version.h"
 #include "pool.h"
 #include "pool_values.h"
 
@@ -214,16 +215,19 @@ add_space(struct strbuf *out, const struct daosctl_pool *p)
 	}
 }
 
-/* A line for what neither the pool nor the system does by itself, with whose policy says so. */
+/*
+ * A line for what neither the pool nor the system does by itself, with whose policy says so. A
+ * policy that is not reported is NULL.
+ */
 static void
-add_self_heal(struct strbuf *out, const struct daosctl_pool *p)
+add_self_heal(struct strbuf *out, const char *pool, const char *system)
 {
 	static const char *const flags[][2] = {{"exclude", "pool_exclude"},
 					       {"rebuild", "pool_rebuild"}};
 
 	for (size_t i = 0; i < ARRAY_SIZE(flags); i++) {
-		bool by_pool   = !sysprop_policy_has(p->self_heal, flags[i][0]);
-		bool by_system = !sysprop_policy_has(p->system_self_heal, flags[i][1]);
+		bool by_pool   = pool != NULL && !sysprop_policy_has(pool, flags[i][0]);
+		bool by_system = system != NULL && !sysprop_policy_has(system, flags[i][1]);
 
 		if (by_pool || by_system)
 			escape_addf(out, "%s disabled on pool due to [%s%s%s] polic%s\n",
@@ -237,6 +241,7 @@ static int
 print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct daosctl                *c   = dmg_control(call);
 
 	escape_addf(&out, "Pool %s, ntarget=%u, disabled=%u, leader=%u, version=%u, state=%s\n",
 		    p->uuid, p->total_targets, p->disabled_targets, p->svc_leader, p->version,
@@ -249,7 +254,8 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 			    p->layout, p->newest_layout);
 	add_health(&out, p);
 	add_space(&out, p);
-	add_self_heal(&out, p);
+	add_self_heal(&out, ctl_daos26_reported(c, p->self_heal),
+		      ctl_daos26_reported(c, p->system_self_heal));
 	return dmg_print_text(call, &out, e);
 }
 
@@ -298,6 +304,9 @@ dmg_pool_query(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	}
 	r = call->json ? 0 : print_query(call, &pool, e);
+	if (a->health_only && !(pool.query_mask & DAOSCTL_POOL_DEAD_ENGINES) &&
+	    ctl_daos26_version(dmg_control(call), NULL) != NULL)
+		cli_print_notice("before DAOS 2.6.3, a pool does not report its dead ranks");
 	cli_print_envelope(call, write_query, &pool, NULL);
 	daosctl_pool_fini(&pool);
 	return r;

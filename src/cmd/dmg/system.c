@@ -13,6 +13,7 @@
 #include "common/ranks.h"
 #include "common/self_heal.h"
 #include "common/vec.h"
+#include "control/server_version.h"
 #include "dmg.h"
 #include "members.h"
 
@@ -335,7 +336,8 @@ show_query(struct cli_call *call, const struct daosctl_system_query_resp *resp, 
 		r = print_members_verbose(resp, &out);
 	else
 		r = print_members(resp, &out);
-	add_self_heal(resp->self_heal, &out);
+	if (resp->self_heal != NULL)
+		add_self_heal(resp->self_heal, &out);
 	if (r != 0 || strbuf_error(&out) != 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	cli_print(call, strbuf_str(&out));
@@ -371,6 +373,7 @@ dmg_system_query(struct cli_call *call, void *args, struct cli_error *e)
 		if (r != 0) {
 			(void)dmg_error(e, r, &error);
 		} else {
+	resp.self_heal = ctl_daos26_reported(dmg_control(call), resp.self_heal);
 			r = show_query(call, &resp, a->verbose, e);
 			daosctl_system_query_resp_fini(&resp);
 		}

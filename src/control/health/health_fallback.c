@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "control/health/health_collect.h"
+#include "control/server_version.h"
+#include "health/daos26.h"
 #include "health/pool_probe.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "transport/call.h"
@@ -264,8 +266,12 @@ finish_pool(struct fallback *f, struct task *task)
 		return;
 	health_pool_probe_result(task->pool_probe, &pool);
 	copy = ctl_collection_copy(f->x, &pool.base);
-	if (copy != NULL)
+	if (copy != NULL) {
+		health_daos26_read_policy(ctl_daos26_version(f->x->context, f->facts->source),
+					  health_pool_probe_details(task->pool_probe),
+					  copy->status);
 		f->facts->pools[task->index] = copy;
+	}
 	health_pool_probe_free(task->pool_probe);
 }
 
@@ -325,6 +331,20 @@ add_source(struct fallback *f)
 	return 0;
 }
 
+/* Of the hosts that were asked a question which DAOS 2.6 has: the replicas and the source. */
+static int
+add_versions(struct fallback *f)
+{
+	for (size_t i = 0; i < f->facts->n_hosts; i++) {
+		Health__Host *host    = f->facts->hosts[i];
+		const char   *version = ctl_daos26_version(f->x->context, host->address);
+
+		if (version != NULL && host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED)
+			host->daos26_version = ctl_readonly(ctl_arena_text(f->x->memory, version));
+	}
+	return ctl_arena_error(f->x->memory);
+}
+
 int
 ctl_collect_without_service(struct ctl_collection *x, const char *source, const char *const *voters,
 			    size_t n_voters, Health__SystemFacts **ret)
@@ -344,7 +364,7 @@ ctl_collect_without_service(struct ctl_collection *x, const char *source, const 
 	if (r == 0)
 		r = add_pools(&f);
 	if (r == 0)
-		r = probe_all(&f) ?: add_source(&f);
+		r = probe_all(&f) ?: add_source(&f) ?: add_versions(&f);
 	if (r == 0)
 		*ret = f.facts;
 	return r;

@@ -74,8 +74,13 @@ add_replica(struct ctl_overview *o, const Health__Host *host)
 static int
 add_host(struct ctl_overview *o, const Health__Host *host)
 {
+	int r = 0;
+
 	o->md_on_ssd |= host->facts != NULL && host->facts->n_md_on_ssd_ranks > 0;
-	return count_versions(o, host->facts) ?: add_replica(o, host);
+	if (!str_empty(host->daos26_version))
+		r = count_version(&o->servers,
+				  (struct ctl_version_count){host->daos26_version, ""});
+	return r ?: count_versions(o, host->facts) ?: add_replica(o, host);
 }
 
 static int
@@ -97,6 +102,7 @@ static void
 add_space(struct ctl_overview *o, const char *pool, const Health__PoolStatus *status,
 	  struct ctl_pool_summary *summary)
 {
+	o->md_on_ssd |= status->md_on_ssd;
 	o->n_with_space += status->n_tiers > 0;
 	for (size_t i = 0; i < status->n_tiers; i++) {
 		const Health__PoolTier *tier = status->tiers[i];

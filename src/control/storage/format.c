@@ -10,6 +10,7 @@
 #include "control/control_private.h"
 #include "control/monitor.h"
 #include "control/one_system.h"
+#include "control/server_version.h"
 #include "ctl/ctl.pb-c.h"
 #include "health/health.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
@@ -47,6 +48,8 @@ refuse_running(struct daosctl *c, bool reformat, const char *subject, struct adv
 	int                  r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
 					   "storage format invoked on a running system");
 
+	if (ctl_daos26_refuse_change(c, e) < 0)
+		return -EREMOTEIO;
 	ctl_diagnose_service(c, NULL, CTL_NEED_LEADER, &diagnosis);
 	if (diagnosis.outlook == CTL_OUTLOOK_NO_QUORUM) {
 		advise_quorum(reformat, &f);

@@ -8,6 +8,7 @@
 #include "common/ranks.h"
 #include "control/control_private.h"
 #include "control/monitor.h"
+#include "control/server_version.h"
 #include "mgmt/system.pb-c.h"
 
 /* Collects the ranks that are up. */
@@ -64,6 +65,8 @@ refuse_running(struct daosctl *c, struct daosctl_error *e)
 			(void)marks_snprintf(e->text, sizeof(e->text),
 					     "System-Query command failed: %.1400s", text);
 		}
+	} else if (ctl_daos26_refuse_change(c, e) < 0) {
+		r = -EREMOTEIO;
 	} else if (!rank_set_empty(&set)) {
 		size_t n = rank_set_count(&set);
 

@@ -5,6 +5,7 @@
 
 #include "control/control_private.h"
 #include "control/monitor.h"
+#include "control/server_version.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 
@@ -157,7 +158,8 @@ daosctl_server_version(struct daosctl *c, struct daosctl_server_version *ret,
 		       struct daosctl_error *e)
 {
 	Mgmt__GetAttachInfoReq        m = MGMT__GET_ATTACH_INFO_REQ__INIT;
-	struct daosctl_server_version version;
+	struct daosctl_server_version version = {.tag = ""};
+	struct sec_version            old;
 	int                           r;
 
 	m.all_ranks = true;
@@ -168,6 +170,13 @@ daosctl_server_version(struct daosctl *c, struct daosctl_server_version *ret,
 							  .take   = take_version,
 							  .arg    = &version},
 				  e);
+	/* With TLS, DAOS 2.6 answers this only to agents; 2.6.0 leaves its version out. */
+	if (version.major == 0 && sec_version_parse(ctl_daos26_version(c, NULL), &old) == 0) {
+		version.major = (uint32_t)old.major;
+		version.minor = (uint32_t)old.minor;
+		version.patch = (uint32_t)old.patch;
+		r             = 0;
+	}
 	if (r == 0)
 		*ret = version;
 	return r;

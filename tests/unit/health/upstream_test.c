@@ -189,6 +189,11 @@ enum event {
 	OTHER_LABEL,
 	OWN_CERTIFICATE,
 	NO_DATABASE,
+	STOPPED_SYSTEM,
+	FAILED_REBUILD,
+	FAILED_UPGRADE,
+	NO_SELF_HEAL,
+	PARTLY_EXCLUDED_POOL,
 	UNFORMATTED,
 	N_EVENTS
 };
@@ -246,6 +251,27 @@ apply(unsigned event)
 		s.facts.client_certificates   = s.certificate_list;
 		s.facts.n_client_certificates = 1;
 		break;
+	case STOPPED_SYSTEM:
+		for (unsigned i = 0; i < HOSTS; i++)
+			s.ranks[i].state = TEXT("stopped");
+		break;
+	case FAILED_REBUILD:
+		s.status.rebuild       = HEALTH__POOL_STATUS__REBUILD__FAILED;
+		s.status.rebuild_error = -1;
+		break;
+	case FAILED_UPGRADE:
+		s.status.layout        = 2;
+		s.status.newest_layout = 3;
+		s.status.upgrade       = HEALTH__POOL_STATUS__UPGRADE__UPGRADE_FAILED;
+		break;
+	case NO_SELF_HEAL:
+		s.status.self_heal_off = true;
+		break;
+	case PARTLY_EXCLUDED_POOL:
+		s.status.enabled_ranks    = TEXT("[1-3]");
+		s.status.disabled_ranks   = TEXT("4");
+		s.status.disabled_targets = 1;
+		break;
 	case NO_DATABASE:
 		lose_database();
 		break;
@@ -301,6 +327,64 @@ no_pair_of_events_gets_a_missing_command_or_a_plain_yes(void **state)
 			assert_int_not_equal(report.status, HEALTH_OK);
 		}
 	}
+}
+
+static void
+use_version(const char *version)
+{
+	for (unsigned i = 0; i < 3; i++)
+		s.hosts[i].daos26_version = TEXT(version);
+}
+
+/* `lacking` ends with NULL. */
+static void
+assert_no_fix_has(const char *const *lacking)
+{
+	vec_foreach (&report.problems, p)
+		for (const char *const *text = lacking; *text != NULL; text++)
+			if (strstr(p->fix, *text) != NULL)
+				fail_msg("DAOS 2.6 has no \"%s\": %s", *text, p->fix);
+	assert_all_possible();
+}
+
+static void
+no_pair_of_events_gets_a_command_that_the_dmg_of_2_6_lacks(void **state)
+{
+#define IN_NONE                                                                                    \
+	"--wait", "pool rebuild", "self-heal", "system set-prop", "dmg system health",             \
+	    "dmg system ok-to-stop", "Stop ranks without an exclusion"
+	static const char *const lacking[][16] = {{IN_NONE},
+						  {IN_NONE, "exclude;rebuild"},
+						  {IN_NONE, "exclude;rebuild", "drain tank --ranks",
+						   "reintegrate tank --ranks", "system reintegrate",
+						   "system drain", "--replace"}};
+	static const char *const versions[]    = {"2.6.5", "2.6.4", "2.6.0"};
+
+	for (unsigned i = 0; i < ARRAY_SIZE(versions) * N_EVENTS * N_EVENTS; i++) {
+		(void)setup(state);
+		use_version(versions[i / N_EVENTS / N_EVENTS]);
+		apply(i / N_EVENTS % N_EVENTS);
+		apply(i % N_EVENTS);
+		evaluate();
+		assert_no_fix_has(lacking[i / N_EVENTS / N_EVENTS]);
+		for (unsigned host = 0; host < HOSTS; host++) {
+			ask_to_stop(3U << host);
+			assert_no_fix_has(lacking[i / N_EVENTS / N_EVENTS]);
+		}
+	}
+}
+
+static void
+a_fix_has_the_spelling_of_the_oldest_server(void **state)
+{
+	apply(PARTLY_EXCLUDED_POOL);
+	use_version("2.6.5");
+	evaluate();
+	assert_contains(problem("POOL_DEGRADED")->fix, "dmg pool reintegrate tank --ranks 4");
+	s.hosts[1].daos26_version = TEXT("2.6.3");
+	evaluate();
+	assert_contains(problem("POOL_DEGRADED")->fix,
+			"dmg pool reintegrate tank --rank RANK (once for each of the ranks 4)");
 }
 
 static void
@@ -380,6 +464,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    CASE(no_pair_of_events_gets_a_missing_command_or_a_plain_yes),
+	    CASE(no_pair_of_events_gets_a_command_that_the_dmg_of_2_6_lacks),
+	    CASE(a_fix_has_the_spelling_of_the_oldest_server),
 	    CASE(health_says_what_it_could_not_check_and_names_the_migration),
 	    CASE(a_fix_keeps_its_warning_and_the_commands_that_work),
 	    CASE(a_member_that_answers_alone_shows_the_kind_of_server),
