@@ -88,7 +88,8 @@ class Replay:
         self.version: str = options.version
         self.log = Path(options.dir, "calls").open("a", buffering=1)
         self.port = port
-        self.recordings = [[self.read(line) for line in Path(name).read_text().splitlines()] for name in options.recordings]
+        self.recordings = [[self.read(line) for line in Path(name).read_text().splitlines()]
+                           for name in options.recordings]
 
     def local(self, data: bytes) -> bytes:
         """All replacements keep the length."""
@@ -113,12 +114,14 @@ class Replay:
         for call in calls:
             if field(call.request, 2) == field(request, 2) and pool_mask(call.request) == pool_mask(request):
                 lacking = 21 if self.version < "2.6.3" else 0
-                return call.answer._replace(body=b"".join(whole for n, _, whole in fields(call.answer.body) if n != lacking))
+                body = b"".join(whole for n, _, whole in fields(call.answer.body) if n != lacking)
+                return call.answer._replace(body=body)
         return None
 
     def find(self, host: str, path: str, request: bytes) -> Answer | None:
         for recording in self.recordings:
-            calls = sorted((c for c in recording if c.path == path and c.version == RECORDED), key=lambda c: c.host != host)
+            calls = sorted((c for c in recording if c.path == path and c.version == RECORDED),
+                           key=lambda c: c.host != host)
             if path.endswith("/PoolGetProp"):
                 answer = self.properties(request, calls)
             elif path.endswith("/PoolQuery"):
@@ -149,11 +152,13 @@ class Replay:
 def inflate(inflater: ctypes.c_void_p, block: bytes) -> dict[str, str]:
     headers, header, flags = {}, Header(), ctypes.c_int()
     while not flags.value & 1:
-        used = nghttp2.nghttp2_hd_inflate_hd2(inflater, ctypes.byref(header), ctypes.byref(flags), block, ctypes.c_size_t(len(block)), 1)
+        used = nghttp2.nghttp2_hd_inflate_hd2(inflater, ctypes.byref(header), ctypes.byref(flags), block,
+                                              ctypes.c_size_t(len(block)), 1)
         assert used >= 0
         block = block[used:]
         if flags.value & 2:
-            headers[ctypes.string_at(header.name, header.name_len).decode()] = ctypes.string_at(header.value, header.value_len).decode()
+            name = ctypes.string_at(header.name, header.name_len).decode()
+            headers[name] = ctypes.string_at(header.value, header.value_len).decode()
     nghttp2.nghttp2_hd_inflate_end_headers(inflater)
     return headers
 
@@ -170,7 +175,8 @@ def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
 
 
 def header_frame(flags: int, stream: int, headers: dict[str, str]) -> bytes:
-    return frame(HEADERS, flags | END_HEADERS, stream, b"".join(b"\0" + literal(k) + literal(v) for k, v in headers.items() if v))
+    block = b"".join(b"\0" + literal(k) + literal(v) for k, v in headers.items() if v)
+    return frame(HEADERS, flags | END_HEADERS, stream, block)
 
 
 def encode(stream: int, answer: Answer) -> bytes:
@@ -201,7 +207,8 @@ def converse(replay: Replay, host: str, peer: socket.socket) -> None:
                 bodies[stream] += payload
                 if flags & END_STREAM:
                     call = headers[stream]
-                    peer.sendall(encode(stream, replay.answer(host, call[":path"], call["x-daos-version"], bodies[stream][5:])))
+                    answer = replay.answer(host, call[":path"], call["x-daos-version"], bodies[stream][5:])
+                    peer.sendall(encode(stream, answer))
 
 
 def serve(replay: Replay, host: str, listener: socket.socket) -> None:
