@@ -47,8 +47,11 @@ check_mounted_size(const struct stor_host *h, const struct stor_engine *e, struc
 		      "the ramdisk mounted at %s has %s, more than the %s of the configuration",
 		      e->scm_mount, size_format_iec(info.total_bytes, have),
 		      size_format_iec(e->scm_size_bytes, want));
-	fault_resolve(f, "unmount %s and let daos_server mount it, or mount it with size %s",
-		      e->scm_mount, want);
+	/* Without MD-on-SSD, an unmount would erase the pools. */
+	fault_resolve(f,
+		      "raise scm_size or lower system_ram_reserved, or shrink the ramdisk, which "
+		      "fails if its files do not fit: " CMD("mount -o remount,size=%llu " ARG),
+		      (unsigned long long)e->scm_size_bytes, e->scm_mount);
 	return r;
 }
 

@@ -203,6 +203,8 @@ a_larger_ramdisk_is_reported(void **state)
 	e->scm_size_bytes = GIB / 2;
 	assert_true(stor_engine_check_memory(&x.host, 0, &f) < 0);
 	assert_int_equal(f.code, FAULT_SCM_RAMDISK_BAD_SIZE);
+	assert_non_null(strstr(f.resolution, "remount,size=536870912 "));
+	assert_null(strstr(f.resolution, "unmount"));
 	real_fini(&x);
 }
 
