@@ -67,6 +67,19 @@ as_upstream() { diff <(jq -S ".response | $2" "$DATA/$1") <(dmg_json "${@:3}" | 
 	[ "$(on 1 attr later)" = changed ]
 }
 
+@test "three replicas take over the database of DAOS 2.6.5" {
+	new_hosts 3
+	for i in 1 2 3; do on $i sample daos-2.6.5 $i; done
+	each_host start_server
+	wait_until 30 converged 3
+	as_upstream daos-2.6.5/system-query.json '.members | map([.rank, .uuid, .fault_domain]) | sort' system query
+	as_upstream daos-2.6.5/pool-list.json '.pools | map([.uuid, .label, .state, .svc_reps]) | sort' pool list -n
+	as_upstream daos-2.6.5/get-attr.json . system get-attr
+	rank_is 3 adminexcluded
+	dmg system set-attr later:yes
+	for i in 1 2 3; do diff -r "$H/$i/original" "$H/$i/$DB.upstream"; done
+}
+
 @test "the converting replica accepts no change alone; ms recover lifts that" {
 	new_hosts 3
 	for i in 1 2; do on $i sample snapshot-and-tail $i; done

@@ -99,6 +99,15 @@ refused() {
 	converted "$H/whole" | cmp - "$H/expected"
 }
 
+@test "a snapshot of DAOS 2.6.5 with its tail gives the same state as the log alone" {
+	sample daos-2.6.5
+	cp -a "$DB" "$H/whole"
+	converted "$H/whole" | normalized >"$H/expected"
+	[ "$(jq -c '[.NextRank, ([.Pools.Uuids[].PoolLabel] | sort), .System.Attributes.site]' "$H/expected")" = '[6,["early","tank"],"Zürich"]' ]
+	rm -r "$H/whole/snapshots" "$DB"
+	converted "$H/whole" | normalized | cmp - "$H/expected"
+}
+
 @test "exports outrank upstream's log and the generation that a restore replaced" {
 	field() { sed -n "s/^ *$1: //p" "$H/$2.out" | head -n 1; }
 	sample snapshot-and-tail
