@@ -228,7 +228,7 @@ add_move(struct strbuf *out)
 {
 	strbuf_add(
 	    out,
-	    "  From DAOS 2.6 to 2.8 (\"Move from 2.6\" in docs/migration.md):\n"
+	    "  From DAOS 2.6 to 2.8 (docs/from-2.6.md):\n"
 	    "    You cannot go back to 2.6 once an engine of 2.8 has started.\n"
 	    "    This server refuses the dmg of 2.6, so install ours on the admin hosts.\n"
 	    "    Clients of 2.6 can use a present pool until you upgrade it, but no new pool.\n"
