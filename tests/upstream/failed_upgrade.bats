@@ -1,0 +1,85 @@
+#!/usr/bin/env bats
+# The upgrade of a pool of DAOS 2.6 fails for lack of space, and the way back of docs/pools.md reopens it.
+# The pool `early` must get the first object layout; see README.md.
+# shellcheck disable=SC2154 # bats sets output
+bats_require_minimum_version 1.5.0
+# shellcheck source=from_2_6.bash
+. "$BATS_TEST_DIRNAME/from_2_6.bash"
+
+# store_files CONTAINER COUNT: as a client before 2.6.4, that many copies of the value.
+store_files() {
+	local i
+	mkdir "$H/$1"
+	for ((i = 0; i < $2; i++)); do
+		ln "$H/value" "$H/$1/$i"
+	done
+	EARLY_CLIENT=1 with_2_6 daos container create --type POSIX --file-oclass SX early "$1"
+	with_2_6 daos filesystem copy --src "$H/$1" --dst "daos://early/$1"
+}
+has_files() {
+	rm -rf "$H/read"
+	mkdir "$H/read"
+	daos filesystem copy --src "daos://early/$1/$1" --dst "$H/read"
+	diff -r "$H/$1" "$H/read/$1"
+}
+
+populate() {
+	DMG=$OLD_BIN/dmg
+	with_2_6 start_servers upstream
+	dmg storage format
+	wait_until 90 all_joined 1
+	with_2_6 start_agent
+	dmg pool create --scm-size 300M --nvme-size 2200M early
+	head -c 32M /dev/urandom >"$H/value"
+	store_files small 2
+	store_files large 48
+	dmg system stop
+	stop_agent
+	cut_power 1
+}
+
+answers() { dmg_json pool query early | jq -e '.response.total_targets > 0' >/dev/null; }
+# is_closed [CAUSE]
+is_closed() { [[ $(dmg system health) == *'[ERROR] POOL_UNAVAILABLE (pool early)'*'its upgrade has failed'*"${1:-}"* ]]; }
+has_removed_copies() { [[ $(dmg system events --pool early --id pool_rebuild_finished) == *'op: [Reclaim fail]'* ]]; }
+has_checked() { [[ $(dmg check query) == *'Current status: COMPLETED'* ]]; }
+has_space() { dmg pool upgrade early --dry-run >/dev/null 2>&1; }
+
+@test "an upgrade without space is refused; a forced one closes the pool, and the checker reopens it" {
+	new_site_2_6 1
+	export NO_FORMAT=1
+	populate
+	install_upstream 2.8
+	DMG=$BUILD_DIR/bin/dmg
+	start_servers ours
+	wait_until 120 answers
+	start_agent
+
+	run -1 dmg pool upgrade early
+	[[ $output == *'lacks the space'* ]]
+	has_files small
+	run -1 dmg pool upgrade early --force --wait=5m
+	[[ $output == *'its upgrade has failed: DER_NOSPACE'* ]]
+	wait_until 300 has_removed_copies
+	wait_until 30 is_closed 'with DER_NOSPACE'
+	cut_power 1
+	start_servers ours
+	wait_until 120 is_closed
+	run ! daos pool query early
+	[[ $output == *DER_BUSY* ]]
+
+	dmg system stop
+	dmg check enable
+	dmg check start --dry-run early
+	wait_until 120 has_checked
+	dmg check disable
+	dmg system start --wait
+	wait_until 120 answers
+	has_files large
+
+	daos container destroy early large
+	wait_until 120 has_space
+	dmg pool upgrade early --wait=5m
+	has_files small
+	run ! is_closed
+}
