@@ -2,8 +2,8 @@
 # Upstream's libdaos and engine work through this daos_agent, with either daos_server, over TLS.
 bats_require_minimum_version 1.5.0
 DMG=$UPSTREAM_BIN/dmg
-# shellcheck source=hosts.bash
-. "$BATS_TEST_DIRNAME/hosts.bash"
+# shellcheck source=from_2_6.bash
+. "$BATS_TEST_DIRNAME/from_2_6.bash"
 
 daos_as() { D_LOG_FILE=$H/public/$1.log timeout 120 setpriv --reuid "$1" --regid "$1" --clear-groups "$UPSTREAM_BIN/daos" "${@:2}"; }
 metrics() { python3 -c 'import http.client as h; c = h.HTTPConnection("127.0.0.1", 9192); c.request("GET", "/metrics"); print(c.getresponse().read().decode())'; }
@@ -33,14 +33,11 @@ signal.pause()
 END
 }
 
-clients_work_with() {
-	local holder
-	new_site 1 upstream
-	start_site "$1"
-	start_our_agent
-	printf '%s\n' 'A::OWNER@:rw' 'A::ana@:rw' >"$H/acl"
-	META_SIZE=512M create_pool --acl-file "$H/acl" tank
+write_acl() { printf '%s\n' 'A::OWNER@:rw' 'A::ana@:rw' >"$H/acl"; }
 
+# The pool tank is gone afterwards.
+clients_work() {
+	local holder
 	head -c 3000000 /dev/urandom >"$H/public/value"
 	daos_as 7001 container create --type POSIX tank box
 	daos_as 7001 filesystem copy --src "$H/public/value" --dst daos://tank/box
@@ -59,6 +56,15 @@ clients_work_with() {
 	kill -KILL "$holder"
 	wait_until 30 grep "cleaning up 1 leaked handles from pid:$holder" "$H/agent.log"
 	wait_until 30 dmg pool destroy --recursive tank
+}
+
+clients_work_with() {
+	new_site 1 upstream
+	start_site "$1"
+	start_our_agent
+	write_acl
+	META_SIZE=512M create_pool --acl-file "$H/acl" tank
+	clients_work
 
 	diff <("$BIN/daos_agent" -j -o "$H/conf/agent.yml" dump-attachinfo) <("$UPSTREAM_BIN/daos_agent" -j -o "$H/conf/agent.yml" dump-attachinfo)
 	# Upstream's agent writes two log lines to standard output before the result.
@@ -72,4 +78,16 @@ clients_work_with() {
 
 @test "libdaos through this agent, with upstream's server" {
 	clients_work_with upstream
+}
+
+@test "libdaos 2.6 through this agent, with the server of 2.6" {
+	new_site_2_6 1
+	DMG=$OLD_BIN/dmg
+	with_2_6 start_site upstream
+	start_our_agent
+	write_acl
+	dmg pool create --scm-size 512M --nvme-size 3G --acl-file "$H/acl" tank
+	with_2_6 clients_work
+	grep -m 1 'libdaos:2.6' "$H/agent.log"
+	umount /etc/passwd /etc/group
 }
