@@ -12,7 +12,7 @@ new_site_2_6() {
 	[ -n "${OLD_BIN:-}" ] || skip "needs OLD_BIN, the programs of DAOS 2.6"
 	mount --bind /bin/true "$OLD_BIN/../share/daos/control/setup_spdk.sh" # see idle_host
 	new_site "$1" upstream
-	each_host config_set 's/^mgmt_svc_replicas/access_points/'
+	each_host config_set 's/^mgmt_svc_replicas/access_points/; s/, DAOS_DTX_BATCHED_ULT_MAX\]/]/'
 	each_host claim_hugepages
 	for ((host = 1; host <= $1; host++)); do
 		in_host $host mount -t tmpfs none /var/tmp # SPDK 22.01 names a socket there by its pid

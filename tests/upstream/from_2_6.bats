@@ -138,7 +138,6 @@ add_settings() {
 	while read -r line _; do
 		config_set "s/env_vars: \[/&$line, /"
 	done < <(grep -E '^    [A-Z_]+=\S+ in env_vars of engine 0' "$H/output")
-	config_set 's/, DAOS_DTX_BATCHED_ULT_MAX\]/]/'
 }
 
 steps_1_to_3() {
