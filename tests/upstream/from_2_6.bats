@@ -172,8 +172,14 @@ steps_4_to_9() {
 	every_byte_is_right
 
 	for pool in "${POOLS[@]}"; do
-		{ follow upgrade-the-pools.1 && follow upgrade-the-pools.2; } 2>&1 | note
-		[ "${PIPESTATUS[0]}" = 0 ]
+		run -0 follow upgrade-the-pools.1
+		note <<<"$output"
+		if [[ $output == *'copy no data'* ]]; then
+			[ "$pool" = tank ]
+			follow upgrade-the-pools.2
+		else
+			reclaim=time block pools upgrade-a-pool-that-copies-data.1
+		fi
 		container=$pool-EC_2P1GX file=fio.0.0 copy=$H/read-$pool
 		[[ $(follow upgrade-the-pools.3) == *"$(sha256sum <"$H/copies/copy/$container/$file" | cut -d' ' -f1)"* ]]
 		run ! with_2_6 daos pool query "$pool"

@@ -94,6 +94,12 @@ find_warnings(struct upgrade *u)
 		    "stop no rank of pool %s until the upgrade has ended, or the engines can "
 		    "crash at each start; see " MANUAL "\n",
 		    u->pool);
+	if (u->plan.copies_data)
+		escape_addf(&u->warnings,
+			    "erasure-coded files of pool %s get wrong parity unless it has "
+			    "reclaim:disabled from before the upgrade until its engines have "
+			    "restarted; see " MANUAL "\n",
+			    u->pool);
 	/* The engine then declares every container converted, and the servers cannot see which is not. */
 	if (u->is_examined && !plan->copies_data)
 		escape_addf(
