@@ -25,6 +25,14 @@ label_is_valid(const char *label)
 }
 
 bool
+label_spells_uuid(const char *label, const struct uuid *uuid)
+{
+	struct uuid spelled;
+
+	return uuid_read(label, &spelled) == 0 && strcmp(spelled.s, uuid->s) == 0;
+}
+
+bool
 system_name_is_valid(const char *name)
 {
 	return name[0] != '\0' && strlen(name) <= SYSTEM_NAME_MAX;

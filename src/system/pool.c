@@ -25,6 +25,12 @@ sys_pool_is_held(const struct sys_pool *p)
 	return p->state != SYS_POOL_READY && p->creator == SYS_POOL_HELD;
 }
 
+const char *
+sys_pool_name(const struct sys_pool *p)
+{
+	return str_empty(p->label) ? p->uuid.s : p->label;
+}
+
 void
 sys_pool_fini(struct sys_pool *p)
 {

@@ -55,6 +55,9 @@ struct sys_pool {
  */
 bool sys_pool_is_held(const struct sys_pool *p);
 
+/* The label, or else the UUID. It is for people: requests name a pool by its UUID. */
+const char *sys_pool_name(const struct sys_pool *p);
+
 void sys_pool_fini(struct sys_pool *p);
 /* Deep copy into uninitialised *ret. -ENOMEM. */
 int sys_pool_dup(const struct sys_pool *p, struct sys_pool *ret);

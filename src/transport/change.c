@@ -2,17 +2,19 @@
 #include "transport/change.h"
 
 #include "admin/pools.pb-c.h"
+#include "common/names.h"
 #include "common/str.h"
 #include "mgmt/cont.pb-c.h"
 #include "transport/message.h"
 #include "transport/retry.h"
 
+/* Some labels also spell a UUID. Only the list of pools tells which is meant. */
 static bool
 is_label(const char *id)
 {
 	struct uuid uuid;
 
-	return !str_empty(id) && uuid_read(id, &uuid) < 0;
+	return !str_empty(id) && (label_is_valid(id) || uuid_read(id, &uuid) < 0);
 }
 
 void
@@ -50,13 +52,18 @@ ctl_change_is_exact(const struct ctl_change *c)
 struct uuid
 ctl_change_find_pool(const struct ctl_change *c, const Mgmt__ListPoolsResp *list)
 {
-	struct uuid pool;
+	struct uuid found = {0}, pool;
 
-	for (size_t i = 0; list != NULL && i < list->n_pools; i++)
-		if (str_eq(list->pools[i]->label, c->label) &&
-		    uuid_from_text(list->pools[i]->uuid, &pool) == 0)
-			return pool;
-	return (struct uuid){0};
+	for (size_t i = 0; list != NULL && i < list->n_pools; i++) {
+		if (uuid_from_text(list->pools[i]->uuid, &pool) < 0 ||
+		    !(str_eq(list->pools[i]->label, c->label) ||
+		      label_spells_uuid(c->label, &pool)))
+			continue;
+		if (!str_empty(found.s)) /* the server refuses an ambiguous name */
+			return (struct uuid){0};
+		found = pool;
+	}
+	return found;
 }
 
 void

@@ -8,7 +8,7 @@
 #include "pool.h"
 
 int
-dmg_parse_id(const char *value, void *target, struct strbuf *why)
+dmg_parse_container_id(const char *value, void *target, struct strbuf *why)
 {
 	struct dmg_id *id = target;
 	struct uuid    uuid;
@@ -20,6 +20,19 @@ dmg_parse_id(const char *value, void *target, struct strbuf *why)
 	}
 	if (id != NULL)
 		strcpy(id->s, is_uuid ? uuid.s : value); /* both fit */
+	return 0;
+}
+
+int
+dmg_parse_id(const char *value, void *target, struct strbuf *why)
+{
+	struct dmg_id *id = target;
+
+	if (!label_is_valid(value))
+		return dmg_parse_container_id(value, target, why);
+	/* Also one that spells a UUID: the list of pools decides what it names. */
+	if (id != NULL)
+		strcpy(id->s, value); /* it fits */
 	return 0;
 }
 

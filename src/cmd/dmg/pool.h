@@ -16,8 +16,10 @@
 struct dmg_id {
 	char s[LABEL_MAX + 1];
 };
-/* For the word that names one. */
+/* For the word that names a pool. */
 int dmg_parse_id(const char *value, void *target, struct strbuf *why);
+/* Every spelling of a UUID counts as one, because no request lists the labels of containers. */
+int dmg_parse_container_id(const char *value, void *target, struct strbuf *why);
 
 /* Texts of an option that may be given several times. */
 #define DMG_TEXTS_MAX 32

@@ -223,7 +223,7 @@ static const struct cli_word cont_words[] = {
     {.name     = "<container label or UUID>",
      .offset   = offsetof(struct dmg_owner_args, cont),
      .required = true,
-     .parse    = dmg_parse_id,
+     .parse    = dmg_parse_container_id,
      .help = "The container's label or UUID",
      .value_name = "CONTAINER"},
     {0},

@@ -153,13 +153,12 @@ refuse_without_poll(struct replacement *x)
 
 /* Goes on to the poll, unless ranks are down on purpose: then silence is no sign that a pool is lost. */
 static int
-note_silence(struct replacement *x, const char *pool, const char *cause)
+note_silence(struct replacement *x, const struct uuid *pool, const char *cause)
 {
-	_cleanup_(rank_set_fini) struct rank_set     reserved = RANK_SET_INIT;
-	_cleanup_(rpc_status_fini) struct rpc_status unknown  = RPC_STATUS_INIT;
-	_cleanup_(freep) char                       *ranks    = NULL;
-	struct fault                                *f        = &x->op.fault;
-	int                                          r;
+	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
+	_cleanup_(freep) char                   *ranks    = NULL;
+	struct fault                            *f        = &x->op.fault;
+	int                                      r;
 
 	fault_plain(f, -EIO, "query on pool failed: %s", cause);
 	r = find_reserved_ranks(x, &reserved);
@@ -176,16 +175,14 @@ note_silence(struct replacement *x, const char *pool, const char *cause)
 			     ranks, ranks);
 		return -EIO;
 	}
-	if (srv_db_if_leading(x->s->database) == NULL)
+	if (srv_db_if_leading(x->s->database) == NULL || str_empty(pool->s))
 		return refuse_without_poll(x);
-	r = srv_pool_resolve(x->s->pools, pool, &x->silent_pool, &unknown);
-	if (r < 0)
-		return refuse_without_poll(x);
+	x->silent_pool = *pool;
 	return SRV_STEP_NEXT;
 }
 
 static int
-judge_failed_search(struct replacement *x, const struct rpc_status *failed, const char *pool)
+judge_failed_search(struct replacement *x, const struct rpc_status *failed, const struct uuid *pool)
 {
 	char text[1200];
 
@@ -227,13 +224,13 @@ replacement_ask_pools_done(void *arg, const struct srv_outcome *outcome)
 	int                           r;
 
 	if (outcome->failed != NULL)
-		return judge_failed_search(x, outcome->failed, found->unasked);
+		return judge_failed_search(x, outcome->failed, &found->unasked_uuid);
 	if (found->list.n > 0)
 		return refuse_used_rank(x, found);
 	if (found->unasked[0] != '\0') {
 		(void)snprintf(text, sizeof(text), "the service of pool %s does not answer",
 			       found->unasked);
-		return note_silence(x, found->unasked, text);
+		return note_silence(x, &found->unasked_uuid, text);
 	}
 	r = check_no_service(x, &x->op.fault);
 	if (r < 0)

@@ -145,7 +145,7 @@ heal_notify_pools(void *arg)
 					       .each    = heal_on_pool,
 					       .done    = srv_op_on_status,
 					       .arg     = x};
-	_cleanup_(freep) const char **names = NULL;
+	_cleanup_(freep) const struct sys_pool **pools = NULL;
 	size_t                        n;
 	int                           r;
 
@@ -154,13 +154,14 @@ heal_notify_pools(void *arg)
 	x->walk = srv_walk_new(x->s->pools, &o);
 	if (x->walk == NULL)
 		return -ENOMEM;
-	r = srv_pool_names(x->s->pools, &names, &n);
+	r = srv_ready_pools(x->s->pools, &pools, &n);
 	if (r < 0)
 		return r;
 	req.sys_prop_val = TEXT(srv_self_heal_for_pools(x->s));
 	for (size_t i = 0; i < n; i++) {
-		req.id = TEXT(names[i]);
-		r = srv_walk_add(x->walk, "PoolSelfHealEval", names[i], DAOS_RANK_NIL, &req.base);
+		req.id = TEXT(pools[i]->uuid.s);
+		r = srv_walk_add(x->walk, "PoolSelfHealEval", sys_pool_name(pools[i]),
+				 DAOS_RANK_NIL, &req.base);
 		if (r < 0)
 			return r;
 	}

@@ -340,44 +340,44 @@ rebuild_refusal(const Mgmt__SystemRebuildManageReq *req, char buf[64])
 
 static int
 add_rebuild(struct all_op *x, struct srv_walk *w, const Mgmt__SystemRebuildManageReq *req,
-	    const char *pool)
+	    const struct sys_pool *pool)
 {
 	Mgmt__PoolRebuildStartReq start = MGMT__POOL_REBUILD_START_REQ__INIT;
 	Mgmt__PoolRebuildStopReq  stop  = MGMT__POOL_REBUILD_STOP_REQ__INIT;
-	struct srv_walk_step      step  = {.pool = (char *)(uintptr_t)pool};
+	struct srv_walk_step      step  = {.pool = TEXT(sys_pool_name(pool))};
 	char                      buf[64];
 	const char               *refusal = rebuild_refusal(req, buf);
 
 	if (refusal != NULL)
 		return add_result(x, &step, &(struct result){.errored = true}, refusal);
 	if (req->op_code == REBUILD_START) {
-		start.id = (char *)(uintptr_t)pool;
-		return srv_walk_add(w, "PoolRebuildStart", pool, DAOS_RANK_NIL, &start.base);
+		start.id = TEXT(pool->uuid.s);
+		return srv_walk_add(w, "PoolRebuildStart", step.pool, DAOS_RANK_NIL, &start.base);
 	}
-	stop.id    = (char *)(uintptr_t)pool;
+	stop.id    = TEXT(pool->uuid.s);
 	stop.force = req->force;
-	return srv_walk_add(w, "PoolRebuildStop", pool, DAOS_RANK_NIL, &stop.base);
+	return srv_walk_add(w, "PoolRebuildStop", step.pool, DAOS_RANK_NIL, &stop.base);
 }
 
 static int
 rebuild_list_pools(void *arg)
 {
-	struct all_op                      *x     = arg;
-	const Mgmt__SystemRebuildManageReq *req   = TAKE_PTR(x->req);
-	_cleanup_(freep) const char       **names = NULL;
-	size_t                              n;
-	int                                 r;
+	struct all_op                           *x     = arg;
+	const Mgmt__SystemRebuildManageReq      *req   = TAKE_PTR(x->req);
+	_cleanup_(freep) const struct sys_pool **pools = NULL;
+	size_t                                   n;
+	int                                      r;
 
 	x->op_code = req->op_code;
 
 	r = make_walk(x, (struct srv_walk_opts){.relayed = true, .each = rebuild_on_pool});
 	if (r < 0)
 		return r;
-	r = srv_pool_names(x->s, &names, &n);
+	r = srv_ready_pools(x->s, &pools, &n);
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < n; i++) {
-		r = add_rebuild(x, x->walk, req, names[i]);
+		r = add_rebuild(x, x->walk, req, pools[i]);
 		if (r < 0)
 			return r;
 	}

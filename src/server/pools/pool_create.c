@@ -180,6 +180,9 @@ complete_request(struct srv_create *c, struct fault *f)
 	r = reserve_label(c, f);
 	if (r < 0)
 		return r;
+	r = srv_pool_check_new_uuid(c->s, &c->pool, f);
+	if (r < 0)
+		return r;
 	r = srv_set_text(&req->uuid, c->pool.s);
 	if (r < 0)
 		return r;

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "common/names.h"
 #include "server/pools/pool_private.h"
 #include "system/defect.h"
 
@@ -67,13 +68,59 @@ refuse_label(const char *label, struct fault *f)
 			 "pool label \"%s\" already exists in the system", label);
 }
 
+static int
+refuse_spelling(const char *label, const struct uuid *pool, struct fault *f)
+{
+	int r = fault_set(f, FAULT_SERVER_POOL_DUPLICATE_LABEL,
+			  "pool label \"%s\" spells the UUID of another pool, %s", label, pool->s);
+
+	fault_resolve(f, "choose another label or UUID");
+	return r;
+}
+
+/* A pool keeps such a label if an earlier release has accepted it. */
+static int
+check_spelling(const struct srv_pools *s, const struct uuid *pool, const char *label,
+	       struct fault *f)
+{
+	const struct sys_db   *db = srv_db_get(s->database);
+	const struct sys_pool *own;
+	struct uuid            spelled;
+
+	if (uuid_read(label, &spelled) < 0 || str_eq(spelled.s, pool->s))
+		return 0;
+	own = sys_db_pool(db, pool);
+	if (own != NULL && str_eq(own->label, label))
+		return 0;
+	if (sys_db_pool(db, &spelled) != NULL || srv_pool_is_locked(s, &spelled))
+		return refuse_spelling(label, &spelled, f);
+	return 0;
+}
+
+int
+srv_pool_check_new_uuid(const struct srv_pools *s, const struct uuid *pool, struct fault *f)
+{
+	struct sys_pools all = sys_db_pools(srv_db_get(s->database));
+
+	for (size_t i = 0; i < all.n; i++)
+		if (label_spells_uuid(all.v[i]->label, pool))
+			return refuse_spelling(all.v[i]->label, pool, f);
+	vec_foreach (&s->locks, other)
+		if (!str_eq(other->pool.s, pool->s) && label_spells_uuid(other->label, pool))
+			return refuse_spelling(other->label, pool, f);
+	return 0;
+}
+
 int
 srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
 		       struct fault *f)
 {
 	struct srv_pool_lock *own = find(s, pool);
+	int                   r   = check_spelling(s, pool, label, f);
 
 	assert(own != NULL);
+	if (r < 0)
+		return r;
 	if (SYS_HAS_DEFECT(LABEL_UNRESERVED))
 		return 0;
 	vec_foreach (&s->locks, other)

@@ -128,6 +128,8 @@ int srv_pool_refuse_held(const struct sys_pool *p, struct fault *f);
 /* srv_pool_reserve_label(), but also fault 609 if another pool is listed with the label. */
 int srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
 				struct fault *f);
+/* Fault 609 if the label of another pool spells the UUID, which would make that label ambiguous. */
+int srv_pool_check_new_uuid(const struct srv_pools *s, const struct uuid *pool, struct fault *f);
 /* For a read that may take long, and whose result needs the lock. w is in use until it is ended. */
 void srv_pool_watch(struct srv_pools *s, const struct uuid *pool, struct srv_pool_watch *w);
 /* Does nothing if w is not in use. */

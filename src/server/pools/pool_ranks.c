@@ -153,6 +153,7 @@ search_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed
 	if (failed == NULL)
 		return take_answer(x, step, (const Mgmt__PoolQueryResp *)resp);
 	(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
+	x->found.unasked_uuid = step->uuid;
 	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
 		return -EIO;
 	/* The others are asked all the same. */
@@ -160,14 +161,14 @@ search_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed
 }
 
 static int
-add_query(struct search *x, const char *pool)
+add_query(struct search *x, const struct sys_pool *pool)
 {
 	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
 
 	req.sys        = x->s->cfg->name;
 	req.query_mask = x->enabled ? QUERY_ENABLED | QUERY_DISABLED : QUERY_DISABLED;
-	req.id         = TEXT(pool);
-	return srv_walk_add(x->walk, "PoolQuery", pool, DAOS_RANK_NIL, &req.base);
+	req.id         = TEXT(pool->uuid.s);
+	return srv_walk_add(x->walk, "PoolQuery", sys_pool_name(pool), DAOS_RANK_NIL, &req.base);
 }
 
 /* An abandoned creation may be waiting for the very ranks that are to be replaced. */
@@ -183,18 +184,18 @@ add_creation(const struct uuid *pool, const struct sys_pool *record, void *arg)
 	r = health_ranks_among(record->ranks, &x->wanted, &ranks);
 	if (r < 0 || rank_set_empty(&ranks))
 		return r;
-	return add_query(x, str_empty(record->label) ? pool->s : record->label);
+	return add_query(x, record);
 }
 
 static int
 add_queries(struct search *x)
 {
-	_cleanup_(freep) const char **names = NULL;
-	size_t                        n     = 0;
-	int                           r     = srv_pool_names(x->s, &names, &n);
+	_cleanup_(freep) const struct sys_pool **pools = NULL;
+	size_t                                   n     = 0;
+	int                                      r     = srv_ready_pools(x->s, &pools, &n);
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = add_query(x, names[i]);
+		r = add_query(x, pools[i]);
 	/* A new pool has no target out. */
 	return r == 0 && x->enabled ? srv_pools_each_creation(x->s, add_creation, x) : r;
 }

@@ -44,10 +44,7 @@ int srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_
 void              srv_pools_detach(struct srv_pools *s);
 struct srv_pools *srv_pools_free(struct srv_pools *s);
 
-/*
- * The UUID an id stands for, a UUID or a label. A UUID need not be a pool's. If this fails *ret says
- * why.
- */
+/* srv_pool_id_resolve() with this server's database. Only for an id that a client has sent. */
 int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uuid,
 		     struct rpc_status *ret);
 /* What a request is about to do to a pool, as far as the pool's history has to know it. */
@@ -152,7 +149,8 @@ void srv_pool_unlock(struct srv_pools *s, const struct uuid *pool);
 bool srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool);
 /*
  * Keeps the label from other pools until this one, which must be locked, is unlocked. Fault 609 if
- * another pool has reserved it. Call it before an engine or the database gets the label.
+ * another pool has reserved it, or if it spells the UUID of another pool. Call it before an engine or
+ * the database gets the label.
  */
 int srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
 			   struct fault *f);
@@ -212,10 +210,10 @@ int32_t srv_pool_status(const ProtobufCMessage *resp);
 
 struct srv_walk_step {
 	const char       *method;
-	char             *pool;
+	char             *pool; /* its name in results and messages */
 	uint32_t          rank; /* for the owner */
 	ProtobufCMessage *req;
-	struct uuid       uuid; /* empty: the pool was gone when the step was added */
+	struct uuid       uuid;
 };
 
 struct srv_walk_opts {
@@ -238,12 +236,13 @@ struct srv_walk;
 struct srv_walk *srv_walk_new(struct srv_pools *s, const struct srv_walk_opts *o);
 /* Of one that was not started. */
 struct srv_walk *srv_walk_free(struct srv_walk *w);
+/* req must name the pool by its UUID, else -EINVAL. `pool` is only shown. */
 int srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t rank,
 		 const ProtobufCMessage *req);
 /* If this fails w is freed and no callback runs. */
 int srv_walk_start_take(struct srv_walk *w);
-/* Labels, or UUIDs, of the pools that are ready, sorted; borrowed texts in an array to free. */
-int srv_pool_names(const struct srv_pools *s, const char ***ret, size_t *ret_n);
+/* The pools that are ready, sorted by sys_pool_name(); borrowed records in an array to free. */
+int srv_ready_pools(const struct srv_pools *s, const struct sys_pool ***ret, size_t *ret_n);
 
 /*
  * Which of `ranks` pools use (`enabled`), or have targets out on: a query to each pool. found has one entry a pool that has
@@ -260,6 +259,7 @@ struct srv_found_ranks {
 	/* pools that gave no answer, with all ranks asked about */
 	VEC(struct srv_pool_ranks) unknown;
 	char unasked[SYS_POOL_LABEL_MAX + 1]; /* a pool whose service gave no ranks; "": none */
+	struct uuid unasked_uuid;
 };
 /* After a failure, found has only the pools that were asked until then. */
 typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_found_ranks *found,

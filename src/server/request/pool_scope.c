@@ -14,6 +14,7 @@
 #include "mgmt/pool.pb-c.h"
 #include "rpc/caller.h"
 #include "rpc/policy.h"
+#include "server/request/pool_id.h"
 
 const char *
 srv_scope_of(const struct rpc_call *call)
@@ -61,11 +62,15 @@ check_pool(const struct sys_db *db, const char *prefix, const char *id, struct r
 {
 	const struct sys_pool *p;
 	struct uuid            uuid;
+	int                    r;
 
 	if (uuid_read(id, &uuid) < 0)
 		return covers(prefix, id)
 			   ? 0
 			   : srv_scope_refuse(prefix, ret, "pool %.127s may not be changed", id);
+	r = srv_pool_id_resolve(db, id, &uuid, ret);
+	if (r < 0)
+		return r;
 	p = sys_db_pool(db, &uuid);
 	if (p != NULL)
 		return srv_scope_check_record(p, prefix, ret);

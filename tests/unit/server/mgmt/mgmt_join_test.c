@@ -114,12 +114,6 @@ MOCK(bool, srv_pools_can_be_asked, const struct srv_pools *s)
 	return !f.has_no_engine;
 }
 
-MOCK(int, srv_pool_resolve, const struct srv_pools *s, const char *id, struct uuid *uuid,
-     struct rpc_status *ret)
-{
-	return -ENOENT;
-}
-
 MOCK(int, srv_pool_find_ranks, struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
      uint64_t time_ms, srv_ranks_cb cb, void *arg)
 {
