@@ -144,6 +144,15 @@ verdicts() { cut -d' ' -f1,2 "$@"; }
 	fails 'has been revoked' slurm pool create --scm-size 32M job-4
 }
 
+@test "no limited key closes a pool, or chooses the ranks that are asked" {
+	new_system
+	issue_slurm
+	dmg pool create --scm-size 32M job-1
+	fails 'field "destroy" of the request may not be set' call PoolEvict '"id": "job-1", "destroy": true'
+	fails 'field "svc_ranks" of the request may not be set' call PoolQuery '"id": "job-1", "svc_ranks": [7]'
+	call PoolEvict '"id": "job-1"'
+}
+
 @test "a creation takes over no other pool, and a pool without a record is nobody's" {
 	new_system
 	issue_slurm

@@ -1,6 +1,6 @@
 /*
- * Runs before every handler: the checks of request/gate.h, then the size limits, then the waits of
- * hold.c, then the prefix of a limited certificate, then the pause of pool changes.
+ * Runs before every handler: the checks of request/gate.h, then the size limits and the fields,
+ * then the waits of hold.c, then the prefix of a limited certificate, then the pause of pool changes.
  */
 #include <string.h>
 
@@ -16,6 +16,7 @@
 #include "server/discovery/discovery.h"
 #include "server/request/error_advice.h"
 #include "server/request/pool_scope.h"
+#include "server/request/request_fields.h"
 #include "server/request/request_limits.h"
 #include "server/revocation/revocation.h"
 
@@ -38,6 +39,17 @@ asks_for_standing(const ProtobufCMessage *req)
 {
 	return req->descriptor == &replicas__replica_status_req__descriptor &&
 	       !((const Replicas__ReplicaStatusReq *)req)->routine;
+}
+
+static bool
+has_allowed_fields(struct rpc_call *call, const ProtobufCMessage *req)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
+
+	if (srv_request_check_fields(req, rpc_call_identity(call)->role, &status) == 0)
+		return true;
+	rpc_call_fail(call, &status);
+	return false;
 }
 
 /* No wait may follow, because a rename could overtake the result. */
@@ -97,6 +109,8 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 			srv_call_fail(call, -E2BIG, &f);
 			return false;
 		}
+		if (!has_allowed_fields(call, req))
+			return false;
 		if (srv_gate_needs_current_data(q.path) && !rpc_call_was_deferred(call) &&
 		    srv_db_defer_read(s->database, call)) {
 			rpc_call_defer(call);

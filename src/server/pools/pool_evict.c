@@ -9,7 +9,8 @@
 #include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
-#define COLLECT_MS 250
+#define COLLECT_MS  250
+#define HANDLES_MAX 16384 /* in one dRPC, which an engine passes on in a message of 1 MiB */
 
 /* Requests for one pool. */
 struct srv_eviction {
@@ -17,7 +18,19 @@ struct srv_eviction {
 	Mgmt__PoolEvictReq *req; /* of the first, with the handles of all */
 	VEC(struct rpc_call *) calls;
 	bool running;
+	bool has_bad_handle;
 };
+
+static bool
+has_bad_handle(const Mgmt__PoolEvictReq *req)
+{
+	struct uuid handle;
+
+	for (size_t i = 0; i < req->n_handles; i++)
+		if (uuid_from_text(req->handles[i], &handle) < 0)
+			return true;
+	return false;
+}
 
 static struct srv_eviction *
 find(const struct srv_pools *s, const char *id, bool running)
@@ -153,10 +166,23 @@ collect(struct srv_pools *s, struct rpc_call *call, Mgmt__PoolEvictReq *req)
 		free(e);
 		return r;
 	}
-	e->req = req;
+	e->req            = req;
+	e->has_bad_handle = has_bad_handle(req);
 	if (!s->evict_soon)
 		wake(s, COLLECT_MS);
 	return 0;
+}
+
+static bool
+can_be_merged(const struct srv_pools *s, const Mgmt__PoolEvictReq *req)
+{
+	const struct srv_eviction *e = find(s, req->id, false);
+
+	if (req->n_handles == 0 || req->n_svc_ranks > 0)
+		return false;
+	/* An engine refuses all handles of a request for one that it cannot read. */
+	return e == NULL || (has_bad_handle(req) == e->has_bad_handle &&
+			     req->n_handles + e->req->n_handles <= HANDLES_MAX);
 }
 
 void
@@ -167,14 +193,13 @@ srv_pool_evict(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct fault              f = FAULT_INIT;
 
 	/* The check of a limited certificate would not outlast the collection. */
-	if (req->n_handles == 0 || srv_scope_of(call) != NULL) {
+	if (!can_be_merged(arg, req) || srv_scope_of(call) != NULL) {
 		srv_pool_forward(call, msg, arg);
 		return;
 	}
 	copy = rpc_message_copy(msg);
 	if (copy != NULL) {
 		/* only what is about handles is merged */
-		copy->destroy = copy->force_destroy = false;
 		if (srv_set_text(&copy->machine, "") == 0 && collect(arg, call, copy) == 0)
 			return;
 		mgmt__pool_evict_req__free_unpacked(copy, NULL);

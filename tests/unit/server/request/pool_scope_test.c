@@ -33,6 +33,17 @@ __wrap_sys_db_pool(const struct sys_db *db, const struct uuid *uuid)
 	return NULL;
 }
 
+__typeof__(sys_db_pool_by_label) __wrap_sys_db_pool_by_label;
+
+const struct sys_pool *
+__wrap_sys_db_pool_by_label(const struct sys_db *db, const char *label)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(pools); i++)
+		if (str_eq(pools[i].label, label))
+			return &pools[i];
+	return NULL;
+}
+
 static int
 check(const ProtobufCMessage *req)
 {
@@ -83,6 +94,8 @@ test_every_change_of_the_policy_table_needs_the_prefix(void **state)
 	    {"", -EPERM},
 	    {OTHER, -EPERM},
 	    {"AAAAAAAA-0000-4000-8000-000000000002", -EPERM},
+	    {"aaaaaaaa000040008000000000000001", 0},
+	    {"urn:uuid:" OTHER, -EPERM},
 	    {UNLABELED, -EPERM},
 	    {UNLISTED, -ENOENT},
 	};
