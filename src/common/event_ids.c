@@ -47,6 +47,7 @@ const char *const event_server_ids[] = {
     "database_set_aside",
     "events_dropped",
     "fabric_split",
+    "fault_domain_changed",
     "leader_elected",
     "rank_adminexcluded",
     "rank_awaitformat",

@@ -178,6 +178,16 @@ fault_domain_has_labels(const struct fault_domain *d)
 	return fault_domain_n_levels(d) > 0 && d->levels[0].has_label;
 }
 
+bool
+fault_domain_has_control_characters(const struct fault_domain *d)
+{
+	for (size_t i = 0; i < fault_domain_n_levels(d); i++)
+		for (const unsigned char *c = (const unsigned char *)d->levels[i].text; *c != 0; c++)
+			if (*c < 0x20 || *c == 0x7f || (*c == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0))
+				return true;
+	return false;
+}
+
 const char *
 fault_domain_level_text(const struct fault_domain *d, size_t i)
 {

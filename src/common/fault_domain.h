@@ -26,3 +26,5 @@ size_t fault_domain_n_levels(const struct fault_domain *d);
 bool        fault_domain_has_labels(const struct fault_domain *d);
 /* Level i counted from the top, with its label ("label=name"), as it prints; NULL outside. */
 const char *fault_domain_level_text(const struct fault_domain *d, size_t i);
+/* The parser accepts them, because ranks that joined with an earlier release can have them. */
+bool fault_domain_has_control_characters(const struct fault_domain *d);

@@ -368,6 +368,10 @@ check_fault_path(const struct cfg_server *cfg, struct cfg_problems *problems)
 	struct fault         f      = FAULT_INIT;
 	int r = str_empty(cfg->fault_path) ? 0 : cfg_server_fault_domain(cfg, "", &domain, &f);
 
+	if (fault_domain_has_control_characters(domain))
+		(void)fault_set(&f, FAULT_SERVER_CONFIG_FAULT_DOMAIN_INVALID,
+				"the fault domain contains a control character, so the leader "
+				"accepts it only if a rank has it already");
 	(void)fault_domain_free(domain);
 	return f.set ? cfg_problems_add_at(problems, cfg->source, "fault_path", CFG_ERROR, &f) : r;
 }

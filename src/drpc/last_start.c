@@ -8,6 +8,7 @@
 #define FIELD_NUMBER         1010
 #define HISTORY_FIELD_NUMBER 1031
 #define NO_RANK_FIELD_NUMBER 1032
+#define SOURCE_FIELD_NUMBER  1130
 
 static void
 add_field(ProtobufCMessage *msg, ProtobufCMessageUnknownField fields[4],
@@ -66,6 +67,28 @@ no_rank_extract(const ProtobufCMessage *msg)
 		if (msg->unknown_fields[i].tag == NO_RANK_FIELD_NUMBER)
 			return true;
 	return false;
+}
+
+void
+domain_source_attach(ProtobufCMessage *msg, unsigned source, struct domain_source_field *mem)
+{
+	assert(source < 0x80);
+	mem->value = (uint8_t)source;
+	add_field(msg, mem->fields,
+		  (ProtobufCMessageUnknownField){.tag       = SOURCE_FIELD_NUMBER,
+						 .wire_type = PROTOBUF_C_WIRE_TYPE_VARINT,
+						 .len       = sizeof(mem->value),
+						 .data      = &mem->value});
+}
+
+unsigned
+domain_source_extract(const ProtobufCMessage *msg)
+{
+	for (unsigned i = 0; i < msg->n_unknown_fields; i++)
+		if (msg->unknown_fields[i].tag == SOURCE_FIELD_NUMBER &&
+		    msg->unknown_fields[i].len == 1)
+			return msg->unknown_fields[i].data[0];
+	return 0;
 }
 
 /* The last start alone does not tell: one that never joined may have followed the rollback. */

@@ -30,6 +30,15 @@ struct no_rank_field {
 void no_rank_attach(ProtobufCMessage *msg, struct no_rank_field *mem);
 bool no_rank_extract(const ProtobufCMessage *msg);
 
+struct domain_source_field {
+	ProtobufCMessageUnknownField fields[4];
+	uint8_t                      value;
+};
+
+/* In a JoinReq: where its fault domain comes from, as enum sys_domain_source. 0 if it does not say. */
+void domain_source_attach(ProtobufCMessage *msg, unsigned source, struct domain_source_field *mem);
+unsigned domain_source_extract(const ProtobufCMessage *msg);
+
 #define LAST_START_ACCEPT_FILE "daos_sys/accept_outdated"
 #define LAST_START_MISSED                                                                          \
 	"the storage is older than the last start of this rank, so it is a snapshot or a copy "    \

@@ -47,6 +47,7 @@ health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
 	health_check_ranks(&run);
 	health_check_fabric(&run);
 	health_check_pools(&run);
+	health_check_fault_domains(&run);
 	health_apply_mutes(&run);
 	health_find_causes(&run);
 	health_merge_reintegrations(&run);

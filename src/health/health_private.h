@@ -25,6 +25,7 @@ struct health_run {
 	/* These count as down even if they run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
+	VEC(const Health__Rank *) edited_ranks; /* those with former fault domains */
 	/* A host of an earlier system, whose database a restore or rebuild can bring back. */
 	const Health__Host *orphan;
 };
@@ -219,11 +220,21 @@ void health_doubtful_ranks(struct health_run *run, const Health__Pool *pool,
 			   const struct rank_set *ranks, struct rank_set *ret);
 void health_pool_loss_fini(struct health_pool_loss *loss);
 /* For a pool that does not answer: if it was last seen degraded, the other ranks that are down. */
-void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool,
-				struct rank_set *ret);
-size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
+void health_find_needed_ranks(struct health_run *run, const Health__Pool *pool,
+			      struct rank_set *ret);
+/* As the pool has them. With a NULL pool, as the system has them now. */
+size_t health_domains_of(struct health_run *run, const Health__Pool *pool,
+			 const struct rank_set *ranks);
 /* The same, but it may stop counting once there are more than `enough`. */
-size_t health_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t enough);
+size_t health_domains_up_to(struct health_run *run, const Health__Pool *pool,
+			    const struct rank_set *ranks, size_t enough);
+
+/* ---- fault_domains.c ---- */
+
+/* NULL unless the pool has another fault domain for the rank than its present one. */
+const char *health_former_domain(const struct health_run *run, const Health__Pool *pool,
+				 const Health__Rank *rank);
+bool        health_has_former_domains(const struct health_run *run, const Health__Pool *pool);
 
 /* ---- closed_containers.c ---- */
 
@@ -406,6 +417,7 @@ bool health_check_orphan(struct health_run *run, const Health__Host *host);
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
+void health_check_fault_domains(struct health_run *run);
 /* Like health_refusal_fix(), for a host that could not be asked because of TLS. */
 bool health_tls_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret);
 void health_check_ranks(struct health_run *run);

@@ -118,9 +118,9 @@ health_drain_room(struct health_run *run, const Health__PoolStatus *status, int 
 			lo = mid + 1;
 	}
 	*ret_targets = (int)(before - lo);
-	*ret_domains =
-	    (int)health_domains_up_to(run, &used, needed_domains(status) + HEALTH_STEP_HOSTS_MAX) -
-	    (int)needed_domains(status);
+	*ret_domains = (int)health_domains_up_to(run, NULL, &used,
+						 needed_domains(status) + HEALTH_STEP_HOSTS_MAX) -
+		       (int)needed_domains(status);
 }
 
 static void
@@ -136,7 +136,9 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 	before = count_targets(status, &rest);
 	health_note_error(run, health_ranks_remove(&rest, leaving));
 	health_note_error(run, health_ranks_remove(&rest, &run->reserved_ranks));
-	domains = health_domains_up_to(run, &rest, needed);
+	domains = health_domains_up_to(run, NULL, &rest, needed);
+	if (domains >= needed)
+		domains = health_domains_up_to(run, pool, &rest, needed);
 	if (domains < needed) {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s would remain, and its data needs %zu", domains,

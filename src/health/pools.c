@@ -116,7 +116,7 @@ exceeds_redundancy(const struct pool_check *c)
 	if (health_ranks_within(&c->loss.down, &failed))
 		return true;
 	health_note_error(c->run, rank_set_merge(&failed, &c->loss.unrebuilt));
-	certain.failed_domains = health_domains_of(c->run, &failed);
+	certain.failed_domains = health_domains_of(c->run, c->pool, &failed);
 	return health_exceeds_redundancy(c->pool, &certain);
 }
 

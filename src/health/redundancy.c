@@ -52,20 +52,29 @@ health_ranks_remove(struct rank_set *set, const struct rank_set *other)
 	return r;
 }
 
+struct domain_view {
+	const struct health_run *run;
+	const Health__Pool      *pool;
+};
+
 static const char *
 domain_in_facts(uint32_t number, const void *arg)
 {
-	const Health__Rank *rank = health_find_rank(arg, number);
+	const struct domain_view *view = arg;
+	const Health__Rank       *rank = health_find_rank(view->run, number);
 
-	return rank != NULL ? rank->fault_domain : NULL;
+	if (rank == NULL)
+		return NULL;
+	return health_former_domain(view->run, view->pool, rank) ?: rank->fault_domain;
 }
 
 size_t
-health_domains_of(struct health_run *run, const struct rank_set *ranks)
+health_domains_of(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
 {
-	size_t count = 0;
+	struct domain_view view  = {run, pool};
+	size_t             count = 0;
 
-	health_note_error(run, health_count_domains(ranks, domain_in_facts, run, &count));
+	health_note_error(run, health_count_domains(ranks, domain_in_facts, &view, &count));
 	return count;
 }
 
@@ -171,20 +180,22 @@ count_failed_domains(struct health_run *run, const struct rank_set *failed)
 		       failed->v[i].hi == shared->failed.v[i].hi;
 	if (!same) {
 		health_note_error(run, rank_set_copy(&shared->failed, failed));
-		shared->failed_domains = health_domains_of(run, failed);
+		shared->failed_domains = health_domains_of(run, NULL, failed);
 	}
 	return shared->failed_domains;
 }
 
 size_t
-health_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t enough)
+health_domains_up_to(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+		     size_t enough)
 {
 	struct domains seen  = {0};
 	size_t         count = 0;
 
 	for (uint64_t rank = 0; count <= enough && rank_set_next(ranks, &rank); rank++) {
-		const char *name = domain_in_facts((uint32_t)rank, run);
-		size_t      i    = name != NULL ? seen.names.n : 0;
+		const char *name =
+		    domain_in_facts((uint32_t)rank, &(struct domain_view){run, pool});
+		size_t i = name != NULL ? seen.names.n : 0;
 
 		while (i > 0 && !str_eq(seen.names.v[i - 1], name))
 			i--;
@@ -220,6 +231,39 @@ find_missing_shards(struct health_pool_loss *loss, struct health_run *run, const
 	health_note_error(run, rank_set_merge(&loss->down, &loss->no_shard));
 }
 
+/* A pool that has shrunk to n domains stores at most n copies. */
+static size_t
+count_tolerated(struct health_run *run, const Health__Pool *view, const Health__PoolStatus *status,
+		const struct rank_set *in_use)
+{
+	size_t n_domains = health_domains_up_to(run, view, in_use, status->rd_fac);
+
+	return status->single_copy || n_domains == 0 ? 0
+						     : MIN((size_t)status->rd_fac, n_domains - 1);
+}
+
+/*
+ * What a pool has lost depends on the domains in which it has placed its data. A stop must also be
+ * safe by the present ones, which say what fails together.
+ */
+static void
+count_domains(struct health_pool_loss *loss, struct health_run *run, const Health__Pool *pool,
+	      const struct rank_set *failed, const struct rank_set *in_use, bool is_stop)
+{
+	size_t own_failed, own_tolerated;
+
+	loss->failed_domains    = count_failed_domains(run, failed);
+	loss->tolerated_domains = count_tolerated(run, NULL, pool->status, in_use);
+	if (!health_has_former_domains(run, pool))
+		return;
+	own_failed    = health_domains_of(run, pool, failed);
+	own_tolerated = count_tolerated(run, pool, pool->status, in_use);
+	if (is_stop && own_failed + loss->tolerated_domains < loss->failed_domains + own_tolerated)
+		return;
+	loss->failed_domains    = own_failed;
+	loss->tolerated_domains = own_tolerated;
+}
+
 static void
 count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Health__Pool *pool,
 		const bool *stop)
@@ -230,7 +274,6 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	bool                                     rebuilding = health_pool_lacks_redundancy(status);
 	_cleanup_(rank_set_fini) struct rank_set stopping   = RANK_SET_INIT;
 	const struct health_shared_loss         *shared     = shared_loss(run, stop);
-	size_t                                   n_domains;
 
 	if (shared == NULL)
 		return;
@@ -251,18 +294,14 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	health_note_error(run, rank_set_copy(&failed, &loss->down));
 	health_note_error(run, rank_set_merge(&failed, &loss->unrebuilt));
 	health_note_error(run, rank_set_merge(&in_use, &loss->unrebuilt));
-	loss->failed_ranks   = rank_set_count(&failed);
-	loss->failed_domains = count_failed_domains(run, &failed);
+	loss->failed_ranks = rank_set_count(&failed);
+	count_domains(loss, run, pool, &failed, &in_use, stop != NULL);
 	/* The pool does not say where it rebuilds, so assume that it is another domain. */
 	if (stop != NULL && rebuilding && rank_set_empty(&loss->unrebuilt)) {
 		loss->counts_unnamed_rank = true;
 		loss->failed_ranks++;
 		loss->failed_domains++;
 	}
-	/* A pool that has shrunk to n domains stores at most n copies. */
-	n_domains = health_domains_up_to(run, &in_use, status->rd_fac);
-	if (!status->single_copy && n_domains > 0)
-		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);
 	assert(loss->tolerated_domains <= status->rd_fac);
 }
 

@@ -396,6 +396,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	vec_fini(&run->replicas);
 	health_shared_loss_free(run->shared_loss);
 	vec_fini(&run->reserved_hosts);
+	vec_fini(&run->edited_ranks);
 	rank_set_fini(&run->reserved_ranks);
 	rank_set_fini(&run->maintained_ranks);
 	rank_set_fini(&run->degraded_ranks);

@@ -62,6 +62,9 @@ health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 		    (run->leader == NULL || data_version(host) > data_version(run->leader)))
 			run->leader = host;
 	}
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (facts->ranks[i]->n_former_domains > 0)
+			health_note_error(run, vec_push(&run->edited_ranks, facts->ranks[i]));
 	for (size_t i = 0; i < facts->n_reservations; i++)
 		note_reservation(run, facts->reservations[i]);
 	return 0;

@@ -27,7 +27,8 @@ loses_data(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	health_pool_loss_init(&loss, run, pool, NULL);
 	health_note_error(run, rank_set_merge(&gone, &loss.unrebuilt)
 				   ?: rank_set_merge(&gone, &loss.no_shard));
-	return health_domains_of(run, &gone) > loss.tolerated_domains;
+	return health_domains_of(run, pool, &gone) > loss.tolerated_domains ||
+	       health_domains_of(run, NULL, &gone) > loss.tolerated_domains;
 }
 
 static bool

@@ -14,6 +14,7 @@
 #include "system/changes_private.h"
 #include "system/reservation.h"
 #include "system/defect.h"
+#include "system/former_domains.h"
 #include "system/stale_state_private.h"
 
 static void
@@ -192,6 +193,8 @@ join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outc
 				"invalid fault domain: %s is in use otherwise", req->fault_domain);
 		return 0;
 	}
+	if (r == 0 && !str_empty(out->former_domain))
+		r = sys_txn_note_former_domain(t, out->rank, out->former_domain);
 	if (r == 0 && next != env.next_rank)
 		r = sys_txn_set_next_rank(t, next);
 	if (r == 0 && !str_empty(labels))

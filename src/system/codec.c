@@ -142,6 +142,8 @@ view_member(const struct sys_member *m, Sysdb__Member *pb)
 	pb->n_secondary_nctxs = m->n_secondary_nctxs;
 	pb->secondary_uris    = m->secondary_uris;
 	pb->n_secondary_uris  = m->n_secondary_uris;
+
+	pb->has_configured_domain = m->has_configured_domain;
 }
 
 int
@@ -195,6 +197,8 @@ sys_member_from_pb(const Sysdb__Member *pb, struct sys_member *ret, struct fault
 	m.incarnation    = pb->incarnation;
 	m.last_update_ns = pb->last_update_ns;
 	m.nctxs          = pb->nctxs;
+
+	m.has_configured_domain = pb->has_configured_domain;
 	memcpy(m.addr, pb->addr, strlen(pb->addr) + 1);
 	if (copy_text(pb->info, &m.info) < 0 || copy_text(pb->uri, &m.uri) < 0 ||
 	    copy_text(pb->fault_domain, &m.fault_domain) < 0 ||
@@ -347,7 +351,7 @@ put_attr(struct output *out, const struct sys_kv *kv)
 }
 
 static void
-put_pool(struct output *out, const struct sys_pool *pool, bool has_terms)
+put_pool(struct output *out, const struct sys_pool *pool, bool has_new_fields)
 {
 	Sysdb__Pool *pb;
 
@@ -355,14 +359,15 @@ put_pool(struct output *out, const struct sys_pool *pool, bool has_terms)
 		out->error = -ENOMEM;
 		return;
 	}
-	if (!has_terms)
+	if (!has_new_fields)
 		pb->service_term = 0;
 	put_message(out, FIELD_POOLS, &pb->base);
 	sysdb__pool__free_unpacked(pb, NULL);
 }
 
+/* Without the fields that earlier releases drop, equal databases have equal bytes. */
 static int
-pack_snapshot(const struct sys_state *s, bool has_terms, void **ret, size_t *ret_len)
+pack_snapshot(const struct sys_state *s, bool has_new_fields, void **ret, size_t *ret_len)
 {
 	Sysdb__Snapshot head = SYSDB__SNAPSHOT__INIT, tail = SYSDB__SNAPSHOT__INIT;
 	struct output   out  = {0};
@@ -381,13 +386,14 @@ pack_snapshot(const struct sys_state *s, bool has_terms, void **ret, size_t *ret
 	put_message(&out, 0, &head.base);
 	for (size_t i = 0; i < s->members.n; i++) {
 		view_member(s->members.v[i], &member);
+		member.has_configured_domain = member.has_configured_domain && has_new_fields;
 		put_message(&out, FIELD_MEMBERS, &member.base);
 	}
 	put_domains(&out, s->domains, 0);
 	for (size_t i = 0; i < s->attrs.n; i++)
 		put_attr(&out, sys_state_attr_at(s, i));
 	for (size_t i = 0; i < s->pools.n; i++)
-		put_pool(&out, s->pools.v[i], has_terms);
+		put_pool(&out, s->pools.v[i], has_new_fields);
 	put_message(&out, 0, &tail.base);
 	r = out.error ?: sys_record_pack(out.bytes.v, out.bytes.n, ret, ret_len);
 	vec_fini(&out.bytes);

@@ -28,7 +28,7 @@ struct parsed {
 	const struct sys_join_req *req;
 	struct uuid                uuid;
 	struct fault_domain       *domain;
-	char                      *domain_text;
+	char                      *domain_text; /* that the member gets */
 };
 
 const char *
@@ -159,11 +159,38 @@ check_sizes(const struct sys_join_req *req, struct sys_join_outcome *out)
 	return 0;
 }
 
+/* A record of an earlier release does not say so, but only a path like `/name` can be one. */
+static bool
+may_be_host_name(const struct sys_member *m)
+{
+	return !m->has_configured_domain && strpbrk(m->fault_domain + 1, "/=") == NULL;
+}
+
+/*
+ * A host's name is only its first fault domain, because pools keep the domains that they were
+ * created with. The engines of one host share it, whenever they first join.
+ */
+static const char *
+choose_domain(const struct sys_members *ms, const struct sys_join_req *req, const struct uuid *uuid)
+{
+	const struct sys_member *own;
+
+	if (req->domain_source != SYS_DOMAIN_HOST_NAME)
+		return req->fault_domain;
+	own = sys_members_by_uuid(ms, uuid);
+	if (own != NULL && may_be_host_name(own))
+		return own->fault_domain;
+	for (size_t i = ms->n; i > 0; i--)
+		if (str_eq(ms->v[i - 1]->addr, req->addr) && may_be_host_name(ms->v[i - 1]))
+			return ms->v[i - 1]->fault_domain;
+	return req->fault_domain;
+}
+
 static int
-parse_domain(struct parsed *p, struct sys_join_outcome *out)
+parse_domain(const struct sys_members *ms, struct parsed *p, struct sys_join_outcome *out)
 {
 	struct fault f    = FAULT_INIT;
-	const char  *text = p->req->fault_domain != NULL ? p->req->fault_domain : "";
+	const char  *text = choose_domain(ms, p->req, &p->uuid) ?: "";
 	int          r;
 
 	if (strlen(text) > SYS_MAX_FAULT_DOMAIN)
@@ -345,6 +372,22 @@ check_depth(const struct sys_join_env *env, const struct parsed *p, uint32_t ran
 	return 0;
 }
 
+/* Earlier releases have accepted them, so only a domain that is new to the system is refused. */
+static int
+check_characters(const struct sys_join_env *env, const struct parsed *p,
+		 const struct sys_member *cur, struct sys_join_outcome *out)
+{
+	bool is_forgotten = cur == NULL && p->req->had_rank && p->req->rank != DAOS_RANK_NIL;
+
+	if (!fault_domain_has_control_characters(p->domain) || is_forgotten)
+		return 0;
+	for (size_t i = 0; i < env->members.n; i++)
+		if (str_eq(env->members.v[i]->fault_domain, p->domain_text))
+			return 0;
+	return refuse_coded(out, SYS_JOIN_BAD_FAULT_DOMAIN, FAULT_SERVER_CONFIG_FAULT_DOMAIN_INVALID,
+			    "invalid fault domain: it contains a control character");
+}
+
 static int
 fill_record(const struct parsed *p, uint32_t rank, enum sys_member_state state,
 	    struct sys_member *ret)
@@ -363,6 +406,7 @@ fill_record(const struct parsed *p, uint32_t rank, enum sys_member_state state,
 					     .n_secondary_nctxs = req->n_secondary_nctxs,
 					     .fault_domain      = p->domain_text};
 
+	borrow.has_configured_domain = req->domain_source == SYS_DOMAIN_CONFIGURED;
 	memcpy(borrow.addr, req->addr, strlen(req->addr) + 1); /* its size was checked */
 	return sys_member_dup(&borrow, ret);
 }
@@ -429,9 +473,13 @@ rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_
 		return refuse_other_address(req->addr, cur, out);
 	r = fill_record(p, cur->rank,
 			req->check_mode ? SYS_MEMBER_CHECKER_STARTED : SYS_MEMBER_JOINED, ret);
-	if (r == 0)
-		admit(out, SYS_JOIN_REJOINED, ret, cur->state);
-	return r;
+	if (r < 0)
+		return r;
+	admit(out, SYS_JOIN_REJOINED, ret, cur->state);
+	if (!str_eq(cur->fault_domain, ret->fault_domain))
+		(void)snprintf(out->former_domain, sizeof(out->former_domain), "%s",
+			       cur->fault_domain);
+	return 0;
 }
 
 /* The counter, moved past numbers that members asked for. */
@@ -582,13 +630,14 @@ replace(const struct sys_join_env *env, const struct parsed *p, struct sys_join_
 }
 
 static int
-parse(const struct sys_join_req *req, struct parsed *p, struct sys_join_outcome *out)
+parse(const struct sys_members *ms, const struct sys_join_req *req, struct parsed *p,
+      struct sys_join_outcome *out)
 {
 	*p = (struct parsed){.req = req};
 	if (uuid_from_text(req->uuid != NULL ? req->uuid : "", &p->uuid) < 0)
 		return refuse(out, SYS_JOIN_BAD_REQUEST, "invalid uuid \"%.64s\"",
 			      req->uuid != NULL ? req->uuid : "");
-	return parse_domain(p, out);
+	return parse_domain(ms, p, out);
 }
 
 static void
@@ -616,6 +665,9 @@ decide(const struct sys_join_env *env, const struct parsed *p, struct sys_join_o
 		return replace(env, p, out, ret);
 	cur = p->req->rank != DAOS_RANK_NIL ? sys_members_by_rank(&env->members, p->req->rank)
 					    : sys_members_by_uuid(&env->members, &p->uuid);
+	r = check_characters(env, p, cur, out);
+	if (r < 0)
+		return r;
 	return cur != NULL ? rejoin(env, p, cur, out, ret) : join_new(env, p, out, ret, ret_next);
 }
 
@@ -631,7 +683,7 @@ sys_join_decide(const struct sys_join_env *env, const struct sys_join_req *req,
 	int                    r;
 
 	*out = (struct sys_join_outcome){.result = SYS_JOIN_REFUSED, .rank = DAOS_RANK_NIL};
-	r    = parse(req, &p, out);
+	r    = parse(&env->members, req, &p, out);
 	if (r == 0)
 		r = decide(env, &p, out, &m, &next, &labels);
 	parsed_fini(&p);
@@ -652,7 +704,7 @@ sys_join_find_replaced(const struct sys_members *ms, const struct sys_join_req *
 	struct sys_join_outcome  out = {0};
 	struct parsed            p;
 	const struct sys_member *m = NULL;
-	int                      r = parse(req, &p, &out);
+	int                      r = parse(ms, req, &p, &out);
 
 	if (r == 0)
 		m = find_replaced(ms, &p, &out);

@@ -137,7 +137,8 @@ sys_member_same(const struct sys_member *a, const struct sys_member *b)
 {
 	if (a->rank != b->rank || a->state != b->state || a->incarnation != b->incarnation ||
 	    a->nctxs != b->nctxs || a->n_secondary_uris != b->n_secondary_uris ||
-	    a->n_secondary_nctxs != b->n_secondary_nctxs)
+	    a->n_secondary_nctxs != b->n_secondary_nctxs ||
+	    a->has_configured_domain != b->has_configured_domain)
 		return false;
 	if (!str_eq(a->uuid.s, b->uuid.s) || !str_eq(a->addr, b->addr) ||
 	    !same_text(a->info, b->info) || !same_text(a->uri, b->uri) ||

@@ -66,6 +66,7 @@ struct sys_member {
 	size_t                n_secondary_uris;
 	size_t                n_secondary_nctxs;
 	char *fault_domain; /* canonical path, "/rack1/host1" or "/rack=r1/node=n1" */
+	bool  has_configured_domain; /* false: it came from the host's name, or that is not known */
 };
 
 /* All strings empty, rank nil. */

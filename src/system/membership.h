@@ -9,6 +9,13 @@
 
 /* ---- joining ---- */
 
+/* Where the fault domain of a join comes from. Numbers are part of the wire. */
+enum sys_domain_source {
+	SYS_DOMAIN_UNKNOWN    = 0, /* upstream's server and releases up to 0.9.0 do not say */
+	SYS_DOMAIN_HOST_NAME  = 1,
+	SYS_DOMAIN_CONFIGURED = 2,
+};
+
 /* What an engine sends when it joins. Strings are borrowed for the call. */
 struct sys_join_req {
 	uint32_t           rank; /* DAOS_RANK_NIL: any */
@@ -25,6 +32,8 @@ struct sys_join_req {
 	bool               check_mode;
 	bool               replace;
 	bool               had_rank; /* its storage got that rank in this system */
+
+	enum sys_domain_source domain_source;
 };
 
 enum sys_join_result {
@@ -60,6 +69,7 @@ struct sys_join_outcome {
 	enum sys_member_state state;      /* now stored */
 	enum sys_member_state prev_state; /* SYS_MEMBER_UNKNOWN for a new member */
 	struct fault          fault;      /* of a refusal, as sent to the peer */
+	char former_domain[SYS_MAX_FAULT_DOMAIN + 1]; /* "" unless the join has changed it */
 };
 
 /* What a join is judged against. */

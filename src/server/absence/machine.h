@@ -11,6 +11,7 @@
 
 #include "server/absence/times.h"
 #include "system/evidence.h"
+#include "system/former_domains.h"
 #include "system/reservation.h"
 
 #define AVAIL_STATE(name) ADMIN__RESERVATION__STATE__##name
@@ -63,6 +64,8 @@ struct avail_input {
 	bool                    checker_enabled;
 	uint64_t                power_on_wait_ms;
 	struct avail_times      times;
+
+	const struct sys_former_domains *former_domains; /* may be NULL */
 };
 
 struct avail_reservation_change {

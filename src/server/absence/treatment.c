@@ -8,21 +8,32 @@
 
 #include "server/absence/machine_private.h"
 
-static const char *
-domain_of(uint32_t rank, const void *members)
-{
-	const struct sys_member *m = sys_members_by_rank(members, rank);
+struct domain_view {
+	const struct sys_members        *members;
+	const struct sys_former_domains *former; /* NULL: the present domains */
+	const struct uuid               *pool;
+};
 
-	return m != NULL ? m->fault_domain : NULL;
+static const char *
+domain_of(uint32_t rank, const void *arg)
+{
+	const struct domain_view *v = arg;
+
+	return sys_domain_in_pool(v->former, sys_members_by_rank(v->members, rank), v->pool);
 }
 
+/* By the present fault domains or by those that the pool has kept, whichever gives more. */
 static size_t
-failed_domains(struct avail_step *s, const struct rank_set *ranks)
+failed_domains(struct avail_step *s, const struct avail_pool *p, const struct rank_set *ranks)
 {
-	size_t count = 0;
+	struct domain_view view    = {&s->in->members, NULL, &p->uuid};
+	size_t             present = 0, kept = 0;
 
-	avail_check(s, health_count_domains(ranks, domain_of, &s->in->members, &count));
-	return count;
+	avail_check(s, health_count_domains(ranks, domain_of, &view, &present));
+	view.former = s->in->former_domains;
+	if (view.former != NULL && view.former->ranks.n > 0)
+		avail_check(s, health_count_domains(ranks, domain_of, &view, &kept));
+	return MAX(present, kept);
 }
 
 static void
@@ -127,7 +138,7 @@ survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *fail
 	add_unrebuilt(s, p, &unrebuilt);
 	avail_check(s, rank_set_merge(failed, &unrebuilt));
 	has_unnamed = p->map.degraded && !p->map.single_copy && rank_set_empty(&unrebuilt);
-	return failed_domains(s, failed) + has_unnamed <= p->map.rd_fac;
+	return failed_domains(s, p, failed) + has_unnamed <= p->map.rd_fac;
 }
 
 /* Adds the pool's ranks that are not joined, or that an engine considers dead. */
@@ -191,7 +202,7 @@ whole_map_tolerates(struct avail_step *s, const struct avail_pool *p)
 		return true;
 	avail_intersect(s, used, &s->a->absences.ranks, &failed);
 	avail_intersect(s, used, &s->down, &failed);
-	return failed_domains(s, &failed) <= p->stored->whole.rd_fac;
+	return failed_domains(s, p, &failed) <= p->stored->whole.rd_fac;
 }
 
 bool

@@ -25,6 +25,8 @@ struct snapshot {
 	const struct srv_pools *module;
 	const struct sys_db    *db;
 	size_t                  n_policies;
+
+	struct sys_former_domains former_domains;
 };
 
 static void
@@ -39,6 +41,7 @@ snapshot_fini(struct snapshot *x)
 	rank_set_fini(&x->creating);
 	rank_set_fini(&x->unfinished);
 	sys_reservations_fini(&x->table);
+	sys_former_domains_fini(&x->former_domains);
 }
 
 static void
@@ -308,6 +311,7 @@ run_step(struct srv_availability *s, struct snapshot *x)
 		.exclusion  = sys_db_pool_exclusion(x->db),
 		.pools_may_exclude =
                 sysprop_policy_has(srv_self_heal_policy(s->deps.database), "pool_exclude"),
+		.former_domains   = &x->former_domains,
 		.times            = srv_engine_times(&s->deps),
 		.checker_enabled  = srv_checker_is_enabled(s->deps.database),
 		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : CFG_POWER_ON_WAIT_S) * 1000};
@@ -345,7 +349,7 @@ srv_availability_step(struct loop_timer *t, void *arg)
 
 	if (x.db == NULL || s->storing > 0)
 		return;
-	r = take_snapshot(&x);
+	r = take_snapshot(&x) ?: sys_former_domains_read(x.db, &x.former_domains);
 	if (r >= 0)
 		srv_stop_watch_answer(s, &x.table);
 	if (r > 0) {

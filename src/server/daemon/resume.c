@@ -116,6 +116,25 @@ srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, stru
 	return err;
 }
 
+/* The host's name is read at a start only, also by a program of fault_cb. */
+static int
+find_fault_domain(const struct srv_resume *r, struct srv_host *host, struct fault *f)
+{
+	struct cfg_server *before = NULL;
+	int                err    = srv_resume_load_config(r, &before, f);
+	bool               is_edited;
+
+	if (err < 0)
+		return err;
+	is_edited = !str_eq(before->fault_path ?: "", host->cfg->fault_path ?: "") ||
+		    !str_eq(before->fault_cb ?: "", host->cfg->fault_cb ?: "");
+	(void)cfg_server_free(before); /* always NULL */
+	if (is_edited)
+		return srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
+	host->fault_domain = strdup(r->state->identity->fault_domain);
+	return host->fault_domain == NULL ? -ENOMEM : 0;
+}
+
 /* The checks of fabric and devices are left out: they concern the start of engines. */
 int
 srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struct fault *f)
@@ -135,7 +154,7 @@ srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struc
 						  : srv_handover_restore_net(r->state, &host->net);
 	}
 	if (err == 0)
-		err = srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
+		err = find_fault_domain(r, host, f);
 	if (err == 0)
 		err = srv_net_init(&host->net, host->cfg, &host->ifs, f);
 	return err < 0 ? err : srv_handover_check_identity(r->state, host, f);

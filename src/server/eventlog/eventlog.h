@@ -32,6 +32,15 @@ struct srv_eventlog *srv_eventlog_free(struct srv_eventlog *s);
 /* Records an event of kind "system" about this host. It waits in memory until a leader takes it. */
 void srv_eventlog_note(struct srv_eventlog *s, const char *id, enum srv_event_severity severity,
 		       const char *fmt, ...) _printf_(4, 5);
+/* By which `dmg system events` finds an event. Each may be NULL. */
+struct srv_event_subject {
+	const uint32_t *rank;
+	const char     *pool_uuid, *pool_label;
+};
+/* The same for an event about a rank or a pool. */
+void srv_eventlog_note_about(struct srv_eventlog *s, const char *id,
+			     enum srv_event_severity severity, struct srv_event_subject subject,
+			     const char *message);
 /* Whether no event of this host waits for a leader. */
 bool srv_eventlog_is_idle(const struct srv_eventlog *s);
 /* Removes the history that belongs to a database directory. It blocks; any thread may call it. */

@@ -25,19 +25,34 @@ on_ras_event(const struct srv_event *ras, void *arg)
 }
 
 void
+srv_eventlog_note_about(struct srv_eventlog *s, const char *id, enum srv_event_severity severity,
+			struct srv_event_subject subject, const char *message)
+{
+	Admin__Event e                          = srv_outbox_template(s, SRV_KIND_SYSTEM, id);
+	char         rank[sizeof("4294967295")] = "";
+
+	if (subject.rank != NULL)
+		(void)snprintf(rank, sizeof(rank), "%u", *subject.rank);
+	e.ranks      = rank;
+	e.pool_uuid  = srv_record_text(subject.pool_uuid);
+	e.pool_label = srv_record_text(subject.pool_label);
+	e.message    = srv_record_text(message);
+	e.severity   = severity;
+	srv_outbox_offer_take(s, srv_record_new(&e));
+}
+
+void
 srv_eventlog_note(struct srv_eventlog *s, const char *id, enum srv_event_severity severity,
 		  const char *fmt, ...)
 {
 	_cleanup_(strbuf_fini) struct strbuf message = STRBUF_INIT;
-	Admin__Event                         e       = srv_outbox_template(s, SRV_KIND_SYSTEM, id);
 	va_list                              ap;
 
 	va_start(ap, fmt);
 	strbuf_vaddf(&message, fmt, ap);
 	va_end(ap);
-	e.message  = srv_record_text(strbuf_str(&message));
-	e.severity = severity;
-	srv_outbox_offer_take(s, srv_record_new(&e));
+	srv_eventlog_note_about(s, id, severity, (struct srv_event_subject){0},
+				strbuf_str(&message));
 }
 
 static void

@@ -3,6 +3,7 @@
 
 #include "common/str.h"
 #include "health/planned.h"
+#include "server/health/former_domains.h"
 #include "server/health/health_private.h"
 #include "server/pools/pools.h"
 #include "server/request/message.h"
@@ -143,13 +144,15 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 }
 
 static int
-with_reservations(const struct sys_db *db, Health__SystemFacts facts, srv_facts_fn fn, void *arg)
+with_attributes(const struct sys_db *db, Health__SystemFacts facts, srv_facts_fn fn, void *arg)
 {
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	_cleanup_(freep) Admin__Reservation                    **rows  = NULL;
+	_cleanup_(sys_reservations_fini) struct sys_reservations table   = {0};
+	_cleanup_(freep) Admin__Reservation                    **rows    = NULL;
+	_cleanup_(srv_domain_facts_fini) struct srv_domain_facts domains = {0};
 	char                                                     digest[SYS_DIGEST_SIZE];
 
-	if (db != NULL && sys_reservations_read(db, &table) < 0)
+	if (db != NULL && (sys_reservations_read(db, &table) < 0 ||
+			   srv_domain_facts_add(&domains, db, &facts) < 0))
 		return -ENOMEM;
 	rows = calloc(table.list.n + 1, sizeof(Admin__Reservation *));
 	if (rows == NULL)
@@ -220,7 +223,7 @@ srv_with_system_facts(struct srv_health *s, const struct srv_facts_request *requ
 		    srv_defects_find(&defects, s->pools.v[i], pools[i]) < 0)
 			r = -ENOMEM;
 	if (r == 0)
-		r = with_reservations(db, facts, fn, arg);
+		r = with_attributes(db, facts, fn, arg);
 	for (size_t i = 0; i < records.n; i++)
 		health_history_freep(&pools[i]->history);
 	return r;

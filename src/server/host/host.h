@@ -42,6 +42,14 @@ struct srv_host {
 	bool               stopping;
 };
 
+/* Whether fault_path or fault_cb gives the fault domain. Otherwise the host's name does. */
+bool srv_host_has_configured_domain(const struct srv_host *host);
+/*
+ * The fault domain for an engine without a rank, in fresh memory, or NULL for host->fault_domain. A
+ * host may have got its name only after the server's start.
+ */
+char *srv_host_present_domain(const struct srv_host *host);
+
 int srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct hw_netifs *ifs,
 		 struct fault *f);
 /* Replaces net->replicas; by the configured ones if n is 0. On failure the old ones stay. */

@@ -171,6 +171,25 @@ srv_prepare_fault_domain(const struct cfg_server *cfg, const char *hostname, cha
 	return *ret == NULL ? -ENOMEM : 0;
 }
 
+bool
+srv_host_has_configured_domain(const struct srv_host *host)
+{
+	return !str_empty(host->cfg->fault_path) || !str_empty(host->cfg->fault_cb);
+}
+
+char *
+srv_host_present_domain(const struct srv_host *host)
+{
+	char  name[sizeof(host->hostname)] = "";
+	char *domain                       = NULL;
+
+	if (srv_host_has_configured_domain(host) || gethostname(name, sizeof(name) - 1) < 0)
+		return NULL;
+	(void)marks_defuse(name);
+	(void)srv_prepare_fault_domain(host->cfg, name, &domain, NULL); /* else it stays NULL */
+	return domain;
+}
+
 /* ---- addresses ---- */
 
 bool

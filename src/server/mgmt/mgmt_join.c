@@ -16,6 +16,7 @@
 #include "rpc/message.h"
 #include "rpc/system_id.h"
 #include "server/discovery/discovery.h"
+#include "server/eventlog/eventlog.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/join_replace.h"
@@ -134,12 +135,36 @@ local_instance(const struct srv_join *j)
 }
 
 static void
+report_domain(const struct srv_join *j, const struct sys_join_outcome *o)
+{
+	const struct sys_db     *db = srv_db_get(j->s->database);
+	const struct sys_member *m  = db != NULL ? sys_db_member(db, o->rank) : NULL;
+	_cleanup_(freep) char   *text = NULL;
+
+	if (m == NULL)
+		return;
+	if (!str_empty(o->former_domain))
+		text = str_format("the fault domain of rank %u has changed from %s to %s", o->rank,
+				  o->former_domain, m->fault_domain);
+	if (text != NULL) {
+		log_notice("%s", text);
+		srv_eventlog_note_about(j->s->eventlog, "fault_domain_changed", SRV_SEV_WARNING,
+					(struct srv_event_subject){.rank = &o->rank}, text);
+	} else if (domain_source_extract(&j->req->base) == SYS_DOMAIN_HOST_NAME &&
+		   !str_eq(m->fault_domain, j->req->srvfaultdomain)) {
+		log_notice("rank %u keeps the fault domain %s, although its host's name gives %s",
+			   o->rank, m->fault_domain, j->req->srvfaultdomain);
+	}
+}
+
+static void
 joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_version)
 {
 	struct har_instance *i = local_instance(j);
 	struct fault         f = FAULT_INIT;
 	int                  r;
 
+	report_domain(j, o);
 	r = srv_join_key_get(j->s, j->req, &j->key);
 	if (r < 0) {
 		fault_plain(&f, r, "the rank key is not stored yet");
@@ -287,6 +312,7 @@ fill_request(const struct srv_join *j, struct sys_join_req *ret)
 	    .incarnation       = q->incarnation,
 	    .check_mode        = q->check_mode,
 	    .replace           = q->replace,
+	    .domain_source     = (enum sys_domain_source)domain_source_extract(&q->base),
 	    .had_rank = rpc_call_system_id(j->call).system_id != 0 && !no_rank_extract(&q->base),
 	};
 }

@@ -3,14 +3,28 @@
 #include "common/marks.h"
 #include "server/poolhistory/poolhistory_private.h"
 #include "server/pools/pool_name.h"
+#include "system/former_domains.h"
 #include "system/reservation.h"
 
+struct domain_view {
+	const struct sys_db      *db;
+	const struct uuid        *pool;
+	struct sys_former_domains former;
+};
+
+static void
+domain_view_fini(struct domain_view *v)
+{
+	sys_former_domains_fini(&v->former);
+}
+
+/* The engine counts the domains of the pool's map. */
 static const char *
 domain_of(uint32_t rank, const void *arg)
 {
-	const struct sys_member *member = sys_db_member(arg, rank);
+	const struct domain_view *v = arg;
 
-	return member != NULL ? member->fault_domain : NULL;
+	return sys_domain_in_pool(&v->former, sys_db_member(v->db, rank), v->pool);
 }
 
 /* The ranks of the reservations that were made with --degrade. */
@@ -47,9 +61,13 @@ on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed,
 	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
 	_cleanup_(rank_set_fini) struct rank_set             vouched = RANK_SET_INIT;
 	struct srv_poolhistory                              *s       = arg;
+	_cleanup_(domain_view_fini) struct domain_view       view    = {.pool = pool};
 
 	if (!srv_poolhistory_may_record(s) ||
 	    (status->degraded && list_vouched(srv_poolhistory_db(s), &vouched) < 0))
+		return false;
+	view.db = srv_poolhistory_db(s);
+	if (status->disabled_targets > 0 && sys_former_domains_read(view.db, &view.former) < 0)
 		return false;
 	history = srv_poolhistory_read(s, pool);
 	if (history == NULL ||
@@ -58,7 +76,7 @@ on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed,
 						      .time_ms   = loop_wall_ms(s->deps.host->loop),
 						      .vouched   = &vouched,
 						      .domain_of = domain_of,
-						      .arg       = srv_poolhistory_db(s)}) < 0 ||
+						      .arg       = &view}) < 0 ||
 	    !srv_poolhistory_differs(s, pool, history))
 		return false;
 	if (detailed && status->has_rd_fac) {

@@ -8,6 +8,7 @@
 #include "common/ranks.h"
 #include "health/pool_probe.h"
 #include "server/pools/pool_private.h"
+#include "system/former_domains.h"
 
 /* The index of the pool's entry, or else of the first one after it. */
 static size_t
@@ -106,8 +107,11 @@ srv_pools_note_probe(struct srv_pools *s, const struct uuid *pool, struct health
 	if (facts.status == NULL || health_pool_ranks(facts.status, &ranks) < 0)
 		return;
 	x = find_or_add(s, pool);
-	if (x != NULL)
-		x->is_whole = !rank_set_empty(&ranks) && rank_set_merge(&x->ranks, &ranks) == 0;
+	if (x == NULL)
+		return;
+	x->is_whole = !rank_set_empty(&ranks) && rank_set_merge(&x->ranks, &ranks) == 0;
+	if (srv_pool_extent(s, pool) != NULL) /* the next probe repeats what fails */
+		(void)sys_db_prune_former_domains(srv_db_get(s->database), pool, &x->ranks);
 }
 
 /* A map does not tell this: an extension that fails leaves shards on ranks outside of it. */

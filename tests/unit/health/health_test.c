@@ -481,6 +481,55 @@ each_purpose_has_its_own_reasons(void **state)
 	assert_string_equal(verdict(HOST(7), HEALTH_FOR_RESTART), "STOP_MAINTENANCE(-)");
 }
 
+/* Both ranks of the host. */
+static void
+edit_domain(unsigned host, const char *former, const char *present)
+{
+	static Health__FormerDomain rows[HOSTS], *list[HOSTS];
+	static uint32_t             pool_index;
+
+	health__former_domain__init(&rows[host]);
+	rows[host].fault_domain = TEXT(former);
+	rows[host].pools        = &pool_index;
+	rows[host].n_pools      = 1;
+	list[host]              = &rows[host];
+	for (unsigned rank = 2 * host; rank < 2 * host + 2; rank++) {
+		s.ranks[rank].fault_domain     = TEXT(present);
+		s.ranks[rank].former_domains   = &list[host];
+		s.ranks[rank].n_former_domains = 1;
+	}
+}
+
+static const char *
+stop_reasons(unsigned a, unsigned b)
+{
+	bool stop[HOSTS] = {0};
+
+	stop[a] = stop[b] = true;
+	health_report_fini(&report);
+	assert_int_equal(health_ok_to_stop(&s.facts, stop, &report), 0);
+	return ids();
+}
+
+static void
+a_stop_must_be_safe_by_the_former_and_the_present_domains(void **state)
+{
+	edit_domain(6, "/node6", "/rack");
+	edit_domain(7, "/node7", "/rack");
+	assert_non_null(strstr(stop_reasons(6, 7), "STOP_POOL_REDUNDANCY"));
+	assert_null(strstr(stop_reasons(6, 6), "STOP_POOL_REDUNDANCY"));
+	edit_domain(6, "/rack", "/node6");
+	edit_domain(7, "/rack", "/node7");
+	assert_non_null(strstr(stop_reasons(6, 7), "STOP_POOL_REDUNDANCY"));
+	edit_domain(6, "/old", "/rack");
+	edit_domain(7, "/old", "/rack");
+	assert_null(strstr(stop_reasons(6, 7), "STOP_POOL_REDUNDANCY"));
+
+	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_string_equal(ids(), "FAULT_DOMAIN_CHANGED");
+}
+
 static void
 a_degraded_stop_needs_a_whole_pool_that_excludes(void **state)
 {
@@ -2674,6 +2723,7 @@ main(void)
 	    CASE(excluded_ranks_that_run_need_no_start),
 	    CASE(a_pool_is_held_also_if_it_would_tolerate_the_loss),
 	    CASE(a_hold_hides_no_failure),
+	    CASE(a_stop_must_be_safe_by_the_former_and_the_present_domains),
 	    CASE(conditions_follow_a_dead_host),
 	    CASE(the_rebuild_of_a_drain_is_a_result_of_the_maintenance),
 	    CASE(a_returned_host_gets_one_command),

@@ -636,6 +636,73 @@ reasons_with_events(void **state)
 	assert_null(sys_join_event_reason(&o));
 }
 
+/* The domain that the engine gets, or NULL if it is refused. */
+static const char *
+domain_after(struct sys_join_req req, enum sys_domain_source source, struct sys_join_outcome *o)
+{
+	static char         domain[64];
+	struct sys_join_env env    = env_of(&usual);
+	char               *labels = NULL;
+	struct sys_member   m;
+	uint32_t            next;
+
+	req.domain_source = source;
+	assert_int_equal(sys_join_decide(&env, &req, o, &m, &next, &labels), 0);
+	if (o->result == SYS_JOIN_REFUSED)
+		return NULL;
+	(void)snprintf(domain, sizeof(domain), "%s", m.fault_domain);
+	sys_member_fini(&m);
+	free(labels);
+	return domain;
+}
+
+static void
+only_an_edit_changes_a_fault_domain(void **state)
+{
+	struct sys_join_req     known = request(0, UUID0, ADDR0, URI(1), "/renamed");
+	struct sys_join_req     fresh = request(NIL, UUID9, ADDR0, URI(1), "/renamed");
+	struct sys_join_outcome o;
+
+	assert_string_equal(domain_after(known, SYS_DOMAIN_HOST_NAME, &o), "/host1");
+	assert_string_equal(o.former_domain, "");
+	assert_string_equal(domain_after(known, SYS_DOMAIN_CONFIGURED, &o), "/renamed");
+	assert_string_equal(o.former_domain, "/host1");
+	assert_string_equal(domain_after(known, SYS_DOMAIN_UNKNOWN, &o), "/renamed");
+
+	/* A further engine of that host, a replacement, and another host. */
+	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/host1");
+	fresh.replace = true;
+	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/host1");
+	assert_int_equal(o.result, SYS_JOIN_REPLACED);
+	fresh = request(NIL, UUID9, "10.0.0.9:10001", URI(9), "/renamed");
+	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/renamed");
+
+	/* The removal of fault_path is an edit too. */
+	table[0].has_configured_domain = true;
+	assert_string_equal(domain_after(known, SYS_DOMAIN_HOST_NAME, &o), "/renamed");
+	table[0].has_configured_domain = false;
+}
+
+static void
+only_a_known_fault_domain_may_have_control_characters(void **state)
+{
+	struct sys_join_req     known = request(0, UUID0, ADDR0, URI(1), "/a\nb");
+	struct sys_join_req     other = request(NIL, UUID9, ADDR0, URI(9), "/a\x1b[2j");
+	struct sys_join_outcome o;
+
+	assert_null(domain_after(known, SYS_DOMAIN_CONFIGURED, &o));
+	assert_int_equal(o.reason, SYS_JOIN_BAD_FAULT_DOMAIN);
+	assert_null(domain_after(other, SYS_DOMAIN_CONFIGURED, &o));
+	table[0].fault_domain = TEXT("/a\nb");
+	assert_non_null(domain_after(known, SYS_DOMAIN_CONFIGURED, &o));
+	table[0].fault_domain = TEXT("/host1");
+
+	/* A rebuilt database has forgotten this rank. */
+	other.rank     = 9;
+	other.had_rank = true;
+	assert_non_null(domain_after(other, SYS_DOMAIN_CONFIGURED, &o));
+}
+
 int
 main(void)
 {
@@ -651,6 +718,8 @@ main(void)
 	    cmocka_unit_test(a_replacement_takes_the_rank_that_started_last),
 	    cmocka_unit_test(a_replacement_needs_the_same_secondary_fabric),
 	    cmocka_unit_test(an_oversized_fault_domain_is_refused),
+	    cmocka_unit_test(only_an_edit_changes_a_fault_domain),
+	    cmocka_unit_test(only_a_known_fault_domain_may_have_control_characters),
 	    cmocka_unit_test(oversized_requests),
 	    cmocka_unit_test(addresses),
 	    cmocka_unit_test(reasons_with_events),
