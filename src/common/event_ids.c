@@ -49,6 +49,7 @@ const char *const event_server_ids[] = {
     "fabric_split",
     "fault_domain_changed",
     "leader_elected",
+    "pool_record_repaired",
     "rank_adminexcluded",
     "rank_awaitformat",
     "rank_checkerstarted",

@@ -359,8 +359,11 @@ put_pool(struct output *out, const struct sys_pool *pool, bool has_new_fields)
 		out->error = -ENOMEM;
 		return;
 	}
-	if (!has_new_fields)
-		pb->service_term = 0;
+	if (!has_new_fields) {
+		pb->service_term     = 0;
+		pb->is_renamed       = false;
+		pb->pending_label[0] = '\0';
+	}
 	put_message(out, FIELD_POOLS, &pb->base);
 	sysdb__pool__free_unpacked(pb, NULL);
 }

@@ -25,6 +25,12 @@ sys_pool_is_held(const struct sys_pool *p)
 	return p->state != SYS_POOL_READY && p->creator == SYS_POOL_HELD;
 }
 
+bool
+sys_pool_may_get_label(const struct sys_pool *p, const char *label)
+{
+	return !p->is_renamed || str_eq(label, p->label) || str_eq(label, p->pending_label);
+}
+
 const char *
 sys_pool_name(const struct sys_pool *p)
 {

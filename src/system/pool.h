@@ -42,6 +42,12 @@ struct sys_pool {
 	uint32_t            creator;             /* rank of the engine that was told to create it */
 	uint64_t            creator_incarnation; /* of that engine then; 0: not known */
 	uint64_t            last_update_ns;      /* wall clock, since 1970 */
+	/*
+	 * An engine executes a request whenever it reads it, so an old rename can follow a newer one.
+	 * Once a rename is stored, only a later one may change the label, and it stores its own first.
+	 */
+	bool is_renamed;
+	char pending_label[SYS_POOL_LABEL_MAX + 1];
 };
 
 #define SYS_POOL_INIT                                                                              \
@@ -55,6 +61,8 @@ struct sys_pool {
  */
 bool sys_pool_is_held(const struct sys_pool *p);
 
+/* False if the label can only come from a request that a stored rename has overtaken. */
+bool sys_pool_may_get_label(const struct sys_pool *p, const char *label);
 /* The label, or else the UUID. It is for people: requests name a pool by its UUID. */
 const char *sys_pool_name(const struct sys_pool *p);
 

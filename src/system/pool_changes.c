@@ -1,6 +1,7 @@
 /*
  * The kinds of changes of pool records.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/str.h"
@@ -31,6 +32,24 @@ check_label(const struct sys_pools *all, const struct sys_pool *p, struct fault 
 }
 
 static int
+change_label(struct sys_pool *p, const struct sys_pool_change *c, struct fault *f)
+{
+	if (c->label_change == SYS_LABEL_PENDING) {
+		(void)snprintf(p->pending_label, sizeof(p->pending_label), "%s", c->label);
+		return 0;
+	}
+	if (c->label_change == SYS_LABEL_RENAMED && !sys_pool_may_get_label(p, c->label))
+		return fault_plain(f, -ESTALE, "a later request has renamed pool %s to %s",
+				   p->uuid.s, p->label);
+	if (c->label_change == SYS_LABEL_OWN && str_eq(p->label, c->label))
+		return 0;
+	p->label            = TEXT(c->label);
+	p->is_renamed       = c->label_change != SYS_LABEL_OWN;
+	p->pending_label[0] = '\0';
+	return 0;
+}
+
+static int
 update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, struct fault *f)
 {
 	const struct sys_pool_change *c = &o->change;
@@ -51,8 +70,9 @@ update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, s
 		p.state = c->state;
 	if ((c->by_service || c->set_state) && p.creator == SYS_POOL_HELD)
 		p.creator = 0;
-	if (c->label != NULL)
-		p.label = (char *)(uintptr_t)c->label;
+	r = c->label != NULL ? change_label(&p, c, f) : 0;
+	if (r < 0)
+		return r;
 	/* A report that has overtaken the end of the creation is the newer one. */
 	if (c->replicas != NULL && !(c->set_state && old->state == SYS_POOL_READY)) {
 		p.replicas   = (uint32_t *)(uintptr_t)c->replicas;
@@ -64,6 +84,7 @@ update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, s
 		return r;
 	/* Every election of a service is reported, so a new term alone is not worth a commit. */
 	same = p.state == old->state && p.creator == old->creator && str_eq(p.label, old->label) &&
+	       p.is_renamed == old->is_renamed && str_eq(p.pending_label, old->pending_label) &&
 	       p.n_replicas == old->n_replicas &&
 	       memcmp(p.replicas, old->replicas, p.n_replicas * sizeof(*p.replicas)) == 0;
 	return same ? 0 : sys_txn_put_pool(t, &p);

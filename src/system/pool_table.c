@@ -126,13 +126,15 @@ sys_pool_to_pb(const struct sys_pool *p, Sysdb__Pool **ret)
 	pb->creator             = p->creator;
 	pb->creator_incarnation = p->creator_incarnation;
 	pb->service_term        = p->service_term;
+	pb->is_renamed          = p->is_renamed;
+	pb->pending_label       = strdup(p->pending_label);
 	pb->uuid                = strdup(p->uuid.s);
 	pb->label               = strdup(p->label != NULL ? p->label : "");
 	pb->ranks               = strdup(p->ranks != NULL ? p->ranks : "");
 	pb->replicas            = calloc(p->n_replicas + 1, sizeof(*pb->replicas));
 	pb->tier_bytes          = calloc(p->n_tiers + 1, sizeof(*pb->tier_bytes));
 	if (pb->uuid == NULL || pb->label == NULL || pb->ranks == NULL || pb->replicas == NULL ||
-	    pb->tier_bytes == NULL) {
+	    pb->tier_bytes == NULL || pb->pending_label == NULL) {
 		sysdb__pool__free_unpacked(pb, NULL);
 		return -ENOMEM;
 	}
@@ -154,7 +156,7 @@ pool_problem(const Sysdb__Pool *pb, struct uuid *uuid)
 		return "no UUID";
 	if (sys_pool_state_name((enum sys_pool_state)pb->state) == NULL)
 		return "an unknown state";
-	if (strlen(pb->label) > SYS_POOL_LABEL_MAX)
+	if (strlen(pb->label) > SYS_POOL_LABEL_MAX || strlen(pb->pending_label) > SYS_POOL_LABEL_MAX)
 		return "too long a label";
 	if (pb->n_replicas > SYS_POOL_REPLICAS_MAX)
 		return "too many service ranks";
@@ -185,7 +187,9 @@ sys_pool_from_pb(const Sysdb__Pool *pb, struct sys_pool *ret, struct fault *f)
 	if (problem != NULL)
 		return fault_plain(f, -EPROTO, "the record of pool %.64s has %s", pb->uuid,
 				   problem);
-	p.uuid = uuid;
+	p.uuid       = uuid;
+	p.is_renamed = pb->is_renamed;
+	memcpy(p.pending_label, pb->pending_label, strlen(pb->pending_label) + 1);
 	for (size_t i = 0; i < pb->n_tier_bytes; i++)
 		p.tier_bytes[i] = pb->tier_bytes[i];
 	return sys_pool_dup(&p, ret);

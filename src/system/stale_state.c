@@ -70,6 +70,24 @@ cancel_deletions(struct sys_txn *t, const struct sys_state *state)
 	return r;
 }
 
+/* A pool may have been renamed since, and that rename must stand. */
+static int
+forget_renames(struct sys_txn *t)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < t->scratch.pools.n; i++) {
+		struct sys_pool pool = *t->scratch.pools.v[i]; /* borrows */
+
+		if (!pool.is_renamed)
+			continue;
+		pool.is_renamed       = false;
+		pool.pending_label[0] = '\0';
+		r                     = sys_txn_put_pool(t, &pool);
+	}
+	return r;
+}
+
 /* Whether `later` is a database of the same engines that is at least as recent. */
 static bool
 continues(const struct sys_state *later, const struct sys_state *state)
@@ -174,6 +192,8 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 	uint32_t rank = MAX(sys_state_first_new_rank(state), sys_state_first_new_rank(old));
 	int      r    = cancel_deletions(t, state);
 
+	if (r == 0)
+		r = forget_renames(t);
 	if (r == 0 && env->is_backup)
 		r = drop_drains(t, state);
 	for (size_t i = 0; r == 0 && env->is_backup && i < state->pools.n; i++)

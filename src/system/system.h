@@ -270,6 +270,14 @@ int sys_db_pool_add(struct sys_db *db, const struct sys_pool *p, sys_done_cb cb,
 /* The same for a pool that engines hold. It counts as restored, since its ranks may have been forgotten too. */
 int sys_db_pool_import(struct sys_db *db, const struct sys_pool *p, sys_done_cb cb, void *arg);
 
+/* What a change of the label means for later ones; see sys_pool_may_get_label(). */
+enum sys_label_change {
+	SYS_LABEL_OWN,     /* the pool's service has that label, for whatever reason */
+	SYS_LABEL_GIVEN,   /* an administrator has chosen it */
+	SYS_LABEL_PENDING, /* a rename is about to ask the engine; the label stays */
+	SYS_LABEL_RENAMED, /* the end of that rename; -ESTALE if another one has overtaken it */
+};
+
 struct sys_pool_change {
 	bool                set_state;
 	enum sys_pool_state state;
@@ -283,6 +291,8 @@ struct sys_pool_change {
 	bool by_service;
 	/* With by_service. A report of an earlier term than the record's changes nothing. */
 	uint64_t service_term;
+
+	enum sys_label_change label_change;
 };
 /* -ENOENT: no such pool; fault 609: another pool has the label. What stays equal writes nothing. */
 int sys_db_pool_update(struct sys_db *db, const struct uuid *uuid, const struct sys_pool_change *c,

@@ -145,6 +145,45 @@ is_ignored() {
 	label_is "$U2" pond
 }
 
+@test "a late request does not overrule an acknowledged rename, but a later rename does" {
+	one_scripted_host
+	create "$U1" tank
+	dmg pool set-prop tank label:kept
+	service_says late 0
+	is_undone() { read_properties "$U1" && [ "$(calls PoolSetProp | grep -c strval=kept)" -ge 2 ]; }
+	wait_until 20 is_undone
+	label_is "$U1" kept
+	has_event() { dmg system events --id pool_record_repaired --pool "$U1" | grep "$1"; }
+	wait_until 20 has_event 'late did not come from its latest rename'
+
+	service_says kept 0
+	answer PoolSetProp '{"status": -1011}'
+	run -1 mgmt PoolSetProp '{"id": "kept", "properties": [{"number": 1, "strval": "next"}]}' 1
+	service_says next 0
+	completed() { read_properties "$U1" && label_is "$U1" next; }
+	wait_until 20 completed
+	wait_until 20 has_event 'listed with its own label next'
+}
+
+signal() { kill "-$1" "$SERVER_PID"; }
+
+@test "a request that has reached the engine of a former leader is in the history" {
+	bring_up
+	was=$(leader_host)
+	on "$was" answer PoolSetProp "{\"_wait\": \"$H/go\"}"
+	"$LIB/mgmt_call" "$H/conf/control.yml" PoolSetProp '{"id": "tank", "properties": [{"number": 1, "strval": "late"}]}' 3>&- &
+	client=$!
+	on "$was" wait_until 20 was_asked PoolSetProp
+	kill -KILL $client
+	on "$was" signal STOP
+	wait_until 40 has_leader "$was" || true
+	on "$was" signal CONT
+	has_leader "$was"
+	touch "$H/go"
+	is_recorded() { dmg system events --id pool_set_prop | grep 'label:late'; }
+	wait_until 40 is_recorded
+}
+
 @test "a service that has left all its recorded ranks is found" {
 	new_system 3
 	dmg pool create --scm-size 32M --nsvc 1 tank

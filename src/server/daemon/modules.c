@@ -234,6 +234,7 @@ new_poolrecords(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_poolrecords_deps deps = {
 	    .host      = o->host,
+	    .eventlog  = m->eventlog,
 	    .database  = m->database,
 	    .runner    = &m->runner,
 	    .pools     = m->pools,

@@ -5,6 +5,7 @@
 #include "system/system.h"
 
 struct srv_db;
+struct srv_eventlog;
 struct srv_host;
 struct srv_poolquery;
 struct srv_poolrecords;
@@ -15,6 +16,7 @@ struct srv_runner;
 struct srv_poolrecords_deps {
 	const struct srv_host *host;
 	struct srv_db         *database;
+	struct srv_eventlog   *eventlog;
 	struct srv_runner     *runner;
 	struct srv_pools      *pools;
 	struct srv_poolquery  *poolquery;

@@ -1,10 +1,12 @@
 /*
  * Compares a pool's record with each answer that names the label or the ranks of its service, and
  * corrects the record. That repairs a lost report, and a rename that was interrupted before its commit.
+ * If the pool has taken a label that a stored rename has overtaken, the pool is corrected instead.
  */
 #include <stdio.h>
 
 #include "common/log.h"
+#include "server/eventlog/eventlog.h"
 #include "server/poolrecords/poolrecords_private.h"
 #include "server/pools/pool_name.h"
 #include "system/attr_message.h"
@@ -56,7 +58,9 @@ srv_record_step_ask(struct srv_poolrecords *s, struct srv_op *op, const struct u
 enum remedy {
 	STORE_RANKS,
 	STORE_LABEL,
-	RENAME_POOL, /* to the label of its record */
+	/* These two give the pool the label of its record. */
+	UNDO_TAKEN_LABEL,
+	UNDO_LATE_RENAME,
 };
 
 struct repair {
@@ -82,7 +86,7 @@ renames_pool(const void *arg)
 {
 	const struct repair *x = arg;
 
-	return x->remedy == RENAME_POOL;
+	return x->remedy == UNDO_TAKEN_LABEL || x->remedy == UNDO_LATE_RENAME;
 }
 
 static bool
@@ -132,7 +136,7 @@ static int
 repair_store(void *arg)
 {
 	struct repair         *x      = arg;
-	struct sys_pool_change change = {.label = x->own.label};
+	struct sys_pool_change change = {.label = x->own.label, .label_change = SYS_LABEL_RENAMED};
 	int                    r;
 
 	if (x->remedy == STORE_RANKS)
@@ -150,22 +154,43 @@ static const struct srv_step repair_steps[] = {
 };
 
 static void
-log_repair(const struct repair *x)
+describe_repair(const struct repair *x, struct strbuf *out)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	_cleanup_(freep) char                   *text  = NULL;
 
-	if (x->remedy == RENAME_POOL) {
-		log_notice("pool %s has its listed label again, because %s is another pool's",
-			   x->name.s, x->own.label);
+	strbuf_addf(out, "pool %s ", x->name.s);
+	if (x->remedy == UNDO_TAKEN_LABEL) {
+		strbuf_addf(out, "has its listed label again, because %s is another pool's",
+			    x->own.label);
+	} else if (x->remedy == UNDO_LATE_RENAME) {
+		strbuf_addf(out,
+			    "has its listed label again, because %s did not come from its latest "
+			    "rename",
+			    x->own.label);
 	} else if (x->remedy == STORE_LABEL) {
-		log_notice("pool %s is now listed with its own label %s", x->name.s, x->own.label);
+		strbuf_addf(out, "is now listed with its own label %s", x->own.label);
 	} else {
 		if (rank_set_add_array(&ranks, x->own.replicas, x->own.n_replicas) == 0)
 			text = rank_set_text(&ranks);
-		log_notice("pool %s is now listed with its own service ranks %s", x->name.s,
-			   text ?: "?");
+		strbuf_addf(out, "is now listed with its own service ranks %s", text ?: "?");
 	}
+}
+
+static void
+report_repair(const struct repair *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	const struct sys_pool *p = x->op.db != NULL ? sys_db_pool(x->op.db, &x->pool) : NULL;
+
+	describe_repair(x, &text);
+	log_notice("%s", strbuf_str(&text));
+	srv_eventlog_note_about(
+	    x->s->deps.eventlog, "pool_record_repaired",
+	    renames_pool(x) ? SRV_SEV_WARNING : SRV_SEV_NOTICE,
+	    (struct srv_event_subject){.pool_uuid  = x->pool.s,
+				       .pool_label = p != NULL ? p->label : NULL},
+	    strbuf_str(&text));
 }
 
 /* The next answer repeats what fails. */
@@ -183,7 +208,7 @@ repair_finish(void *arg, struct rpc_status *failed)
 	if (x->has_lock)
 		srv_pool_unlock(x->s->deps.pools, &x->pool);
 	if (failed == NULL)
-		log_repair(x);
+		report_repair(x);
 	else
 		log_debug("pool %s is not repaired yet: %s", x->name.s,
 			  rpc_status_format(failed, text, sizeof(text)));
@@ -256,7 +281,7 @@ is_restored(const struct sys_db *db, const struct uuid *pool)
 /*
  * After a restore, either the record or the pool's storage can be the outdated one, so health leaves
  * the choice to the administrator. Otherwise the label comes from a rename that nobody has confirmed.
- * That rename is completed, or undone if another pool has got the label since.
+ * That rename is completed, or undone if a later one is stored or another pool has got the label since.
  */
 static void
 repair_label(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_record_state *state,
@@ -269,10 +294,12 @@ repair_label(struct srv_poolrecords *s, const struct sys_pool *p, struct srv_rec
 
 	if (is_restored(db, &p->uuid))
 		return;
-	if (holder == NULL)
+	if (!sys_pool_may_get_label(p, own->label))
+		start_repair(s, p, state, UNDO_LATE_RENAME, own);
+	else if (holder == NULL)
 		start_repair(s, p, state, STORE_LABEL, own);
 	else if (other != NULL && other->is_label_confirmed && !str_empty(p->label))
-		start_repair(s, p, state, RENAME_POOL, own);
+		start_repair(s, p, state, UNDO_TAKEN_LABEL, own);
 }
 
 /* Returns whether the answer was current. */

@@ -467,7 +467,9 @@ import_store(void *arg)
 	/* The service has answered, and nobody has destroyed the pool since. */
 	assert(x->has_lock && x->record.n_replicas > 0);
 
-	x->record.state = SYS_POOL_READY;
+	x->record.state      = SYS_POOL_READY;
+	x->record.is_renamed = x->renames;
+	change.label_change  = x->renames ? SYS_LABEL_GIVEN : SYS_LABEL_OWN;
 	if (sys_db_pool(x->op.db, &x->record.uuid) != NULL && x->record.n_tiers == 0)
 		r = sys_db_pool_update(x->op.db, &x->record.uuid, &change, srv_op_on_commit, x);
 	else

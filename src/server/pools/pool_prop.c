@@ -48,6 +48,7 @@ struct set_prop {
 	Mgmt__PoolProperty   *label; /* taken out of the request; NULL: it has none */
 	struct uuid           pool;
 	bool                  has_lock;
+	bool                  announces; /* the record would not take the label otherwise */
 	Mgmt__PoolSetPropResp resp; /* with the engine's warnings */
 };
 
@@ -114,7 +115,11 @@ set_prop_lock(void *arg)
 		return r;
 	x->has_lock = true;
 	take_last_label(x);
-	return SRV_STEP_NEXT;
+	if (x->label != NULL)
+		r = srv_pool_reserve_free_label(x->s, &x->pool, label_text(x), &x->op.fault);
+	x->announces = x->label != NULL &&
+		       !sys_pool_may_get_label(sys_db_pool(x->op.db, &x->pool), label_text(x));
+	return r < 0 ? r : SRV_STEP_NEXT;
 }
 
 static bool
@@ -125,15 +130,36 @@ has_label(const void *arg)
 	return x->label != NULL;
 }
 
+static bool
+announces(const void *arg)
+{
+	const struct set_prop *x = arg;
+
+	return x->announces;
+}
+
+static int
+store_label(struct set_prop *x, enum sys_label_change how)
+{
+	struct sys_pool_change change = {.label = label_text(x), .label_change = how};
+	int                    r;
+
+	r = sys_db_pool_update(x->op.db, &x->pool, &change, srv_op_on_commit, x);
+	return srv_op_wait_for_commit(&x->op, r);
+}
+
+static int
+set_prop_announce_label(void *arg)
+{
+	return store_label(arg, SYS_LABEL_PENDING);
+}
+
 static int
 set_prop_send_label(void *arg)
 {
 	struct set_prop     *x   = arg;
 	Mgmt__PoolSetPropReq req = MGMT__POOL_SET_PROP_REQ__INIT;
-	int r = srv_pool_reserve_free_label(x->s, &x->pool, label_text(x), &x->op.fault);
 
-	if (r < 0)
-		return r;
 	req.sys          = x->req->sys;
 	req.id           = x->pool.s;
 	req.properties   = &x->label;
@@ -158,12 +184,7 @@ set_prop_send_label_done(void *arg, const struct srv_outcome *outcome)
 static int
 set_prop_store_label(void *arg)
 {
-	struct set_prop       *x      = arg;
-	struct sys_pool_change change = {.label = label_text(x)};
-	int                    r;
-
-	r = sys_db_pool_update(x->op.db, &x->pool, &change, srv_op_on_commit, x);
-	return srv_op_wait_for_commit(&x->op, r);
+	return store_label(arg, SYS_LABEL_RENAMED);
 }
 
 static bool
@@ -204,6 +225,8 @@ set_prop_reply(void *arg)
 /* Once the pool has its new label, a repeated request may not find it, so the rest goes on if it can. */
 static const struct srv_step set_prop_steps[] = {
     {"lock the pool", SRV_NEEDS_LEADER, .start = set_prop_lock},
+    {"announce the label", SRV_NEEDS_LEADER, .start = set_prop_announce_label,
+     .only_if = announces},
     {"set the label", SRV_NEEDS_LEADER, .start = set_prop_send_label,
      .done = set_prop_send_label_done, .only_if = has_label},
     {"store the label", SRV_NEEDS_DATABASE, .start = set_prop_store_label, .only_if = has_label},

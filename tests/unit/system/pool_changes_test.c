@@ -237,6 +237,48 @@ the_checksum_leaves_out_the_term_of_a_service(void **state)
 }
 
 static void
+a_stored_record_has_its_renames(void **state)
+{
+	static const uint8_t stored[] = "\x0a\x24"
+					"11111111-1111-4111-8111-111111111111"
+					"\x12\x04tank\x90\x08\x01\x9a\x08\x04lake";
+	Sysdb__Pool         *pb       = sysdb__pool__unpack(NULL, sizeof(stored) - 1, stored);
+	struct sys_pool      p;
+
+	assert_non_null(pb);
+	assert_int_equal(sys_pool_from_pb(pb, &p, NULL), 0);
+	assert_true(sys_pool_may_get_label(&p, "lake"));
+	assert_false(sys_pool_may_get_label(&p, "pond"));
+	sys_pool_fini(&p);
+	sysdb__pool__free_unpacked(pb, NULL);
+}
+
+static int
+relabel(struct fixture *x, const char *label, enum sys_label_change how)
+{
+	struct sys_pool_change c = {.label = label, .label_change = how};
+
+	return outcome(x, sys_db_pool_update(x->db, &one, &c, on_done, x));
+}
+
+/* The former leader may lead again when its engine answers. */
+static void
+an_overtaken_rename_is_not_stored(void **state)
+{
+	struct fixture *x = *state;
+
+	assert_int_equal(add(x, &one, "tank"), 0);
+	assert_int_equal(relabel(x, "kept", SYS_LABEL_RENAMED), 0);
+	assert_int_equal(relabel(x, "late", SYS_LABEL_RENAMED), -ESTALE);
+	assert_int_equal(relabel(x, "next", SYS_LABEL_PENDING), 0);
+	assert_string_equal(sys_db_pool(x->db, &one)->label, "kept");
+	assert_int_equal(relabel(x, "late", SYS_LABEL_RENAMED), -ESTALE);
+	assert_int_equal(relabel(x, "next", SYS_LABEL_RENAMED), 0);
+	assert_int_equal(relabel(x, "kept", SYS_LABEL_RENAMED), -ESTALE);
+	assert_string_equal(sys_db_pool(x->db, &one)->label, "next");
+}
+
+static void
 pools_survive_a_restart(void **state)
 {
 	struct fixture *x = *state;
@@ -276,6 +318,8 @@ main(void)
 					    teardown),
 	    cmocka_unit_test(a_stored_record_has_the_term_of_its_service),
 	    cmocka_unit_test_setup_teardown(the_checksum_leaves_out_the_term_of_a_service, setup, teardown),
+	    cmocka_unit_test_setup_teardown(a_stored_record_has_its_renames, setup, teardown),
+	    cmocka_unit_test_setup_teardown(an_overtaken_rename_is_not_stored, setup, teardown),
 	    cmocka_unit_test_setup_teardown(pools_survive_a_restart, setup, teardown),
 	    cmocka_unit_test_setup_teardown(what_a_record_cannot_hold_is_refused_at_once, setup,
 					    teardown),

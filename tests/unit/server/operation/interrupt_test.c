@@ -173,18 +173,32 @@ reintegrate_rank(void)
 }
 
 static void
-set_pool_properties(void)
+request_properties(void)
 {
 	Mgmt__PoolSetPropReq req   = MGMT__POOL_SET_PROP_REQ__INIT;
 	Mgmt__PoolProperty   first = label_property("a"), last = label_property("b"), scrub;
 	Mgmt__PoolProperty  *list[] = {&first, &scrub, &last};
 
-	cluster_begin();
 	check(srv_pool_prop_make(pool_prop_find("scrub"), "off", &scrub) == 0);
 	req.id           = TEXT("tank");
 	req.properties   = list;
 	req.n_properties = ARRAY_SIZE(list);
 	srv_pool_set_prop(&world.call, &req.base, &cluster.pools);
+}
+
+static void
+set_pool_properties(void)
+{
+	cluster_begin();
+	request_properties();
+}
+
+static void
+rename_pool_again(void)
+{
+	cluster_begin();
+	cluster.tank.is_renamed = true;
+	request_properties();
 }
 
 static void
@@ -394,6 +408,7 @@ static struct scenario scenarios[] = {
     {CASE(create_existing_pool_between_others), .effects = ""},
     {CASE(reintegrate_rank), .effects = "history reintegrate", .leader_error = "DER_AGAIN"},
     {CASE(set_pool_properties), .effects = "set-prop label set-prop"},
+    {CASE(rename_pool_again), .effects = "label set-prop label set-prop"},
     {CASE(import_pool_under_an_outdated_label), .effects = "label Ready set-prop"},
     {CASE(relist_pool), .effects = "Ready"},
     {WALK(drain_rank), .effects = "PoolDrain PoolDrain", .is_success = has_drained_all},
