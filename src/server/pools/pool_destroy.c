@@ -14,6 +14,7 @@
 #include "harness/embedded.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
+#include "system/reservation.h"
 
 /* What the database says of the pool. It decides which steps apply. */
 enum record {
@@ -218,6 +219,13 @@ is_refusal(const struct rpc_status *st)
 	       st->daos_status == -DER_NO_SERVICE;
 }
 
+/* The service has found no client, and has only failed to note that it takes no new one. */
+static bool
+lacks_space(const struct rpc_status *st)
+{
+	return st->detail == RPC_DETAIL_DAOS_STATUS && st->daos_status == -DER_NOSPACE;
+}
+
 static int
 destroy_evict_done(void *arg, const struct srv_outcome *outcome)
 {
@@ -228,7 +236,7 @@ destroy_evict_done(void *arg, const struct srv_outcome *outcome)
 		return SRV_STEP_NEXT;
 	log_notice("pool %s: connections were not ended: %s", d->name.s,
 		   rpc_status_format(outcome->failed, text, sizeof(text)));
-	if (d->o.force)
+	if (d->o.force || lacks_space(outcome->failed))
 		return SRV_STEP_NEXT;
 	if (is_refusal(outcome->failed))
 		return srv_op_fail(&d->op, outcome->failed);
@@ -275,12 +283,17 @@ choose_ranks(struct destroy *d, struct rank_set *ret)
 	_cleanup_(rank_set_fini) struct rank_set  reachable = RANK_SET_INIT;
 	size_t                                    n         = sys_db_members(d->op.db).n;
 	_cleanup_(freep) struct sys_group_member *group     = calloc(n + 1, sizeof(*group));
+	struct sys_members     members = sys_db_members(d->op.db);
 	const struct rank_set *shards = is_listed(d) ? srv_pool_shard_ranks(d->s, &d->o.pool) : NULL;
 	int                    r      = 0;
 
 	if (group == NULL)
 		return -ENOMEM;
 	n = srv_pool_reachable(d->s, group);
+	/* A leader that presumes an outage awaits all ranks, until it has seen which of them run. */
+	if (n == 0 && sys_members_any_available(&members))
+		return srv_op_fail_daos(&d->op, -DER_AGAIN,
+					"the leader does not know yet which ranks run");
 	if (n == 0)
 		return fault_plain(&d->op.fault, -ENOENT, "%s", SRV_TEXT_EMPTY_GROUP);
 	for (size_t i = 0; r == 0 && i < n; i++)

@@ -31,7 +31,7 @@ static struct fixture {
 	srv_engine_cb           engine_cb;
 	sys_done_cb             db_cb;
 	void (*located)(const struct srv_pool_location *found, void *arg);
-	bool is_locked;
+	bool is_locked, are_ranks_down;
 } f;
 
 MOCK(bool, srv_db_is_elected, const struct srv_db *s)
@@ -224,6 +224,8 @@ run(const struct scenario *scenarios, size_t n)
 		struct rpc_call                              call   = {0};
 
 		mock_reset();
+		for (size_t k = 0; f.are_ranks_down && k < MOCK_HOSTS; k++)
+			mock.members[k].state = SYS_MEMBER_STOPPED;
 		f.scenario = scenarios[i];
 		f.opts.arg = &call;
 		assert_int_equal(srv_pool_destroy(&s, &f.opts, &status), 0);
@@ -274,6 +276,14 @@ an_error_of_the_engine_keeps_the_record(void **state)
 }
 
 static void
+a_pool_without_space_is_destroyed_at_once(void **state)
+{
+	run(&(struct scenario){"PoolEvict", ENGINE_REFUSES, MARKED " free note remove", NULL,
+			       -DER_NOSPACE},
+	    1);
+}
+
+static void
 force_overrides_only_the_eviction(void **state)
 {
 	static const struct scenario scenarios[] = {
@@ -294,6 +304,9 @@ an_interrupted_destroy_continues_only_with_a_reachable_rank(void **state)
 	f.pool.state = SYS_POOL_DESTROYING;
 	run(&(struct scenario){.step = "", .steps = "free note remove"}, 1);
 	f.n_reachable = 0;
+	/* The ranks are recorded as joined, so the client repeats the request. */
+	run(&(struct scenario){.step = "", .steps = "", .error = "DER_AGAIN"}, 1);
+	f.are_ranks_down = true;
 	run(&(struct scenario){.step = "", .steps = "", .error = SRV_TEXT_EMPTY_GROUP}, 1);
 }
 
@@ -328,6 +341,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    CASE(a_step_that_fails_is_the_last),
+	    CASE(a_pool_without_space_is_destroyed_at_once),
 	    CASE(an_error_of_the_engine_keeps_the_record),
 	    CASE(force_overrides_only_the_eviction),
 	    CASE(an_interrupted_destroy_continues_only_with_a_reachable_rank),
