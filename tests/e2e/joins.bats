@@ -107,3 +107,22 @@ start_refused() {
 	[ "$status" = 1 ]
 	[[ $output == *'this server has 127.0.0.33'* ]]
 }
+
+@test "--rank-hosts finds a host by a name that only dmg resolves, as maintenance does" {
+	unshare --mount true || skip "needs a mount namespace"
+	new_system
+	dmg pool create --scm-size 32M tank
+	echo '127.0.0.1 fresh' >"$H/hosts"
+	with_names() {
+		# shellcheck disable=SC2016 # the inner shell expands them
+		unshare --mount sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "$H/hosts" "$DMG" -o "$H/conf/control.yml" "$@"
+	}
+	with_names system query --rank-hosts "fresh:$PORT" | grep Joined
+	with_names system extend --dry-run --rank-hosts "fresh:$PORT"
+	with_names system stop --force --rank-hosts "fresh:$PORT"
+	rank_is 0 stopped
+	with_names system exclude --rank-hosts "fresh:$PORT" </dev/null
+	rank_is 0 adminexcluded
+	run with_names system extend --rank-hosts "nosuch.invalid:$PORT"
+	[[ $status == 1 && $output == *'cannot resolve'* && $output != *format* ]]
+}

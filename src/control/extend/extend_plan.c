@@ -7,6 +7,7 @@
 
 #include "control/extend/extend_private.h"
 #include "control/pool/pool_wire.h"
+#include "control/system/named_hosts.h"
 #include "health/pool_usage.h"
 
 #define QUERY_MS 30000
@@ -33,6 +34,13 @@ take_members(struct ctl_extension *x, const struct daosctl_system_query_resp *re
 	_cleanup_(rank_set_fini) struct rank_set down = RANK_SET_INIT;
 	int                                      r    = 0;
 
+	if (!str_empty(resp->absent_hosts) && ctl_has_unresolved_host(resp->absent_hosts))
+		return ctl_error_set(
+		    e, -EINVAL,
+		    "the system has no rank on %s, and this host cannot resolve every such "
+		    "name; " MARK_FIX "correct the name, or give the address that " CMD_NAME(
+			"dmg system query -v") " lists",
+		    resp->absent_hosts);
 	if (!str_empty(resp->absent_hosts))
 		return ctl_error_set(
 		    e, -EINVAL,

@@ -7,6 +7,7 @@
 #include "config/config.h"
 #include "control/health/health_collect.h"
 #include "control/health/health_notes.h"
+#include "control/system/named_hosts.h"
 #include "health/conditions.h"
 #include "health/health.h"
 #include "health/upstream.h"
@@ -322,6 +323,7 @@ struct selection {
 	const char      **names;
 	uint16_t         *ports; /* 0: every server of the host */
 	struct loop_ip   *ips;
+	const char      **members; /* the address under which a replica knows the name, or NULL */
 	bool              resolved;
 };
 
@@ -352,11 +354,12 @@ parse_selection(const char *hosts, struct selection *s, struct daosctl_error *e)
 	if (r < 0)
 		return ctl_error_set(e, r == -ENOMEM ? r : -EINVAL, "invalid host list: %s",
 				     f.description);
-	n        = hostset_count(set);
-	s->names = ctl_arena_alloc(s->memory, n, sizeof(*s->names));
-	s->ports = ctl_arena_alloc(s->memory, n, sizeof(*s->ports));
-	s->ips   = ctl_arena_alloc(s->memory, n, sizeof(*s->ips));
-	r        = ctl_arena_error(s->memory);
+	n          = hostset_count(set);
+	s->names   = ctl_arena_alloc(s->memory, n, sizeof(*s->names));
+	s->ports   = ctl_arena_alloc(s->memory, n, sizeof(*s->ports));
+	s->ips     = ctl_arena_alloc(s->memory, n, sizeof(*s->ips));
+	s->members = ctl_arena_alloc(s->memory, n, sizeof(*s->members));
+	r          = ctl_arena_error(s->memory);
 	if (r == 0)
 		r = hostset_each(set, add_name, s);
 	hostset_free(set);
@@ -398,11 +401,43 @@ is_selected(const struct selection *s, size_t i, const Health__Host *host)
 	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 ||
 	    (s->ports[i] != 0 && s->ports[i] != port))
 		return false;
+	if (s->members[i] != NULL)
+		return str_eq(s->members[i], host->address);
 	for (size_t k = 0; k < s->ips[i].n_all; k++)
 		if (inet_ntop(AF_INET, &s->ips[i].all[k], ip, sizeof(ip)) != NULL &&
 		    strlen(ip) == (size_t)(colon - host->address) && str_starts(host->address, ip))
 			return true;
 	return host->facts != NULL && str_eq_nocase(host->facts->hostname, s->names[i]);
+}
+
+static bool
+is_known(const struct selection *s, size_t i, const Health__SystemFacts *facts)
+{
+	for (size_t k = 0; k < facts->n_hosts; k++)
+		if (is_selected(s, i, facts->hosts[k]))
+			return true;
+	return false;
+}
+
+/* As the administrator wrote it. NULL without memory. */
+static const char *
+name_with_port(const struct selection *s, size_t i)
+{
+	return ctl_arena_take(s->memory, str_format("%s%s%.0u", s->names[i],
+						    s->ports[i] != 0 ? ":" : "", s->ports[i]));
+}
+
+/* A replica may resolve a name that this host cannot, as for --rank-hosts. One unknown name ends it. */
+static void
+ask_replica(struct daosctl *c, const struct selection *s, const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; facts->has_database && i < s->n; i++) {
+		if (is_known(s, i, facts))
+			continue;
+		s->members[i] = ctl_member_address(c, s->memory, name_with_port(s, i));
+		if (s->members[i] == NULL)
+			return;
+	}
 }
 
 /* A server is listed twice if the replica list and its ranks know it by different addresses. */
@@ -468,9 +503,56 @@ ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
 	r = selected != NULL ? resolve_selection(c, &selection) : -ENOMEM;
 	if (r != 0)
 		return evaluation_error(e, r);
+	ask_replica(c, &selection, facts);
 	r = select_hosts(&selection, facts, selected, e);
 	if (r == 0)
 		*ret = selected;
+	return r;
+}
+
+/* Adds the addresses of the ranks that the name stands for, or else the name. */
+static int
+add_rank_addresses(const struct selection *s, size_t i, const Health__SystemFacts *facts,
+		   bool *selected, struct hostset *out)
+{
+	const char *name  = name_with_port(s, i);
+	bool        found = false;
+	int         r     = name != NULL ? 0 : -ENOMEM;
+
+	for (size_t k = 0; k < facts->n_hosts; k++)
+		selected[k] = is_selected(s, i, facts->hosts[k]);
+	select_aliases(facts, selected);
+	for (size_t k = 0; r == 0 && k < facts->n_ranks; k++) {
+		uint32_t host = facts->ranks[k]->host;
+
+		if (host >= facts->n_hosts || !selected[host])
+			continue;
+		found = true;
+		r     = hostset_insert(out, facts->hosts[host]->address, NULL);
+	}
+	return r < 0 || found ? r : hostset_insert(out, name, NULL);
+}
+
+int
+ctl_rank_addresses(struct daosctl *c, const char *hosts, struct hostset *out)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
+	struct ctl_collection x = {.context = c, .brief = true, .hosts_only = true};
+	struct selection      s = {0};
+	struct daosctl_error  ignored;
+	Health__SystemFacts  *facts;
+	bool                 *selected;
+	int                   r = ctl_arena_new(&memory);
+
+	x.memory = s.memory = memory;
+	r                   = r ?: parse_selection(hosts, &s, &ignored) ?: resolve_selection(c, &s);
+	r                   = r ?: ctl_collect_facts(&x, &facts);
+	if (r != 0)
+		return r;
+	selected = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*selected));
+	r        = ctl_arena_error(memory);
+	for (size_t i = 0; r == 0 && i < s.n; i++)
+		r = add_rank_addresses(&s, i, facts, selected, out);
 	return r;
 }
 
@@ -528,6 +610,7 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 	stop = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*stop));
 	if (stop == NULL)
 		return evaluation_error(e, -ENOMEM);
+	ask_replica(c, &selection, facts);
 	r = select_hosts(&selection, facts, stop, e);
 	if (r < 0)
 		return r;

@@ -8,6 +8,7 @@
 #include "config/config.h"
 #include "control/control_private.h"
 #include "control/pool/rebuild_wait.h"
+#include "control/system/named_hosts.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
@@ -84,14 +85,14 @@ ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
 	m.ranks = filter.ranks;
 	m.hosts = filter.hosts;
 	m.reint = req->reintegrate;
-	r       = ctl_ms_sync(c,
+	r       = ctl_ms_sync_named(c,
 			      &(struct ctl_sync_opts){.method           = "SystemDrain",
 						      .req              = &m.base,
 						      .take             = take_drain,
 						      .arg              = &resp,
 						      .ret_status       = &status,
 						      .ret_was_repeated = &was_repeated},
-			      e);
+			      &m.hosts, e);
 	if (was_repeated && strstr(status.message ?: "", FOREIGN_NO_POOL_RANKS) != NULL)
 		r = 0; /* an earlier copy has left nothing to do */
 	if (r != 0)

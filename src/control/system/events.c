@@ -10,6 +10,7 @@
 #include "control/control_private.h"
 #include "control/system/event_filter.h"
 #include "control/system/unmatched.h"
+#include "control/system/named_hosts.h"
 #include "transport/unsupported.h"
 
 #define LEADER_MS  3000 /* longer than an ordinary election */
@@ -277,9 +278,14 @@ learn_host_ranks(struct reader *r)
 	struct daosctl_system_query_req  req     = {.filter.hosts = r->filter.req->hosts};
 	uint64_t                         timeout = r->c->timeout_ms;
 	struct daosctl_system_query_resp resp;
+	int                              err;
 
 	r->c->timeout_ms = timeout > 0 ? MIN(timeout, QUERY_MS) : QUERY_MS;
-	if (daosctl_system_query(r->c, &req, &resp, NULL) == 0) {
+	/* The events have the names that servers report, so the hosts need not be asked. */
+	err = ctl_has_unresolved_host(req.filter.hosts)
+		  ? ctl_system_query_once(r->c, &req, &resp, NULL)
+		  : daosctl_system_query(r->c, &req, &resp, NULL);
+	if (err == 0) {
 		for (size_t i = 0; i < resp.n_members; i++)
 			(void)rank_set_add(&r->filter.host_ranks, resp.members[i].rank);
 		if (r->absent_hosts != NULL && !str_empty(resp.absent_hosts))

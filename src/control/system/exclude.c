@@ -7,6 +7,7 @@
 
 #include "control/control_private.h"
 #include "control/health/health_collect.h"
+#include "control/system/named_hosts.h"
 #include "health/exclusion.h"
 #include "mgmt/system.pb-c.h"
 
@@ -35,11 +36,11 @@ daosctl_system_exclude(struct daosctl *c, const struct daosctl_system_exclude_re
 	m.ranks = filter.ranks;
 	m.hosts = filter.hosts;
 	m.clear = req->clear;
-	r       = ctl_ms_sync(
+	r       = ctl_ms_sync_named(
 		  c,
 		  &(struct ctl_sync_opts){
 		      .method = "SystemExclude", .req = &m.base, .take = take_exclude, .arg = &resp},
-		  e);
+		  &m.hosts, e);
 	if (r == 0)
 		*ret = resp;
 	return r;

@@ -8,6 +8,7 @@
 #include "common/ranks.h"
 #include "control/control_private.h"
 #include "control/monitor.h"
+#include "control/system/named_hosts.h"
 #include "mgmt/system.pb-c.h"
 
 static const struct {
@@ -153,13 +154,15 @@ take_query(const ProtobufCMessage *message, void *arg)
 }
 
 static int
-query(struct daosctl *c, const struct daosctl_system_query_req *req, bool states_only,
+query(struct daosctl *c, const struct daosctl_system_query_req *req, bool states_only, bool once,
       struct daosctl_system_query_resp *ret, struct daosctl_error *e)
 {
 	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
 	Mgmt__SystemQueryReq                                   m = MGMT__SYSTEM_QUERY_REQ__INIT;
 	struct daosctl_system_query_resp                       resp;
 	int                                                    r;
+	struct ctl_sync_opts opts = {
+	    .method = "SystemQuery", .req = &m.base, .take = take_query, .arg = &resp};
 
 	r = ctl_wire_filter_make(&req->filter, &filter, e);
 	if (r != 0)
@@ -169,14 +172,8 @@ query(struct daosctl *c, const struct daosctl_system_query_req *req, bool states
 	m.ranks      = filter.ranks;
 	m.hosts      = filter.hosts;
 	m.state_mask = req->state_mask ? req->state_mask : DAOSCTL_STATE_ALL;
-	r            = ctl_ms_sync(
-		       c,
-		       &(struct ctl_sync_opts){.method = "SystemQuery",
-					       .req    = &m.base,
-					       .retry  = req->await_format ? CTL_RETRY_UNINITIALIZED : 0,
-					       .take   = take_query,
-					       .arg    = &resp},
-		       e);
+	opts.retry   = req->await_format ? CTL_RETRY_UNINITIALIZED : 0;
+	r = once ? ctl_ms_sync(c, &opts, e) : ctl_ms_sync_named(c, &opts, &m.hosts, e);
 	if (r == 0)
 		*ret = resp;
 	return r;
@@ -186,14 +183,21 @@ int
 daosctl_system_query(struct daosctl *c, const struct daosctl_system_query_req *req,
 		     struct daosctl_system_query_resp *ret, struct daosctl_error *e)
 {
-	return query(c, req, false, ret, e);
+	return query(c, req, false, false, ret, e);
+}
+
+int
+ctl_system_query_once(struct daosctl *c, const struct daosctl_system_query_req *req,
+		      struct daosctl_system_query_resp *ret, struct daosctl_error *e)
+{
+	return query(c, req, false, true, ret, e);
 }
 
 int
 daosctl_system_query_states(struct daosctl *c, const struct daosctl_system_query_req *req,
 			    struct daosctl_system_query_resp *ret, struct daosctl_error *e)
 {
-	return query(c, req, true, ret, e);
+	return query(c, req, true, false, ret, e);
 }
 
 void
@@ -277,11 +281,11 @@ daosctl_system_stop(struct daosctl *c, const struct daosctl_system_stop_req *req
 	m.hosts                 = filter.hosts;
 	m.force                 = !req->graceful;
 	m.ignore_admin_excluded = req->ignore_admin_excluded;
-	r                       = ctl_ms_sync(
+	r                       = ctl_ms_sync_named(
 				  c,
 				  &(struct ctl_sync_opts){
 				      .method = "SystemStop", .req = &m.base, .take = take_stop, .arg = &resp},
-				  e);
+				  &m.hosts, e);
 	if (r == 0)
 		*ret = resp;
 	return r;
@@ -302,11 +306,11 @@ daosctl_system_start(struct daosctl *c, const struct daosctl_system_start_req *r
 	m.ranks                 = filter.ranks;
 	m.hosts                 = filter.hosts;
 	m.ignore_admin_excluded = req->ignore_admin_excluded;
-	r                       = ctl_ms_sync(
+	r                       = ctl_ms_sync_named(
 				  c,
 				  &(struct ctl_sync_opts){
 				      .method = "SystemStart", .req = &m.base, .take = take_start, .arg = &resp},
-				  e);
+				  &m.hosts, e);
 	if (r != 0)
 		return r;
 	ctl_explain_missing_ranks(c, &resp);
