@@ -83,18 +83,21 @@ cause_is() {
 	dmg_json pool query tank | jq -e 'has("cause") | not'
 }
 
-@test "system exclude names the pools that it harms, and asks only on a terminal" {
+@test "system exclude names the pools that it harms, and does not ask even on a terminal" {
 	new_system 4
 	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 1 tank
 	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 2 other
 	exclude="$DMG -o $H/conf/control.yml system exclude --ranks"
-	run -1 script -qec "$exclude 1" /dev/null <<<no
-	[[ $output == *tank*'(yes/no)'* && $output != *other* ]]
-	dmg_json system query --ranks 1 | jq -e '.response.members[0].state == "joined"'
+	run -0 dmg system exclude --ranks 1 --dry-run
+	[[ $output == *tank*'Would exclude ranks 1; nothing was changed' && $output != *other* ]]
+	dmg_json system exclude --rank-hosts 127.0.0.1 --dry-run | jq -e '.response | .dry_run and .ranks == [0, 1, 2, 3]'
+	run -1 dmg system exclude --ranks 1,7 --dry-run
+	[[ $output == *'invalid rank(s): 7'* ]]
+	dmg_json system query | jq -e 'all(.response.members[]; .state == "joined")'
 	run -0 script -qec "$exclude 3" /dev/null <<<no
 	[[ $output != *NOTICE* ]]
-	run -0 script -qec "$exclude 1" /dev/null <<<yes
-	[[ $output == *'updated ranks: 1'* ]]
+	run -0 script -qec "$exclude 1" /dev/null <<<no
+	[[ $output == *tank*'updated ranks: 1'* && $output != *'(yes/no)'* && $output != *other* ]]
 	dmg system stop --ranks 2
 	run -0 --separate-stderr dmg system exclude --ranks 2
 	[ "$output" = 'updated ranks: 2' ]

@@ -189,6 +189,14 @@ static const struct cli_option start_options[] = {
 
 static const struct cli_option ranks_options[] = {RANKS_OPTION, RANK_HOSTS_OPTION, CLI_OPTIONS_END};
 
+static const struct cli_option exclude_options[] = {
+    RANKS_OPTION,
+    RANK_HOSTS_OPTION,
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_system_args, dry_run),
+     .help = "Only name the pools that the exclusion would harm"},
+    CLI_OPTIONS_END,
+};
+
 static const struct cli_option drain_options[] = {
     RANKS_OPTION,
     RANK_HOSTS_OPTION,
@@ -490,7 +498,7 @@ const struct cli_command dmg_commands[] = {
     COMMAND("system start", NULL, "Start stopped engines", start_options, struct dmg_system_args,
 	    dmg_system_start, NULL),
     COMMAND("system exclude", NULL, "Exclude ranks from the system (can lose data)",
-	    ranks_options, struct dmg_system_args, dmg_system_exclude, NULL),
+	    exclude_options, struct dmg_system_args, dmg_system_exclude, NULL),
     COMMAND("system clear-exclude", NULL, "Let excluded ranks join again", ranks_options,
 	    struct dmg_system_args, dmg_system_clear_exclude, NULL),
     COMMAND("system drain", NULL, "Move the data of all pools off some ranks", drain_options,

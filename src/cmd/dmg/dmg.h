@@ -162,7 +162,7 @@ struct dmg_leader_args {
 struct dmg_system_args {
 	const char *ranks, *rank_hosts;
 	uint32_t    states;
-	bool        verbose, not_ok, force, full, ignore_admin_excluded;
+	bool        verbose, not_ok, force, full, ignore_admin_excluded, dry_run;
 
 	struct dmg_wait wait, rebuild; /* for ranks to join; for their data to move */
 };

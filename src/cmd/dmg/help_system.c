@@ -167,11 +167,13 @@ const struct cli_page dmg_system_help[] = {
 	 "Give --ranks or --rank-hosts. The ranks become AdminExcluded, and cannot join until "
 	 "`dmg system clear-exclude`. Their pools exclude them and rebuild. The command "
 	 "first names the pools that would exceed their redundancy or lose their service, and "
-	 "then asks, but only on a terminal and without --json.\n"
+	 "then goes on without asking. To see those pools beforehand, use --dry-run.\n"
 	 "Data that only these ranks hold becomes unavailable, and containers without enough "
 	 "redundancy are closed. If the ranks will return, use `dmg system maintenance enter` "
 	 "instead.",
-     .examples = "# Exclude a rank whose storage is lost for good\n"
+     .examples = "# See which pools would be harmed\n"
+		 "dmg system exclude --ranks 3 --dry-run\n"
+		 "# Exclude a rank whose storage is lost for good\n"
 		 "dmg system exclude --ranks 3"},
     {.path = "system clear-exclude",
      .description =

@@ -2,7 +2,6 @@
  * dmg system: exclude, clear-exclude, erase.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "causes.h"
 #include "common/advice.h"
@@ -61,21 +60,47 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 	return r;
 }
 
-#define CHECK_ON_TERMINAL_MS 15000
-#define CHECK_IN_SCRIPT_MS   3000 /* a recovery meets hosts and pools that do not answer */
+#define CHECK_IN_DRY_RUN_MS 15000
+#define CHECK_MS            3000 /* a recovery meets hosts and pools that do not answer */
+
+static void
+write_dry_run(struct cli_json *j, const void *ranks)
+{
+	cli_json_object(j);
+	cli_json_set_bool(j, "dry_run", true);
+	cli_json_key(j, "ranks");
+	dmg_json_rank_set(j, ranks);
+	cli_json_object_end(j);
+}
 
 static int
-confirm_exclusion(struct cli_call *call, struct daosctl_rank_filter filter, struct cli_error *e)
+preview_exclusion(struct cli_call *call, struct daosctl_rank_filter filter, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf     warning = STRBUF_INIT, line = STRBUF_INIT;
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text  = NULL;
+	struct daosctl_error                     error;
+	int r = ctl_exclusion_preview(dmg_control(call), filter, CHECK_IN_DRY_RUN_MS, &ranks,
+				      &warning, &error);
+
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	text = rank_set_text(&ranks);
+	if (text == NULL || strbuf_error(&warning) != 0)
+		return cli_error_set(e, -ENOMEM, "out of memory");
+	cli_notice_lines(strbuf_str(&warning));
+	cli_print_envelope(call, write_dry_run, text, NULL);
+	strbuf_addf(&line, "Would exclude ranks %s; nothing was changed\n", text);
+	return dmg_print_text(call, &line, e);
+}
+
+static void
+warn_of_exclusion(struct cli_call *call, struct daosctl_rank_filter filter)
 {
 	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
-	bool may_ask = !call->json && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
 
-	ctl_exclusion_warning(dmg_control(call), filter,
-			      may_ask ? CHECK_ON_TERMINAL_MS : CHECK_IN_SCRIPT_MS, &warning);
+	ctl_exclusion_warning(dmg_control(call), filter, CHECK_MS, &warning);
 	cli_notice_lines(strbuf_str(&warning));
-	if (warning.len == 0 || !may_ask)
-		return 0;
-	return cli_confirm("Are you sure you want to exclude these ranks?", e);
 }
 
 static int
@@ -89,9 +114,10 @@ exclude(struct cli_call *call, const struct dmg_system_args *a, bool clear, stru
 		return r;
 	if (str_empty(a->ranks) && str_empty(a->rank_hosts))
 		return cli_error_set(e, -EINVAL, "no ranks or hosts specified");
-	r = clear ? 0 : confirm_exclusion(call, dmg_filter(a), e);
-	if (r != 0)
-		return r;
+	if (a->dry_run)
+		return preview_exclusion(call, dmg_filter(a), e);
+	if (!clear)
+		warn_of_exclusion(call, dmg_filter(a));
 	r = daosctl_system_exclude(
 	    dmg_control(call),
 	    &(struct daosctl_system_exclude_req){.filter = dmg_filter(a), .clear = clear}, &resp,

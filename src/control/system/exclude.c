@@ -47,27 +47,26 @@ daosctl_system_exclude(struct daosctl *c, const struct daosctl_system_exclude_re
 }
 
 #define SELECT_MS 2000
+#define UNCHECKED "it could not be checked whether the exclusion harms pools\n"
 
-/*
- * The server resolves the filter as it will for the exclusion. The set stays empty if it refuses, which
- * the exclusion then reports.
- */
+/* The server resolves the filter as it will for the exclusion. */
 static int
-select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ranks)
+select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ranks,
+	     struct daosctl_error *e)
 {
 	const struct daosctl_system_query_req req = {.filter = filter};
 	struct daosctl_system_query_resp      resp;
-	struct daosctl_error                  e = {0};
-	int                                   r = daosctl_system_query_states(c, &req, &resp, &e);
+	int                                   r = daosctl_system_query_states(c, &req, &resp, e);
 
 	if (r != 0)
-		return e.fault_code == FAULT_CLIENT_RPC_TIMEOUT ||
-			       e.fault_code == FAULT_CLIENT_CONNECTION_CLOSED
-			   ? -EAGAIN
-			   : 0;
-	if (str_empty(resp.absent_ranks) && str_empty(resp.absent_hosts))
-		for (size_t i = 0; r == 0 && i < resp.n_members; i++)
-			r = rank_set_add(ranks, resp.members[i].rank);
+		return r;
+	if (!str_empty(resp.absent_hosts))
+		r = ctl_error_set(e, -ENOENT, "invalid host(s): %s", resp.absent_hosts);
+	else if (!str_empty(resp.absent_ranks))
+		r = ctl_error_set(e, -ENOENT, "invalid rank(s): %s", resp.absent_ranks);
+	for (size_t i = 0; r == 0 && i < resp.n_members; i++)
+		if (rank_set_add(ranks, resp.members[i].rank) != 0)
+			r = ctl_error_set(e, -ENOMEM, "out of memory");
 	daosctl_system_query_resp_fini(&resp);
 	return r;
 }
@@ -87,20 +86,44 @@ judge_pools(struct daosctl *c, const struct rank_set *ranks, struct strbuf *out)
 	return facts->has_database ? health_exclusion_harms(facts, ranks, out) : -ENODATA;
 }
 
+static void
+add_harms(struct daosctl *c, const struct rank_set *ranks, uint64_t limit_ms, struct strbuf *out)
+{
+	uint64_t timeout_ms = c->timeout_ms;
+
+	daosctl_set_timeout(c, limit_ms);
+	if (!rank_set_empty(ranks) && judge_pools(c, ranks, out) != 0)
+		strbuf_add(out, UNCHECKED);
+	daosctl_set_timeout(c, timeout_ms);
+}
+
+/* The exclusion itself reports a filter that the server refuses. */
 void
 ctl_exclusion_warning(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
 		      struct strbuf *out)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks      = RANK_SET_INIT;
 	uint64_t                                 timeout_ms = c->timeout_ms;
+	struct daosctl_error                     e          = {0};
 	int                                      r;
 
 	daosctl_set_timeout(c, SELECT_MS);
-	r = select_ranks(c, filter, &ranks);
-	daosctl_set_timeout(c, limit_ms);
-	if (r == 0 && !rank_set_empty(&ranks))
-		r = judge_pools(c, &ranks, out);
+	r = select_ranks(c, filter, &ranks, &e);
 	daosctl_set_timeout(c, timeout_ms);
-	if (r != 0)
-		strbuf_add(out, "it could not be checked whether the exclusion harms pools\n");
+	if (r == 0)
+		add_harms(c, &ranks, limit_ms, out);
+	else if (r == -ENOMEM || e.fault_code == FAULT_CLIENT_RPC_TIMEOUT ||
+		 e.fault_code == FAULT_CLIENT_CONNECTION_CLOSED)
+		strbuf_add(out, UNCHECKED);
+}
+
+int
+ctl_exclusion_preview(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
+		      struct rank_set *ranks, struct strbuf *out, struct daosctl_error *e)
+{
+	int r = select_ranks(c, filter, ranks, e);
+
+	if (r == 0)
+		add_harms(c, ranks, limit_ms, out);
+	return r;
 }

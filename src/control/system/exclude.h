@@ -3,6 +3,7 @@
 
 #include <daos_control/system.h>
 
+#include "common/ranks.h"
 #include "common/str.h"
 
 /*
@@ -11,3 +12,9 @@
  */
 void ctl_exclusion_warning(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
 			   struct strbuf *out);
+/*
+ * For a dry run: adds the selected ranks to *ranks, and appends the same lines. It fails if the
+ * ranks cannot be selected.
+ */
+int ctl_exclusion_preview(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
+			  struct rank_set *ranks, struct strbuf *out, struct daosctl_error *e);
