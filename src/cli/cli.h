@@ -15,6 +15,7 @@
 #include "common/fault.h"
 #include "common/str.h"
 #include "common/util.h"
+#include "common/vec.h"
 
 /* ---- errors ---- */
 
@@ -94,6 +95,9 @@ struct cli_option {
 	/* CLI_CUSTOM: parse() keeps earlier values, so a repetition gets no notice. */
 	bool accumulates;
 	cli_complete_fn complete; /* NULL: the choices, if any */
+	/* If it is given, advice to run this command again has it too. A --dry-run is always kept. */
+	bool        is_kept;
+	const char *kept_unless; /* an option of that advice which forbids it; may be NULL */
 };
 #define CLI_OPTIONS_END                                                                            \
 	{                                                                                          \
@@ -136,6 +140,7 @@ struct cli_command {
 	int (*run)(struct cli_call *call, void *args, struct cli_error *e);
 	bool        hidden;
 	bool        addition; /* not in DAOS 2.8; suggested only if it is the nearest */
+	bool        has_warnings; /* in JSON, as every addition has; see cli/warnings.h */
 	const void *data;     /* the program's own */
 	const char *hint;     /* of a group: shown for an unknown command below it; may be NULL */
 };
@@ -164,6 +169,7 @@ struct cli_app {
 	/* The global -j of a program that has one: offset of its bool in the globals; SIZE_MAX for
 	 * none. */
 	size_t json_offset;
+	bool   addition; /* the whole program is not in DAOS 2.8 */
 	/*
 	 * Runs after parsing, before the command: logging, proxy variables, configuration. May be
 	 * NULL. `call->globals` is filled. Returns 0 or a negative errno with *e set.
@@ -173,6 +179,11 @@ struct cli_app {
 	void (*explain)(struct cli_call *call, struct cli_error *e);
 	/* Runs after the command, always when setup was entered. May be NULL. */
 	void (*teardown)(struct cli_call *call);
+};
+
+struct cli_given_option {
+	const struct cli_option *option;
+	const char              *value; /* NULL: none */
 };
 
 /* One invocation. */
@@ -186,6 +197,7 @@ struct cli_call {
 	char                     *joined;     /* "--wait=30m" if "--wait 30m" was typed; owned */
 	struct strbuf             notices;    /* of the parser, escaped; each ends in a newline */
 	void                     *context;    /* the program's own */
+	VEC(struct cli_given_option) kept;    /* see is_kept */
 };
 
 /* Which way parsing ended when it returns 0. */

@@ -10,11 +10,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/warnings.h"
 #include "common/advice.h"
 #include "common/der.h"
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/pasted.h"
+
+#define RESPONSE_DEPTH 2 /* of the keys of an envelope's response */
 
 void
 cli_json_init(struct cli_json *j, struct strbuf *out)
@@ -79,6 +82,8 @@ cli_json_object(struct cli_json *j)
 void
 cli_json_object_end(struct cli_json *j)
 {
+	if (j->in_response && j->depth == RESPONSE_DEPTH && cli_has_warnings())
+		cli_json_set_warnings(j);
 	close_level(j, '}');
 }
 
@@ -102,6 +107,8 @@ add_quoted(const struct cli_json *j, const char *text)
 
 	if (named != NULL)
 		pasted_add_text(&shown, named, strlen(named));
+	else if (marks_find(text) != NULL)
+		pasted_add_kept(&shown, text, strlen(text));
 	j->out->error = j->out->error ?: shown.error;
 	escape_add_json(j->out, shown.s ?: text, "<>&");
 }
@@ -336,10 +343,12 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 	cli_json_init(&j, out);
 	cli_json_object(&j);
 	cli_json_key(&j, "response");
+	j.in_response = true;
 	if (write != NULL)
 		write(&j, data);
 	else
 		cli_json_null(&j);
+	j.in_response = false;
 	failed = e != NULL && e->set; /* write() may have set it */
 	cli_json_set_string(&j, "error", failed ? (e->text ? e->text : "out of memory") : NULL);
 	cli_json_set_i64(&j, "status",
@@ -348,6 +357,8 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 		cli_json_set_string(&j, "cause", e->cause);
 	if (failed && !str_empty(e->advice))
 		cli_json_set_actions(&j, "actions", e->advice);
+	if (cli_has_warnings())
+		cli_json_set_warnings(&j);
 	cli_json_object_end(&j);
 	strbuf_add_char(out, '\n');
 }

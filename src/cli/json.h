@@ -17,6 +17,7 @@ struct cli_json {
 	bool           filled[CLI_JSON_DEPTH]; /* the level has an element */
 	bool           keyed;                  /* a key was written, its value is due */
 	bool           names_hosts;            /* for people: strings get names for addresses */
+	bool           in_response;            /* the envelope's response is being written */
 };
 
 void cli_json_init(struct cli_json *j, struct strbuf *out);
@@ -54,7 +55,7 @@ void cli_json_set_strings(struct cli_json *j, const char *key, const char *const
 typedef void (*cli_json_fn)(struct cli_json *j, const void *data);
 /*
  * Appends `{"response": …, "error": …, "status": …}` and a newline. `write` NULL: response null. e
- * may be NULL.
+ * may be NULL. Collected warnings (cli/warnings.h) go into the response, or beside one that is no object.
  */
 void cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e,
 		       struct strbuf *out);

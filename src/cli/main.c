@@ -8,6 +8,8 @@
 
 #include "cli/cli_private.h"
 #include "cli/json.h"
+#include "cli/repeat.h"
+#include "cli/warnings.h"
 #include "common/escape.h"
 #include "common/fd_io.h"
 #include "common/log.h"
@@ -73,6 +75,8 @@ run_command(struct cli_call *call, void *args, struct cli_error *e)
 	const struct cli_app *app = call->app;
 	int                   r   = 0;
 
+	cli_warnings_start(call);
+	cli_keep_options(call);
 	if (app->setup != NULL)
 		r = app->setup(call, args, e);
 	cli_notice_lines(strbuf_str(&call->notices)); /* the log is set up by now */
@@ -135,6 +139,8 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 			cli_report_error(app, &e);
 	}
 	r = finish_output(app, r);
+	cli_keep_options(NULL);
+	cli_warnings_stop();
 	cli_error_fini(&e);
 	cli_call_fini(&call);
 	return r == 0 ? 0 : 1;

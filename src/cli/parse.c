@@ -14,11 +14,6 @@
 #include "common/repeated_option.h"
 #include "common/vec.h"
 
-struct given_option {
-	const struct cli_option *option;
-	const char              *value; /* NULL: none */
-};
-
 struct parser {
 	const struct cli_app  *app;
 	struct cli_call       *call;
@@ -28,7 +23,7 @@ struct parser {
 	char *const           *next; /* words not read yet */
 	char *const           *end;
 	const struct cli_word *word; /* next row for a word that is no command */
-	VEC(struct given_option) seen;
+	VEC(struct cli_given_option) seen;
 	bool help;
 	bool help_word; /* `help` stood for a command; the command that it asks about may follow */
 	bool unknown_command;
@@ -149,7 +144,7 @@ store_value(struct parser *p, const struct cli_option *o, void *base, const char
 		strbuf_addf(&after, ": %s", strbuf_str(&why));
 		return fail_option(p, o, "invalid argument for flag", strbuf_str(&after));
 	}
-	return vec_push(&p->seen, (struct given_option){o, value});
+	return vec_push(&p->seen, (struct cli_given_option){o, value});
 }
 
 /*
@@ -374,7 +369,7 @@ read_words(struct parser *p)
 }
 
 /* NULL if the option is not given. */
-static const struct given_option *
+static const struct cli_given_option *
 last_given(const struct parser *p, const struct cli_option *o)
 {
 	for (size_t i = p->seen.n; i-- > 0;)
@@ -396,6 +391,19 @@ note_ignored_values(struct parser *p)
 				    o->long_name ?: (char[]){o->short_name, '\0'}, given->value);
 	}
 	return strbuf_error(&p->call->notices);
+}
+
+static int
+note_kept_options(struct parser *p)
+{
+	vec_foreach (&p->seen, given) {
+		const struct cli_option *o = given->option;
+
+		if ((o->is_kept || str_eq(o->long_name ?: "", "dry-run")) &&
+		    given == last_given(p, o) && vec_push(&p->call->kept, *given) < 0)
+			return -ENOMEM;
+	}
+	return 0;
 }
 
 static int
@@ -526,7 +534,7 @@ cli_parse(const struct cli_app *app, int argc, char *const *argv, unsigned width
 		r = cli_refuse_command(app, call->command,
 				       call->extra.n > 0 ? call->extra.v[0] : NULL, e);
 	if (r == 0)
-		r = note_ignored_values(&p);
+		r = note_ignored_values(&p) ?: note_kept_options(&p);
 	vec_fini(&p.seen);
 	if (r != 0) {
 		drop_args(&p);
@@ -546,6 +554,7 @@ cli_call_fini(struct cli_call *call)
 	free(call->extra.v);
 	free(call->joined);
 	strbuf_fini(&call->notices);
+	vec_fini(&call->kept);
 	*call = (struct cli_call){0};
 }
 

@@ -1,4 +1,4 @@
-/* Finds the place of -o in an advised command from the program's own tables. */
+/* Finds the options for an advised command, and their place, from the program's own tables. */
 #include "cli/repeat.h"
 
 #include <string.h>
@@ -10,8 +10,9 @@
 #include "common/pasted.h"
 #include "common/user_file.h"
 
-static const struct cli_app *program;
-static struct strbuf         repeated;
+static const struct cli_app  *program;
+static struct strbuf          repeated;
+static const struct cli_call *running;
 
 bool
 cli_takes_config(const struct cli_option *options)
@@ -93,4 +94,45 @@ cli_repeat_options(const struct cli_app *app, const char *config, bool insecure)
 		strbuf_add(&repeated, " -i");
 	pasted_set_options(repeated.s, find_place);
 	return strbuf_error(&repeated);
+}
+
+static bool
+has_option(const char *command, const char *name)
+{
+	for (const char *s = command; name != NULL && (s = strstr(s, " --")) != NULL; s++) {
+		const char *word = s + strlen(" --");
+
+		if (starts_with_words(word, name) ||
+		    (str_starts(word, name) && word[strlen(name)] == '='))
+			return true;
+	}
+	return false;
+}
+
+/* Another command repairs a cause, which it could not do as a dry run. */
+static void
+add_kept_options(const char *command, struct strbuf *out)
+{
+	size_t len = strlen(running->app->name);
+
+	if (!starts_with_words(command, running->app->name) ||
+	    !starts_with_words(command + len + 1, running->command->path))
+		return;
+	vec_foreach (&running->kept, given) {
+		const struct cli_option *o = given->option;
+
+		if (has_option(command, o->long_name) || has_option(command, o->kept_unless))
+			continue;
+		if (given->value == NULL)
+			strbuf_addf(out, " --%s", o->long_name);
+		else
+			strbuf_addf(out, " --%s " OPT_ARG, o->long_name, given->value);
+	}
+}
+
+void
+cli_keep_options(const struct cli_call *call)
+{
+	running = call;
+	pasted_set_kept(call != NULL && call->kept.n > 0 ? add_kept_options : NULL);
 }

@@ -1,4 +1,4 @@
-/* The options that select a system, for the commands that a program advises (common/pasted.h). */
+/* The options of this call that are repeated in the commands which it advises (common/pasted.h). */
 #pragma once
 
 #include "cli/cli.h"
@@ -12,3 +12,5 @@ bool cli_is_same_file(const char *a, const char *b);
  * unless that is NULL, and -i if `insecure`. 0 or -ENOMEM.
  */
 int cli_repeat_options(const struct cli_app *app, const char *config, bool insecure);
+/* From now on, advice to run the call's command again has its kept options. NULL ends that. */
+void cli_keep_options(const struct cli_call *call);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/cli_private.h"
+#include "cli/warnings.h"
 #include "common/der.h"
 #include "common/escape.h"
 #include "common/host_names.h"
@@ -73,6 +74,7 @@ cli_print_error(const char *text)
 void
 cli_print_notice(const char *text)
 {
+	cli_warnings_add(text);
 	put_stderr(LOG_LEVEL_NOTICE, text);
 }
 
@@ -85,6 +87,7 @@ cli_notice(const char *fmt, ...)
 	va_start(ap, fmt);
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
+	cli_warnings_add(strbuf_str(&text));
 	(void)fflush(stdout);
 	if (!put_wrapped_notice(strbuf_str(&text)))
 		log_notice("%s", strbuf_str(&text));
@@ -107,6 +110,7 @@ cli_print_problem(const char *text)
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
 
+	cli_warnings_add(text);
 	(void)fflush(stdout);
 	diag_error(&l, text, NULL, NULL);
 	if (log_is_json() || strbuf_error(&out) != 0)

@@ -53,6 +53,18 @@ add_note_take(struct request *x, char *text)
 		check(x, vec_push(&x->out->notes, text));
 }
 
+bool
+health_note_is_warning(const char *note)
+{
+	static const char *const progress[] = {"Drain: ", "Hold: ", "During the maintenance, ",
+					       "Moving the leadership ", "Stopping ranks "};
+
+	for (size_t i = 0; i < ARRAY_SIZE(progress); i++)
+		if (str_starts(note, progress[i]))
+			return false;
+	return true;
+}
+
 /* Returns false, as do the steps that refuse. */
 static bool
 refuse_take(struct request *x, int error_number, char *text)

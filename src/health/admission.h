@@ -24,6 +24,9 @@ int  health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req
 		  struct health_admission *ret);
 void health_admission_fini(struct health_admission *a);
 
+/* Whether a note of a decision does more than describe the work. Older leaders word them alike. */
+bool health_note_is_warning(const char *note);
+
 /* Whether every replica could carry out the work as the leader. Release 0.3.0 only supports a hold. */
 bool health_replicas_drive(const Health__SystemFacts *facts);
 #define HEALTH_REPLICA_TOO_OLD                                                                     \

@@ -90,7 +90,7 @@ cause_is() {
 	exclude="$DMG -o $H/conf/control.yml system exclude --ranks"
 	run -0 dmg system exclude --ranks 1 --dry-run
 	[[ $output == *tank*'Would exclude ranks 1; nothing was changed' && $output != *other* ]]
-	dmg_json system exclude --rank-hosts 127.0.0.1 --dry-run | jq -e '.response | .dry_run and .ranks == [0, 1, 2, 3]'
+	dmg_json system exclude --rank-hosts "127.0.0.1:$PORT" --dry-run | jq -e '.response | .dry_run and .ranks == [0, 1, 2, 3]'
 	run -1 dmg system exclude --ranks 1,7 --dry-run
 	[[ $output == *'invalid rank(s): 7'* ]]
 	dmg_json system query | jq -e 'all(.response.members[]; .state == "joined")'
@@ -103,6 +103,50 @@ cause_is() {
 	[ "$output" = 'updated ranks: 2' ]
 	# shellcheck disable=SC2154 # run sets it
 	grep 'cannot be used: other$' <<<"$stderr"
+}
+
+# warns TEXT ARGUMENT...: with --json, a warning has the text, and standard error has each warning.
+warns() {
+	local warning
+	dmg_json "${@:2}" >"$BATS_TEST_TMPDIR/out" 2>"$BATS_TEST_TMPDIR/err"
+	jq -e --arg text "$1" 'any(.response.warnings[]; contains($text))' "$BATS_TEST_TMPDIR/out"
+	while read -r warning; do
+		grep -F -- "$warning" "$BATS_TEST_TMPDIR/err"
+	done < <(jq -r '.response.warnings[]' "$BATS_TEST_TMPDIR/out")
+}
+
+@test "with --json, warnings and overrides are in the response and on standard error, and progress is not" {
+	new_hosts_system 3
+	run -0 dmg_json system maintenance enter "$NET.3"
+	jq -e '.response | has("warnings") | not' <<<"$output"
+	warns 'the pools were not checked' system maintenance exit "$NET.3" --force
+	warns 'is not in maintenance' system maintenance exit "$NET.3"
+	wait_until 30 dmg system health --refresh
+	sed -i 's/^  log_mask: INFO$/&\n  env_vars: [SITE_SETTING=1]/' "$H/2/conf/server.yml"
+	warns SITE_SETTING system rolling-restart --dry-run
+	warns SITE_SETTING system rolling-restart --rank-hosts "$NET.2:$PORT"
+	warns 'is ignored' system rolling-restart --dry-run --max-hosts 2 --max-hosts 1
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 tank
+	host=$(dmg_json system query --ranks 0 | jq -r '.response.members[0].addr')
+	warns tank system exclude --ranks 0 --dry-run
+	warns 'Overridden by --force' system maintenance enter "$host" --force --dry-run
+	warns 'Overridden by --force' system maintenance enter "$host" --force
+	warns '2 replicas' system replica remove "$host"
+}
+
+@test "the fix of a refused dry run is a dry run, with the same reason" {
+	new_hosts_system 3
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	enter=(system maintenance enter "$NET.3" --dry-run --reason "it's a fan")
+	command=$(dmg "${enter[@]}" 2>&1 | sed -n 's/^    dmg .*\(system maintenance enter\)/\1/p')
+	[[ $command == *" --allow-unavailable --dry-run --reason 'it'\\''s a fan'" ]]
+	run -0 eval "dmg $command"
+	[[ $output == *'Overridden by --allow-unavailable'*'nothing was changed' && $output != *Stopping* ]]
+	dmg_json system query | jq -e 'all(.response.members[]; .state == "joined")'
+	run -1 --separate-stderr dmg_json "${enter[@]}"
+	[[ $(jq -r .error <<<"$output") == *"${command##* enter }" ]]
+	run -1 dmg system maintenance enter "$NET.3"
+	[[ $output == *--allow-unavailable* && $output != *--dry-run* ]]
 }
 
 has_no_leader() { [ -z "$(leader)" ]; }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/warnings.h"
 #include "common/escape.h"
 #include "common/log.h"
 #include "daos_agent.h"
@@ -209,6 +210,7 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	if (problems.n_errors > 0)
 		return cli_error_set(e, -EINVAL, "%s: %zu problem%s found", s.path,
 				     problems.n_errors, problems.n_errors == 1 ? "" : "s");
+	cli_warnings_add_lines(text);
 	escape_addf(&verdict, "%s: no problems found%s", s.path,
 		    check.incomplete ? ", but not all certificate files could be read"
 		    : problems.n > 0 ? " apart from the notices"

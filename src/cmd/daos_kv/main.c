@@ -8,6 +8,7 @@
 
 #include "cli/cli.h"
 #include "cli/json.h"
+#include "cli/warnings.h"
 #include "client/slow_rank.h"
 #include "common/escape.h"
 #include "common/log.h"
@@ -67,7 +68,7 @@ report_slow_rank(uint32_t rank)
 	char text[96];
 
 	(void)marks_snprintf(text, sizeof(text),
-			     "still trying: rank %u does not answer; see " CMD("dmg system query"),
+			     CLI_STILL_TRYING "rank %u does not answer; see " CMD("dmg system query"),
 			     rank);
 	cli_print_notice(text);
 }
@@ -444,6 +445,7 @@ static const struct cli_app app = {
     .n_commands   = ARRAY_SIZE(commands),
     .pages        = kv_help,
     .json_offset  = offsetof(struct globals, json),
+    .addition     = true,
     .setup        = set_up,
 };
 

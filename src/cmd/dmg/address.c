@@ -54,8 +54,9 @@ dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	escape_addf(&out, "Ranks now at %s: %s\n", resp.address, resp.ranks);
 	if (resp.replica_changed)
-		strbuf_add(&out,
-			   "The replica has moved too: update mgmt_svc_replicas on all hosts.\n");
+		dmg_add_warning(
+		    call, &out,
+		    "The replica has moved too: update mgmt_svc_replicas on all hosts.");
 	escape_addf(&out,
 		    "If pools have excluded them, run: " CMD(
 			"dmg system reintegrate --ranks " OPT_ARG) "\n",

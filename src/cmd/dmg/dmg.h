@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/json.h"
 #include "cli/table.h"
+#include "cli/warnings.h"
 #include "complete.h"
 #include "show/show.h"
 
@@ -63,6 +64,8 @@ bool  dmg_has_host_name(const char *address);
 void  dmg_host_name_cell(struct cli_table *t, size_t column, const char *address);
 /* Prints a text, or fails when it ran out of memory. */
 int dmg_print_text(const struct cli_call *call, const struct strbuf *text, struct cli_error *e);
+/* Adds a line to a command's text. With --json, which prints no text, it becomes a warning. */
+void dmg_add_warning(const struct cli_call *call, struct strbuf *out, const char *text);
 /* `1.6 TB` in one of some buffers that are used in turn: for up to eight sizes of one text. */
 const char *dmg_size(uint64_t bytes);
 /* `[0-2]` or `7`, in fresh memory; NULL on no memory. */

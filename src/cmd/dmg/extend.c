@@ -108,11 +108,7 @@ write_outcome(struct cli_json *j, const void *data)
 	for (size_t i = 0; i < x->n_pools; i++)
 		write_pool(j, &x->pools[i]);
 	cli_json_array_end(j);
-	cli_json_key(j, "warnings");
-	cli_json_array(j);
-	for (size_t i = 0; i < x->n_warnings; i++)
-		cli_json_string(j, x->warnings[i]);
-	cli_json_array_end(j);
+	cli_json_set_warnings(j);
 	cli_json_object_end(j);
 }
 

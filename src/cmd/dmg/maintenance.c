@@ -12,6 +12,7 @@
 #include "control/maintenance/maintenance_enter.h"
 #include "control/maintenance/maintenance_exit.h"
 #include "control/maintenance/step_plan.h"
+#include "control/maintenance/work_warnings.h"
 #include "health.h"
 
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)
@@ -59,7 +60,8 @@ const struct cli_word dmg_maintenance_words[] = {
 };
 
 const struct cli_option dmg_maintenance_enter_options[] = {
-    {0, "reason", CLI_STRING, AT(reason), .help = "Why; shown in health and in the list"},
+    {0, "reason", CLI_STRING, AT(reason), .help = "Why; shown in health and in the list",
+     .is_kept = true},
     {0, "duration", CLI_CUSTOM, AT(duration_s), .kind = "duration", .parse = parse_duration,
      .help = "When the reservation ends, from now (default: 4h; 7d with --drain)"},
     {0, "drain", CLI_BOOL, AT(drain), .help = "Move the data off the hosts first, so I/O goes on"},
@@ -116,7 +118,8 @@ const struct cli_option dmg_rolling_restart_options[] = {
     {0, "degrade", CLI_BOOL, offsetof(struct dmg_restart_args, degrade), .help = HELP_DEGRADE},
     {'f', "force", CLI_BOOL, offsetof(struct dmg_restart_args, force),
      .help = "Also if a restart damages recent writes, or a drain stops a pool's service"},
-    {0, "dry-run", CLI_BOOL, RESTART(dry_run), .help = "Check the system and list the steps"},
+    {0, "dry-run", CLI_BOOL, RESTART(dry_run), .help = "Check the system and list the steps",
+     .kept_unless = "abort"},
     {0, "abort", CLI_BOOL, RESTART(abort), .help = "Cancel the remaining steps of a restart"},
     CLI_OPTIONS_END,
 };
@@ -133,6 +136,13 @@ print_line(const char *text, void *arg)
 	diag_verdict(&(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)}, text);
 	(void)dmg_print_text(call, &out, &unused); /* the work goes on without its output */
 	(void)fflush(stdout);
+}
+
+static void
+print_warning(const char *text, void *arg)
+{
+	cli_warn_if_json(arg, text);
+	print_line(text, arg);
 }
 
 static int
@@ -182,6 +192,19 @@ refused(const struct cli_call *call, const struct daosctl_error *error,
 	return -EBUSY;
 }
 
+static void
+warn_of_conditions(const struct cli_call *call, const struct daosctl_health_report *conditions)
+{
+	for (size_t i = 0; i < conditions->n_problems; i++) {
+		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+		const struct daosctl_health_problem *p    = &conditions->problems[i];
+
+		dmg_add_subject(&text, p->id, p->pool, p->ranks, p->hosts);
+		strbuf_addf(&text, ": %s", p->summary);
+		cli_warn_if_json(call, strbuf_str(&text));
+	}
+}
+
 static int
 finish(struct cli_call *call, int r, const struct daosctl_error *error, struct outcome *o,
        const char *result, struct cli_error *e)
@@ -189,6 +212,7 @@ finish(struct cli_call *call, int r, const struct daosctl_error *error, struct o
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
 	if (r == 0) {
+		warn_of_conditions(call, &o->reasons);
 		dmg_add_problems(
 		    &(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)},
 		    &o->reasons, true, false);
@@ -209,6 +233,7 @@ with_output(struct cli_call *call, struct daosctl_maintenance_req *req)
 {
 	req->on_step = print_line;
 	req->arg     = call;
+	ctl_on_work_warning(dmg_control(call), print_warning, call);
 	return req;
 }
 
@@ -256,6 +281,8 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return r;
 	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
+	if (r == 0 && req->force)
+		cli_warn_if_json(call, "Overridden by --force: the pools were not checked");
 	return finish(call, r, &error, &o,
 		      req->force ? "out of maintenance; the pools were not checked"
 		      : excluded
@@ -481,11 +508,12 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	req->on_step = print_line;
 	req->arg     = call;
-	r            = daosctl_rolling_restart_in_steps(dmg_control(call), req,
-							(a->degrade ? DAOSCTL_DEGRADE : 0U) |
-							    (a->drain ? DAOSCTL_DRAIN : 0U) |
-							    (a->force ? DAOSCTL_FORCE : 0U),
-							a->max_hosts, &plan, &error);
+	ctl_on_work_warning(dmg_control(call), print_warning, call);
+	r = daosctl_rolling_restart_in_steps(dmg_control(call), req,
+					     (a->degrade ? DAOSCTL_DEGRADE : 0U) |
+						 (a->drain ? DAOSCTL_DRAIN : 0U) |
+						 (a->force ? DAOSCTL_FORCE : 0U),
+					     a->max_hosts, &plan, &error);
 	for (size_t i = 0; r == 0 && req->dry_run && i < plan.n_steps; i++)
 		escape_addf(&out, "[%zu/%zu] %s ranks %s in %s\n", i + 1, plan.n_steps,
 			    plan.steps[i].done ? "Already restarted:" : "Would restart",

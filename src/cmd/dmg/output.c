@@ -3,6 +3,7 @@
  */
 #include <unistd.h>
 
+#include "common/escape.h"
 #include "common/host_names.h"
 #include "common/ranks.h"
 #include "common/size.h"
@@ -27,6 +28,13 @@ dmg_print_table(const struct cli_call *call, const struct cli_table *t, const ch
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	strbuf_add(&out, after);
 	return dmg_print_text(call, &out, e);
+}
+
+void
+dmg_add_warning(const struct cli_call *call, struct strbuf *out, const char *text)
+{
+	escape_addf(out, "%s\n", text);
+	cli_warn_if_json(call, text);
 }
 
 char *

@@ -3,6 +3,7 @@
  */
 #include <daos_control/replicas.h>
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "common/escape.h"
 #include "dmg.h"
@@ -131,10 +132,14 @@ finish(struct cli_call *call, int r, struct daosctl_replica_change_resp *resp,
 	for (size_t i = 0; i < resp->n_voters; i++)
 		escape_addf(&out, "%s%s", i == 0 ? "" : ", ", resp->voters[i]);
 	strbuf_add_char(&out, '\n');
-	if (resp->n_voters % 2 == 0)
-		strbuf_addf(&out,
-			    "%zu replicas survive the loss of as many as %zu do: add or remove one more\n",
-			    resp->n_voters, resp->n_voters - 1);
+	if (resp->n_voters % 2 == 0) {
+		char text[128];
+
+		(void)snprintf(text, sizeof(text),
+			       "%zu replicas survive the loss of as many as %zu do: add or remove one more",
+			       resp->n_voters, resp->n_voters - 1);
+		dmg_add_warning(call, &out, text);
+	}
 	r = dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_voters, resp, NULL);
 	daosctl_replica_change_resp_fini(resp);

@@ -312,12 +312,15 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, const struct argu
 	else
 		strbuf_addf(&out, "%s %u %s%s.\n", a->undo ? "Undid" : "Revoked", resp.changed,
 			    a->undo ? "revocation" : "certificate", resp.changed == 1 ? "" : "s");
-	if (!a->undo && describe_arguments(list, &out))
+	if (!a->undo && describe_arguments(list, &out)) {
+		dmg_add_warning(
+		    call, &out,
+		    "A serial number alone cannot be checked: a mistyped one locks nobody out.");
 		strbuf_addf(
 		    &out,
-		    "A serial number alone cannot be checked: a mistyped one locks nobody out.\n"
 		    "Compare it with serial= in " CMD_NAME("dmg system events") ", or with: " CMD(
 			"openssl x509 -noout -serial -in FILE") "\n");
+	}
 	r = dmg_print_text(call, &out, e);
 	warn_of(resp.unreached, resp.n_unreached,
 		"not confirmed; a host gets the change as soon as it reaches the replicas");

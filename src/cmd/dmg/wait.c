@@ -70,7 +70,7 @@ on_progress(uint64_t elapsed_ms, const char *trouble, void *arg)
 	struct line *l = arg;
 
 	if (trouble != NULL && !l->is_quiet && elapsed_ms >= l->notice_ms + NOTICE_MS &&
-	    print_notice(l, "still trying: ", trouble))
+	    print_notice(l, CLI_STILL_TRYING, trouble))
 		l->notice_ms = elapsed_ms;
 	if (elapsed_ms == 0)
 		erase_line(l);

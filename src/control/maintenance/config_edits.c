@@ -11,6 +11,6 @@ ctl_work_warn_of_edits(struct ctl_work *w)
 		health_note_config_edit(w->facts, &w->ranks, n, &note);
 		if (note.len == 0)
 			return;
-		ctl_work_say(w, "%s", strbuf_str(&note));
+		ctl_work_warn(w, "%s", strbuf_str(&note));
 	}
 }

@@ -115,7 +115,7 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 		const Admin__Reservation *r = ctl_find_reservation(list, granted->addresses[i]);
 
 		if (r != NULL && !str_empty(r->note))
-			ctl_work_say(w, "Note: %s", r->note);
+			ctl_work_warn(w, "Note: %s", r->note);
 		if (is_gone(r) && (r != NULL || granted->kind != ADMIN__RESERVATION__KIND__REMOVAL))
 			return ctl_error_set(w->e, -ECANCELED,
 					     "the reservation of %s has ended meanwhile; " MARK_FIX
@@ -225,9 +225,12 @@ ctl_maintenance_check(struct daosctl *c, const struct daosctl_maintenance_req *r
 	r      = ctl_work_errno(&w, health_admit(w.facts, &wanted, &a));
 	if (r == 0)
 		r = ctl_work_decide(&w, &a.decision) ?: export_reasons(&w, ret_reasons);
-	if (r != 0 || a.decision.granted != NULL)
+	if (r != 0)
 		return r;
-	return report_refusal(&w, !req->drain && !wanted.degrade);
+	if (a.decision.granted == NULL)
+		return report_refusal(&w, !req->drain && !wanted.degrade);
+	ctl_work_report_notes(&w, false);
+	return 0;
 }
 
 /* ---- removal ---- */
@@ -271,9 +274,9 @@ static void
 advise_on_replicas(struct ctl_work *w, size_t voters)
 {
 	if (voters % 2 != 0)
-		ctl_work_say(w, "Update mgmt_svc_replicas on all hosts, and access_points");
+		ctl_work_warn(w, "Update mgmt_svc_replicas on all hosts, and access_points");
 	else if (voters > 0)
-		ctl_work_say(
+		ctl_work_warn(
 		    w,
 		    "%zu replicas remain, and survive no more failures than %zu: add one "
 		    "with " CMD_NAME(

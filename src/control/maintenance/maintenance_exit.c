@@ -96,7 +96,7 @@ find_reservations(struct exit_work *x)
 		if (!x->w.chosen[i])
 			continue;
 		if (reserved == NULL) {
-			ctl_work_say(&x->w, "%s is not in maintenance", facts->hosts[i]->address);
+			ctl_work_warn(&x->w, "%s is not in maintenance", facts->hosts[i]->address);
 			continue;
 		}
 		if (reservation_is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
@@ -163,7 +163,7 @@ static void
 announce_start(struct exit_work *x)
 {
 	if (!rank_set_empty(&x->admin_excluded))
-		ctl_work_say(
+		ctl_work_warn(
 		    &x->w,
 		    "Ranks %s are not started: an administrator has excluded them, until " CMD_NAME(
 			"dmg system clear-exclude"),
@@ -234,7 +234,7 @@ note_awaited_ranks(struct exit_work *x)
 			r = rank_set_add(&down, rank->rank);
 	}
 	if (r == 0 && !rank_set_empty(&down))
-		ctl_work_say(
+		ctl_work_warn(
 		    &x->w,
 		    "The system was stopped: the pools of ranks %s are not whole before " CMD_NAME(
 			"dmg system start"),
@@ -375,12 +375,12 @@ note_earlier_exclusions(struct exit_work *x)
 		if (r == 0 && pool->history != NULL)
 			r = health_ranks_among(pool->history->drained_ranks, &ranks, &drained);
 		if (r == 0 && !health_ranks_within(&ranks, &drained))
-			ctl_work_say(&x->w,
-				     "Pool %s had excluded targets of ranks %s before the "
-				     "maintenance; " CMD_NAME(
-					 "dmg system health") " says how to reintegrate them",
-				     str_empty(pool->label) ? pool->uuid : pool->label,
-				     ctl_work_ranks_text(&x->w, &ranks));
+			ctl_work_warn(&x->w,
+				      "Pool %s had excluded targets of ranks %s before the "
+				      "maintenance; " CMD_NAME(
+					  "dmg system health") " says how to reintegrate them",
+				      str_empty(pool->label) ? pool->uuid : pool->label,
+				      ctl_work_ranks_text(&x->w, &ranks));
 	}
 	return ctl_work_errno(&x->w, r);
 }
@@ -392,11 +392,11 @@ warn_of_wrong_blocks(struct ctl_work *w)
 		const Health__Pool *pool = w->facts->pools[i];
 
 		if (pool->history != NULL && pool->history->wrong_blocks != NULL)
-			ctl_work_say(w,
-				     "Pool %s may have wrong blocks, because uncorrected engines "
-				     "moved data that clients overwrote; " CMD_NAME(
-					 "dmg system health") " names the check",
-				     str_empty(pool->label) ? pool->uuid : pool->label);
+			ctl_work_warn(w,
+				      "Pool %s may have wrong blocks, because uncorrected engines "
+				      "moved data that clients overwrote; " CMD_NAME(
+					  "dmg system health") " names the check",
+				      str_empty(pool->label) ? pool->uuid : pool->label);
 	}
 }
 

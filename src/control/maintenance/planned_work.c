@@ -1,5 +1,6 @@
 /* Views of the system, requests to MaintenanceSvc, and waiting for pools. */
 #include "control/maintenance/planned_work.h"
+#include "control/maintenance/work_warnings.h"
 #include "transport/unsupported.h"
 
 #include <daos_control/health.h>
@@ -42,6 +43,41 @@ ctl_work_say(struct ctl_work *w, const char *fmt, ...)
 	va_end(ap);
 	if (w->on_step != NULL)
 		w->on_step(strbuf_str(&text), w->arg);
+}
+
+void
+ctl_on_work_warning(struct daosctl *c, daosctl_step_fn fn, void *arg)
+{
+	c->work_warning     = fn;
+	c->work_warning_arg = arg;
+}
+
+void
+ctl_work_warn(struct ctl_work *w, const char *fmt, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, fmt);
+	strbuf_vaddf(&text, fmt, ap);
+	va_end(ap);
+	if (w->c->work_warning != NULL)
+		w->c->work_warning(strbuf_str(&text), w->c->work_warning_arg);
+	else
+		ctl_work_say(w, "%s", strbuf_str(&text));
+}
+
+void
+ctl_work_report_notes(struct ctl_work *w, bool with_progress)
+{
+	for (size_t i = 0; i < w->decision->n_notes; i++) {
+		const char *note = w->decision->notes[i];
+
+		if (health_note_is_warning(note))
+			ctl_work_warn(w, "%s", note);
+		else if (with_progress)
+			ctl_work_say(w, "%s", note);
+	}
 }
 
 const char *
@@ -271,8 +307,7 @@ ctl_work_outcome(struct ctl_work *w)
 {
 	const Admin__Decision *d = w->decision;
 
-	for (size_t i = 0; i < d->n_notes; i++)
-		ctl_work_say(w, "%s", d->notes[i]);
+	ctl_work_report_notes(w, true);
 	if (str_empty(d->error))
 		return 0;
 	return ctl_error_set(

@@ -33,8 +33,13 @@ struct ctl_work {
 int  ctl_work_begin(struct ctl_work *w, const char *hosts, bool refresh);
 void ctl_work_fini(struct ctl_work *w);
 /* Replaces the view. */
-int  ctl_work_poll(struct ctl_work *w, bool refresh);
+int ctl_work_poll(struct ctl_work *w, bool refresh);
+/* Reports progress, which a script does not get. */
 void ctl_work_say(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
+/* Reports a risk, an override or something that is left undone. A script gets it too. */
+void ctl_work_warn(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
+/* Reports the warnings among the notes of w->decision, and the others if `with_progress`. */
+void ctl_work_report_notes(struct ctl_work *w, bool with_progress);
 /* Says which hosts of w->ranks have an edit of their file that a restart of the engines will not apply. */
 void ctl_work_warn_of_edits(struct ctl_work *w);
 /* Fails unless health_replicas_drive(). */

@@ -305,7 +305,7 @@ check_ready(struct restart *x)
 				     "%s; " MARK_FIX "find the cause: " CMD("dmg system health"),
 				     strbuf_str(&why));
 	if (r == HEALTH_IN_PROGRESS)
-		ctl_work_say(&x->w, "The restart has to wait: %s", strbuf_str(&why));
+		ctl_work_warn(&x->w, "The restart has to wait: %s", strbuf_str(&why));
 	return r;
 }
 
@@ -335,10 +335,10 @@ announce(struct restart *x)
 	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
 
 	if (x->like.degrade && health_name_pools(x->w.facts, &x->w.ranks, &pools) > 0)
-		ctl_work_say(&x->w,
-			     "Degrade: a container of %s that has less redundancy than its pool "
-			     "loses its data",
-			     strbuf_str(&pools));
+		ctl_work_warn(&x->w,
+			      "Degrade: a container of %s that has less redundancy than its pool "
+			      "loses its data",
+			      strbuf_str(&pools));
 }
 
 static void
@@ -352,10 +352,10 @@ warn_of_engines(struct restart *x)
 	ctl_work_warn_of_edits(&x->w);
 	health_note_next_engines(x->w.facts, &x->w.ranks, &next);
 	if (next.len > 0)
-		ctl_work_say(&x->w, "%s", strbuf_str(&next));
+		ctl_work_warn(&x->w, "%s", strbuf_str(&next));
 	health_note_unseen_faults(x->w.facts, &step, &x->w.ranks, &unseen);
 	if (unseen.len > 0)
-		ctl_work_say(&x->w, "%s", strbuf_str(&unseen));
+		ctl_work_warn(&x->w, "%s", strbuf_str(&unseen));
 }
 
 /* ---- submitting ---- */
@@ -553,7 +553,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 			continue;
 		ctl_progress_set(x->w.c, ctl_reservation_activity(step));
 		if (!str_empty(step->note) && x->n_noted < x->n_announced) {
-			ctl_work_say(&x->w, "Note: %s", step->note);
+			ctl_work_warn(&x->w, "Note: %s", step->note);
 			x->n_noted = x->n_announced;
 		}
 	}
@@ -605,8 +605,8 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 	if (plan == NULL)
 		return ctl_error_set(x->w.e, -ENOENT, "no rolling restart is unfinished");
 	if (find(x->w.facts, reservation_is_step) != NULL)
-		ctl_work_say(&x->w, "The hosts of the last step stay reserved until their ranks "
-				    "are back; see " CMD_NAME("dmg system maintenance exit"));
+		ctl_work_warn(&x->w, "The hosts of the last step stay reserved until their ranks "
+				     "are back; see " CMD_NAME("dmg system maintenance exit"));
 	req.names   = &name;
 	req.n_names = 1;
 	return ctl_maintenance_call(x->w.c, "Release", &req.base, NULL, NULL, x->w.e);
