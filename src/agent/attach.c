@@ -98,7 +98,8 @@ numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, c
 		vec_foreach (&table->nodes.v[id].ifaces, from) {
 			Mgmt__FabricInterface *iface = &list->ifaces[n];
 
-			if (from->excluded || (any_up && from->state != AGENT_LINK_UP))
+			if (from->excluded || from->lacks_route ||
+			    (any_up && from->state != AGENT_LINK_UP))
 				continue;
 			n++;
 			mgmt__fabric_interface__init(iface);
@@ -246,7 +247,7 @@ await_fabric(struct agent_waiter *w, int32_t status)
 	}
 	req->info = agent_attach_cache_ref(req->attach->cache);
 	w->wake   = reply;
-	agent_fabric_get(req->attach->fabric, req->info->hint, w);
+	agent_fabric_get(req->attach->fabric, req->info->hint, &req->info->addresses, w);
 }
 
 static void

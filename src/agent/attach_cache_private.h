@@ -7,6 +7,7 @@
 #include "agent/connection_private.h"
 #include "agent/waiters_private.h"
 #include "drpc/blob.h"
+#include "hw/routes.h"
 
 /* One answer of the management service; immutable and counted. */
 struct agent_attach_info {
@@ -14,6 +15,7 @@ struct agent_attach_info {
 	Mgmt__ClientNetHint *hint;
 	struct drpc_blob    *rest; /* all other fields, packed */
 	size_t               n_ranks;
+	struct hw_ips        addresses; /* of the ranks whose URIs have one */
 };
 
 struct agent_attach_cache_opts {

@@ -3,6 +3,7 @@
  * come from sysfs alone, so they need no such run.
  * The table follows the state of the links without a scan. Only a link that it lacks causes one,
  * and clients do not wait for that while the table has an interface that is up.
+ * The routes are read for the first client after a change of links, routes or the ranks' addresses.
  */
 #include "agent/fabric_scan_private.h"
 
@@ -26,6 +27,10 @@ struct agent_fabric {
 	struct agent_link_watch *watch; /* if NULL, each client causes a reading of the links */
 	struct agent_links       links;
 	bool                     links_current;
+
+	struct hw_ips          ranks;
+	struct hw_link_indexes routed; /* the links that lead to them; empty if that is unknown */
+	bool                   routed_current;
 
 	char            *provider; /* that the table is for; NULL before the first scan */
 	uint32_t         net_class;
@@ -53,6 +58,78 @@ forget_scan(struct agent_fabric *f)
 	f->status = AGENT_FAILURE;
 }
 
+/* ---- routes ---- */
+
+static void
+set_ranks(struct agent_fabric *f, const struct hw_ips *ranks)
+{
+	size_t size = ranks->v.n * sizeof(ranks->v.v[0]);
+
+	if (ranks->v.n == f->ranks.v.n &&
+	    (size == 0 || memcmp(ranks->v.v, f->ranks.v.v, size) == 0))
+		return;
+	f->routed_current = false;
+	f->ranks.v.n      = 0;
+	vec_foreach (&ranks->v, ip)
+		(void)vec_push(&f->ranks.v, *ip); /* the next client completes the list */
+}
+
+static void
+read_routes(struct agent_fabric *f)
+{
+	_cleanup_(hw_routes_fini) struct hw_routes routes = {0};
+	int                                        r;
+
+	f->routed.v.n     = 0;
+	f->routed_current = true;
+	r = hw_routes_read(&routes) ?: hw_routes_find_links(&routes, &f->ranks, &f->routed);
+	if (r == 0)
+		return;
+	f->routed.v.n = 0;
+	agent_client_log(AGENT_NO_USER, LOG_LEVEL_NOTICE,
+			 "cannot read the routes (%s), so clients get all fabric interfaces",
+			 strerror(-r));
+}
+
+static void
+log_route(const struct agent_iface *iface)
+{
+	agent_client_log(
+	    AGENT_NO_USER, LOG_LEVEL_NOTICE,
+	    iface->lacks_route
+		? "fabric interface %s gets no clients, because the routes to the ranks "
+		  "use others; to use it anyway, list all in include_fabric_ifaces"
+		: "fabric interface %s gets clients again",
+	    iface->name);
+}
+
+/* Returns false if the routes lead to the ranks only through links that clients cannot get. */
+static bool
+apply_routes(struct agent_fabric *f)
+{
+	if (f->cfg->include_fabric_ifaces.n > 0)
+		return true;
+	if (!f->routed_current)
+		read_routes(f);
+	return agent_fabric_table_prefer(&f->table, &f->routed, log_route) || f->routed.v.n == 0;
+}
+
+/* ---- scans ---- */
+
+/* So that a scan does not repeat the log's notices. */
+static void
+keep_route_verdicts(struct agent_fabric_table *table, const struct agent_fabric_table *previous)
+{
+	vec_foreach (&table->nodes, node) {
+		vec_foreach (&node->ifaces, iface) {
+			const struct agent_iface *old =
+			    agent_fabric_table_find(previous, iface->name);
+
+			iface->lacks_route = old != NULL && old->lacks_route;
+		}
+	}
+}
+
 /* Replaces the table. On failure (-ENOMEM) the previous one stays. */
 static int
 adopt(struct agent_fabric *f, const struct hw_fabric *found)
@@ -73,6 +150,7 @@ adopt(struct agent_fabric *f, const struct hw_fabric *found)
 		if (f->table.nodes.v[i].next < table.nodes.v[i].ifaces.n)
 			table.nodes.v[i].next = f->table.nodes.v[i].next;
 	table.last_fallback = f->table.last_fallback;
+	keep_route_verdicts(&table, &f->table);
 	forget_scan(f);
 	f->table        = table;
 	f->scan         = scan;
@@ -97,6 +175,7 @@ finish(struct agent_fabric *f, const struct hw_fabric *found, const char *failur
 	f->awaited    = false;
 	if (f->probe_outdated)
 		loop_timer_start(f->poll, SETTLE_MS, 0);
+	(void)apply_routes(f); /* the waiters get the best that there is */
 	agent_waiters_wake(&f->waiters, f->status);
 }
 
@@ -203,7 +282,7 @@ read_links(void *arg)
 	struct agent_links   now  = {0};
 	bool                 scan = false;
 
-	f->links_current = false;
+	f->links_current = f->routed_current = false;
 	if (agent_links_read(&now) < 0)
 		return;
 	vec_foreach (&now.v, link)
@@ -247,8 +326,11 @@ set_network(struct agent_fabric *f, const Mgmt__ClientNetHint *hint)
 }
 
 void
-agent_fabric_get(struct agent_fabric *f, const Mgmt__ClientNetHint *hint, struct agent_waiter *w)
+agent_fabric_get(struct agent_fabric *f, const Mgmt__ClientNetHint *hint,
+		 const struct hw_ips *ranks, struct agent_waiter *w)
 {
+	bool has_good;
+
 	if (!f->links_current)
 		read_links(f);
 	if (f->cfg->fabric_ifaces.n > 0) {
@@ -261,7 +343,9 @@ agent_fabric_get(struct agent_fabric *f, const Mgmt__ClientNetHint *hint, struct
 	}
 	if (!f->cached || (f->incomplete && loop_now_ms(f->loop) - f->scanned_ms >= RESCAN_MS))
 		start_scan(f, !f->cached);
-	if (is_scanning(f) && (f->awaited || agent_fabric_table_best(&f->table) != AGENT_LINK_UP))
+	set_ranks(f, ranks);
+	has_good = apply_routes(f) && agent_fabric_table_best(&f->table) == AGENT_LINK_UP;
+	if (is_scanning(f) && (f->awaited || !has_good))
 		TAILQ_INSERT_TAIL(&f->waiters, w, link);
 	else
 		w->wake(w, f->status);
@@ -346,6 +430,8 @@ agent_fabric_free(struct agent_fabric *f)
 	agent_waiters_wake(&f->waiters, AGENT_FAILURE);
 	(void)agent_link_watch_free(f->watch);
 	agent_links_fini(&f->links);
+	vec_fini(&f->ranks.v);
+	vec_fini(&f->routed.v);
 	forget_scan(f);
 	hw_netifs_fini(&f->probe_netifs);
 	free(f->provider);

@@ -18,7 +18,7 @@ int agent_fabric_new(struct loop *loop, const struct cfg_agent *cfg, bool cached
 struct agent_fabric *agent_fabric_free(struct agent_fabric *f);
 /* Wakes the waiter when there is a table for the system's network; at once if there is one. */
 void agent_fabric_get(struct agent_fabric *f, const Mgmt__ClientNetHint *hint,
-		      struct agent_waiter *w);
+		      const struct hw_ips *ranks, struct agent_waiter *w);
 /* Scans again now, if there was a scan. */
 void agent_fabric_refresh(struct agent_fabric *f);
 

@@ -127,13 +127,44 @@ agent_fabric_table_update(struct agent_fabric_table *t, const struct agent_links
 			const struct agent_link *link = agent_links_find(links, iface->name);
 			enum agent_link_state    was  = iface->state;
 
-			iface->state = link != NULL ? link->state : AGENT_LINK_ABSENT;
+			iface->state         = link != NULL ? link->state : AGENT_LINK_ABSENT;
+			iface->present_index = link != NULL ? link->route_index : 0;
 			if (link != NULL && iface->index == 0)
 				iface->index = link->index;
 			if (changed != NULL && iface->state != was && !iface->excluded)
 				changed(iface);
 		}
 	}
+}
+
+static bool
+is_routed(const struct agent_iface *iface, const struct hw_link_indexes *routed)
+{
+	return hw_link_indexes_has(routed, iface->present_index);
+}
+
+bool
+agent_fabric_table_prefer(struct agent_fabric_table *t, const struct hw_link_indexes *routed,
+			  void (*changed)(const struct agent_iface *iface))
+{
+	bool has_good = false;
+
+	vec_foreach (&t->nodes, node)
+		vec_foreach (&node->ifaces, iface)
+			has_good |= !iface->excluded && iface->state == AGENT_LINK_UP &&
+				    is_routed(iface, routed);
+	vec_foreach (&t->nodes, node) {
+		vec_foreach (&node->ifaces, iface) {
+			bool was = iface->lacks_route;
+
+			iface->lacks_route = has_good && !iface->excluded &&
+					     iface->state == AGENT_LINK_UP &&
+					     !is_routed(iface, routed);
+			if (iface->lacks_route != was && iface->state == AGENT_LINK_UP)
+				changed(iface);
+		}
+	}
+	return has_good;
 }
 
 bool
@@ -175,7 +206,7 @@ pick_on_node(struct agent_numa_ifaces *node, enum agent_link_state wanted)
 		const struct agent_iface *iface = &node->ifaces.v[node->next];
 
 		node->next = (node->next + 1) % node->ifaces.n;
-		if (!iface->excluded && iface->state == wanted)
+		if (!iface->excluded && !iface->lacks_route && iface->state == wanted)
 			return iface;
 	}
 	return NULL;

@@ -4,14 +4,17 @@
 #include "agent/links_private.h"
 #include "config/agent.h"
 #include "hw/hw.h"
+#include "hw/routes.h"
 
 struct agent_iface {
 	char *name;
 	char *domain;
-	bool  excluded; /* by exclude_fabric_ifaces or include_fabric_ifaces */
+	bool  excluded;    /* by exclude_fabric_ifaces or include_fabric_ifaces */
+	bool  lacks_route; /* to the ranks, while an interface that is up has one */
 
-	enum agent_link_state state; /* AGENT_LINK_DOWN until the first update */
-	int                   index; /* of the link when it was first seen; 0 before */
+	enum agent_link_state state;         /* AGENT_LINK_DOWN until the first update */
+	int                   index;         /* of the link when it was first seen; 0 before */
+	int                   present_index; /* by which routes name it now */
 };
 
 struct agent_numa_ifaces {
@@ -40,6 +43,12 @@ int agent_fabric_table_keep_down(struct agent_fabric_table       *t,
 /* Takes over the state of each interface. `changed`, unless NULL, hears of each that differs. */
 void agent_fabric_table_update(struct agent_fabric_table *t, const struct agent_links *links,
 			       void (*changed)(const struct agent_iface *iface));
+/*
+ * Sets lacks_route, given the links that lead to the ranks; `changed` hears of each difference.
+ * Returns whether an interface that is up leads there. Call it again after each update.
+ */
+bool agent_fabric_table_prefer(struct agent_fabric_table *t, const struct hw_link_indexes *routed,
+			       void (*changed)(const struct agent_iface *iface));
 /* Whether only a new scan can tell if clients may use this link, which is up. */
 bool agent_fabric_table_lacks(const struct agent_fabric_table *t, const struct cfg_agent *cfg,
 			      const struct agent_link *link);
@@ -49,7 +58,7 @@ const struct agent_iface *agent_fabric_table_find(const struct agent_fabric_tabl
 /* The best state among the interfaces that are not excluded. */
 enum agent_link_state agent_fabric_table_best(const struct agent_fabric_table *t);
 /*
- * The next interface in that state: of the node, else of the other nodes in turn. NULL if none has
- * an address.
+ * The next interface in that state, without lacks_route: of the node, else of the other nodes in
+ * turn. NULL if none has an address.
  */
 const struct agent_iface *agent_fabric_table_pick(struct agent_fabric_table *t, uint32_t node);

@@ -92,6 +92,8 @@ agent_links_read(struct agent_links *ret)
 	for (const struct ifaddrs *a = list; r == 0 && a != NULL; a = a->ifa_next)
 		r = add_entry(&links, a);
 	freeifaddrs(list);
+	vec_foreach (&links.v, link)
+		link->route_index = link->index ?: (int)if_nametoindex(link->name);
 	if (r < 0)
 		agent_links_fini(&links);
 	else
@@ -124,21 +126,30 @@ on_change(struct loop_fd *changes, int fd, int events, int error, void *arg)
 	w->cb(w->arg);
 }
 
+static int
+join_groups(int fd)
+{
+	static const int groups[] = {RTNLGRP_LINK, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE};
+
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
+		if (setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &groups[i],
+			       sizeof(groups[i])) != 0)
+			return -errno;
+	return 0;
+}
+
 int
 agent_link_watch_new(struct loop *loop, agent_link_watch_cb cb, void *arg,
 		     struct agent_link_watch **ret)
 {
-	struct agent_link_watch *w     = calloc(1, sizeof(*w));
-	int                      group = RTNLGRP_LINK, r;
+	struct agent_link_watch *w = calloc(1, sizeof(*w));
+	int                      r;
 
 	if (w == NULL)
 		return -ENOMEM;
 	*w = (struct agent_link_watch){.fd = hw_address_watch_open(), .cb = cb, .arg = arg};
-	if (w->fd < 0)
-		r = w->fd;
-	else if (setsockopt(w->fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group)) != 0)
-		r = -errno;
-	else
+	r  = w->fd < 0 ? w->fd : join_groups(w->fd);
+	if (r == 0)
 		r = loop_fd_new(loop, w->fd, on_change, w, &w->changes);
 	if (r == 0)
 		r = loop_fd_want(w->changes, LOOP_READABLE);

@@ -16,8 +16,9 @@ enum agent_link_state {
 
 struct agent_link {
 	char     name[IFNAMSIZ];
-	int      index; /* the kernel's; 0 for an alias, or without a hardware address */
-	uint32_t type;  /* ARP hardware type; 0 if the index is */
+	int      index;       /* the kernel's; 0 for an alias, or without a hardware address */
+	int      route_index; /* the same, but also known in those cases */
+	uint32_t type;        /* ARP hardware type; 0 if the index is */
 	enum agent_link_state state;
 };
 
@@ -33,7 +34,7 @@ const struct agent_link *agent_links_find(const struct agent_links *links, const
 struct agent_link_watch;
 typedef void (*agent_link_watch_cb)(void *arg);
 
-/* Calls back whenever a link or an address may have changed. */
+/* Calls back whenever a link, an address or a route may have changed. */
 int                      agent_link_watch_new(struct loop *loop, agent_link_watch_cb cb, void *arg,
 					      struct agent_link_watch **ret);
 struct agent_link_watch *agent_link_watch_free(struct agent_link_watch *w);

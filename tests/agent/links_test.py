@@ -123,6 +123,68 @@ class Links(AgentTest):
         (self.dir / "fail").unlink()
         self.expect("fab0 fab1 fab2")
 
+    def add_strays(self) -> None:
+        """A container's bridge, and a BMC's link with the default route of zeroconf."""
+        self.add_port("docker0", "172.17.0.1/16")
+        self.add_port("usb0", "169.254.3.1/16")
+        ip("route add default dev usb0 metric 1000")
+
+    def test_only_the_ports_in_the_subnet_of_the_ranks_get_clients(self) -> None:
+        self.add_port("fab2", "10.1.9.2/16")
+        self.add_port("fab3", "10.1.9.3/16")
+        ip("route add default via 10.9.0.254")
+        self.start("")
+        self.expect("fab2 fab3")
+        self.add_strays()
+        wait_until(lambda: self.chosen() == "fab2 fab3" and "usb0 gets no clients" in self.log())
+        self.expect("fab2 fab3")
+        self.assertEqual(self.log().count("fab0 gets no clients"), 1)
+        self.assertEqual(self.hint(pack((3, "docker0")))[2], [b"docker0"])
+
+    def test_routes_are_followed(self) -> None:
+        self.add_strays()
+        self.start("")
+        self.expect("docker0 fab0 fab1 usb0")
+        ip("route add default via 10.9.0.254")
+        self.expect("fab0")
+        ip("route add 10.1.0.0/23 via 10.9.1.254")
+        self.expect("fab1")
+        ip("route replace 10.1.0.0/23 nexthop via 10.9.0.254 nexthop via 10.9.1.254")
+        self.expect("fab0 fab1")
+        ip("route replace 10.1.0.0/23 via 10.9.1.254 src 10.9.0.1")
+        self.expect("fab0 fab1")
+        ip("route replace 10.1.0.0/23 via 10.9.1.254")
+        self.expect("fab1")
+        ip("route add default via 10.9.0.254 table 1000")
+        self.expect("fab0 fab1")
+        ip("link set fab0 down", "link set fab1 down")
+        self.expect("docker0 usb0")
+
+    def test_the_addresses_of_the_ranks_are_followed(self) -> None:
+        self.start("")
+        for uri, names in (("ofi+tcp://10.9.1.7:31416", "fab1"), ("ofi+verbs;ofi_rxm://10.9.0.7:31416", "fab0"),
+                           ("ofi+cxi://0x00001a00", "fab0 fab1")):
+            self.service.uri = lambda _, text=uri: text.encode()
+            self.expect(names)
+
+    def test_ranks_with_ipv6_are_reached(self) -> None:
+        if not Path("/proc/net/if_inet6").exists():
+            self.skipTest("needs IPv6")
+        ip("address add fd00::1/64 dev fab1 nodad")
+        self.service.uri = lambda _: b"ofi+tcp://[fd00::7]:31416"
+        self.start("")
+        self.expect("fab1")
+
+    def test_included_interfaces_need_no_route(self) -> None:
+        ip("route add default via 10.9.0.254")
+        self.start("include_fabric_ifaces: [fab0, fab1]")
+        self.expect("fab0 fab1")
+
+    def test_listed_interfaces_need_no_route(self) -> None:
+        ip("route add default via 10.9.0.254")
+        self.start(LISTED)
+        self.expect("fab0 fab1")
+
     def test_the_agent_follows_after_an_overrun_of_its_notices(self) -> None:
         self.start(LISTED)
         self.agent.send_signal(signal.SIGSTOP)
