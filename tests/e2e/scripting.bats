@@ -26,6 +26,7 @@ teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 	[[ $output == *'rank 2 failed on pool silent' ]]
 	run -1 dmg storage format --wait
 	[[ $output == *'invoked on a running system'* ]]
+	[[ $output == *"127.0.0.1:$PORT: the engine is stopped"*'system health'* && $output != *Erase* ]]
 }
 
 # target_is STATE VERSION REBUILD: what the scripted engine says about its pool from now on.

@@ -4,6 +4,7 @@
 #include <daos_control/health.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "control/storage/format.h"
 #include "dmg.h"
 
@@ -76,6 +77,27 @@ show_format_plan(struct cli_call *call, const struct daosctl_storage_format_req 
 	return r;
 }
 
+/*
+ * Scripts match the refusal's code, but its cause and advice would mislead. Only health knows whether
+ * an engine is down on purpose, so the advice of the wait is left out too.
+ */
+static int
+refuse_repetition(int refused, const struct daosctl_error *refusal,
+		  const struct daosctl_error *waited, struct cli_error *e)
+{
+	int           len    = (int)diag_verdict_length(waited->text);
+	struct strbuf advice = STRBUF_INIT;
+
+	(void)cli_error_set(e, refused, "%s; %.*s", refusal->text, len, waited->text);
+	cli_error_reword(e, "nothing was formatted, because the system runs already, but %.*s", len,
+			 waited->text);
+	e->is_searched = true;
+	e->resolution  = str_format("find the cause: " CMD("dmg system health"));
+	advice_list_add(&advice, ADVICE(INSPECT));
+	e->advice = strbuf_take(&advice);
+	return refused;
+}
+
 /* A format with --wait is repeated. If an engine will not join as it is, the refusal stands. */
 static int
 await_earlier_format(struct cli_call *call, const struct daosctl_storage_format_req *req,
@@ -85,7 +107,8 @@ await_earlier_format(struct cli_call *call, const struct daosctl_storage_format_
 	int                  r = ctl_format_await_earlier(dmg_control(call), req, &error);
 
 	if (r != 0)
-		return r == -ETIMEDOUT ? dmg_error(e, r, &error) : dmg_error(e, refused, refusal);
+		return r == -ETIMEDOUT ? dmg_error(e, r, &error)
+				       : refuse_repetition(refused, refusal, &error, e);
 	cli_print_notice("nothing was formatted: these hosts are formatted already, and keep their data");
 	cli_print_envelope(call, show_storage_json, &(struct daosctl_storage_resp){0}, NULL);
 	return 0;
