@@ -550,6 +550,24 @@ check_service(const struct pool_check *c)
 	return has_quorum;
 }
 
+/* The leader then finishes or removes a creation, unless the pool's service has no quorum. */
+static bool
+can_be_settled(const struct pool_check *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	if (c->run->leader == NULL || rank_set_parse(&ranks, c->pool->possible_ranks, NULL) < 0)
+		return false;
+	rank_set_foreach(&ranks, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+
+		if (rank == NULL || !health_rank_is_up(c->run, rank))
+			return false;
+	}
+	return !rank_set_empty(&ranks);
+}
+
 static void
 report_unfinished(const struct pool_check *c)
 {
@@ -567,6 +585,15 @@ report_unfinished(const struct pool_check *c)
 		       FIXES(STEP(WAIT, "wait"),
 			     STEP(DESTROY_POOL, "If it lasts, destroy the rest of the data of "
 						"{pool}: " HARM_POOL_DESTROY)));
+	else if (can_be_settled(c))
+		report(
+		    c, HEALTH_POOL_NOT_READY, KIND(CREATING),
+		    "its creation has not finished although all its ranks run; it cannot finish if "
+		    "it was interrupted before most of its service replicas existed",
+		    NULL,
+		    FIX(DESTROY_POOL,
+			"unless the command that creates it still runs, destroy the unfinished "
+			"pool {pool}: " HARM_POOL_DESTROY));
 	else
 		report(
 		    c, HEALTH_POOL_NOT_READY, KIND(CREATING), "its creation has not finished", NULL,

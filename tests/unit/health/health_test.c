@@ -322,6 +322,27 @@ only_an_abandoned_operation_is_a_problem(void **state)
 	}
 }
 
+static const char *
+first_advice_on_pool(void)
+{
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		if (str_eq(p->id, "POOL_NOT_READY"))
+			return p->advice;
+	return "";
+}
+
+static void
+nobody_is_told_to_wait_for_a_creation_whose_ranks_all_run(void **state)
+{
+	set_unfinished("Creating", false);
+	assert_true(str_starts(first_advice_on_pool(), "destroy-pool"));
+	s.ranks[15].state = TEXT("stopped");
+	assert_true(str_starts(first_advice_on_pool(), "wait"));
+	s.pool.possible_ranks = TEXT("");
+	assert_true(str_starts(first_advice_on_pool(), "wait"));
+}
+
 static void
 a_new_pool_counts_only_for_its_ranks_and_only_in_the_last_check(void **state)
 {
@@ -2618,6 +2639,7 @@ main(void)
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(only_an_abandoned_operation_is_a_problem),
+	    CASE(nobody_is_told_to_wait_for_a_creation_whose_ranks_all_run),
 	    CASE(a_new_pool_counts_only_for_its_ranks_and_only_in_the_last_check),
 	    CASE(a_reserved_host_counts_as_down_while_it_runs),
 	    CASE(a_hold_is_no_error_unless_data_is_at_risk),
