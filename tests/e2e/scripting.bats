@@ -29,6 +29,15 @@ teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 	[[ $output == *"127.0.0.1:$PORT: the engine is stopped"*'system health'* && $output != *Erase* ]]
 }
 
+@test "a drain prints a notice that many pools share once" {
+	new_system 3
+	for i in 1 2 3 4 5 6 7 8; do dmg pool create --scm-size 32M -P svc_rf:1 "p$i"; done
+	run -0 --separate-stderr dmg system drain --ranks 2
+	# shellcheck disable=SC2154 # run sets it
+	[[ $stderr == *'rank 2 keeps its replica of the service of pool p'?';'*'; likewise p'*' and 2 more' ]]
+	[ "$(grep -c 'keeps its replica' <<<"$stderr")" = 1 ]
+}
+
 # target_is STATE VERSION REBUILD: what the scripted engine says about its pool from now on.
 target_is() {
 	answer PoolQueryTarget "{\"infos\": [{\"state\": \"$1\"}]}"

@@ -3,7 +3,6 @@
  */
 #include "pool_values.h"
 #include "common/escape.h"
-#include "common/name_list.h"
 
 #define CONTAINERS_SHOWN 8
 
@@ -20,6 +19,82 @@ dmg_show_pool_warnings(struct daosctl *c)
 {
 	daosctl_pool_on_warning(c, print_warning, NULL);
 }
+
+/* ---- the same warning of many pools ---- */
+
+#define OF_POOL " of pool "
+
+/* NULL if the text names no pool. */
+static const char *
+find_label(const char *text, size_t *ret_len)
+{
+	const char *label = strstr(text, OF_POOL);
+
+	if (label == NULL)
+		return NULL;
+	label += strlen(OF_POOL);
+	*ret_len = strcspn(label, " ;,");
+	return label;
+}
+
+static bool
+differs_only_in_label(const char *first, const char *text, const char *label, size_t len)
+{
+	size_t      own_len = 0;
+	const char *own     = find_label(first, &own_len);
+
+	return own != NULL && own - first == label - text &&
+	       memcmp(first, text, (size_t)(own - first)) == 0 &&
+	       str_eq(own + own_len, label + len);
+}
+
+static void
+fold_warning(const char *text, void *arg)
+{
+	struct dmg_folded_warnings *folded = arg;
+	size_t                      len    = 0;
+	const char                 *label  = find_label(text, &len);
+	struct dmg_folded_warning   first  = {.others.shows_all = folded->shows_all};
+
+	vec_foreach (&folded->v, known) {
+		if (str_eq(known->text, text))
+			return;
+		if (label != NULL && differs_only_in_label(known->text, text, label, len)) {
+			name_list_addf(&known->others, "%.*s", (int)len, label);
+			return;
+		}
+	}
+	first.text = strdup(text);
+	if (first.text == NULL || vec_push(&folded->v, first) < 0) {
+		free(first.text);
+		print_warning(text, NULL);
+	}
+}
+
+void
+dmg_fold_pool_warnings(const struct cli_call *call, struct dmg_folded_warnings *folded)
+{
+	*folded = (struct dmg_folded_warnings){.shows_all = call->json};
+	daosctl_pool_on_warning(dmg_control(call), fold_warning, folded);
+}
+
+void
+dmg_print_folded_warnings(const struct cli_call *call, struct dmg_folded_warnings *folded)
+{
+	vec_foreach (&folded->v, known) {
+		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+		strbuf_addf(&text, "%s%s", known->text, known->others.n > 0 ? "; likewise " : "");
+		name_list_write(&known->others, NULL, &text);
+		print_warning(strbuf_str(&text), NULL);
+		name_list_fini(&known->others);
+		free(known->text);
+	}
+	vec_fini(&folded->v);
+	dmg_show_pool_warnings(dmg_control(call));
+}
+
+/* ---- values ---- */
 
 static void
 write_set(struct cli_json *j, const char *key, const struct daosctl_value_set *set)

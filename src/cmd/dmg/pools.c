@@ -11,6 +11,7 @@
 #include "common/name_list.h"
 #include "control/system/reintegration.h"
 #include "pool.h"
+#include "pool_values.h"
 #include "pool_wait.h"
 
 /* Ends a command whose request failed. */
@@ -81,6 +82,7 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	struct daosctl_error        error;
 	struct daosctl_rank_filter  filter = dmg_filter(a);
 	struct ctl_rebuild_wait     wait   = {.changed = &resp, .are_leaving = !reintegrate, .is_for_all_pools = true};
+	struct dmg_folded_warnings  warnings;
 	bool                        was_repeated = false;
 	int                         r = dmg_check_filter(a, e);
 
@@ -90,10 +92,12 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 		r = dmg_confirm_reintegration(call, NULL, filter, e);
 	if (r != 0)
 		return failed(e, r, NULL, what);
+	dmg_fold_pool_warnings(call, &warnings);
 	r = ctl_system_drain(
 	    dmg_control(call),
 	    &(struct daosctl_system_drain_req){.filter = filter, .reintegrate = reintegrate},
 	    &resp, &was_repeated, &error);
+	dmg_print_folded_warnings(call, &warnings);
 	if (r != 0 && (!a->rebuild.is_wanted || strstr(error.text, FOREIGN_NO_POOL_RANKS) == NULL))
 		return failed(e, r, &error, what);
 	/*
