@@ -25,6 +25,8 @@ struct screen {
 	size_t         width; /* beside the labels */
 	const char    *label; /* until it is printed */
 	struct strbuf  line;
+
+	const struct daosctl_health_report *health;
 };
 
 /* A part of a command could be pasted and do something else, so a line ends before any. */
@@ -101,11 +103,19 @@ count_lines(const struct strbuf *text)
 	return n;
 }
 
+/* The problem stands for all of its check. */
 static void
 add_heading(struct screen *s, const struct daosctl_health_problem *p)
 {
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->health->n_problems; i++)
+		n += str_eq(s->health->problems[i].id, p->id) &&
+		     daosctl_health_muted_until(s->health, i) == 0;
 	strbuf_addf(&s->line, "[%s] ", daosctl_health_status_name(p->severity));
 	dmg_add_subject(&s->line, p->id, p->pool, p->ranks, p->hosts);
+	if (n > 1)
+		strbuf_addf(&s->line, " and %zu more", n - 1);
 }
 
 static void
@@ -136,20 +146,21 @@ add_whole_finding(struct screen *s, const struct daosctl_health_problem *p)
 
 /*
  * Problems are sorted by severity. Each check is shown once, and no warning that has a cause. Those
- * after the first are shown only while the text has at most `max_lines`.
+ * after the first are shown only while the text has at most `max_lines`. Returns the number of
+ * checks that had no room.
  */
-static void
+static size_t
 add_health(struct screen *s, const struct daosctl_health_report *report, size_t max_lines)
 {
 	const char *last = NULL;
-	size_t      n    = 0;
+	size_t      n = 0, n_hidden = 0;
 
 	s->label = "Health:";
 	strbuf_add(&s->line, daosctl_health_status_name(report->status));
 	strbuf_add(&s->line, report->n_problems > 0 ? ", " : "");
 	dmg_add_problem_count(&s->line, report);
 	end_line(s);
-	for (size_t i = 0; i < report->n_problems && n < FINDINGS; i++) {
+	for (size_t i = 0; i < report->n_problems; i++) {
 		const struct daosctl_health_problem *p = &report->problems[i];
 		bool is_result                         = p->severity == DAOSCTL_HEALTH_WARN &&
 				 daosctl_health_cause(report, i) != DAOSCTL_HEALTH_NONE;
@@ -159,10 +170,13 @@ add_health(struct screen *s, const struct daosctl_health_report *report, size_t 
 			continue;
 		if (n++ == 0)
 			add_whole_finding(s, p);
-		else if (count_lines(s->out) + FINDING_LINES <= max_lines)
+		else if (n <= FINDINGS && count_lines(s->out) + FINDING_LINES <= max_lines)
 			add_finding(s, p);
+		else
+			n_hidden++;
 		last = p->id;
 	}
+	return n_hidden;
 }
 
 static void
@@ -195,6 +209,8 @@ add_ranks(struct screen *s, const struct ctl_overview *o)
 		strbuf_addf(&s->line, "%s%zu %s", s->line.len > 0 ? ", " : "",
 			    o->rank_conditions.list.v[i].count, o->rank_conditions.list.v[i].word);
 	}
+	if (n < o->rank_conditions.list.n)
+		strbuf_add(&s->line, ", and others");
 	if (n == 0)
 		strbuf_add(&s->line, o->has_database ? "none" : "unknown");
 	end_line(s);
@@ -280,24 +296,39 @@ add_work(struct screen *s, const struct ctl_overview *o)
 	}
 }
 
+static void
+add_last_line(struct strbuf *out, size_t n_hidden)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	strbuf_add(&text, "For the fixes");
+	if (n_hidden > 0)
+		strbuf_addf(&text, " and %zu more failed check%s", n_hidden,
+			    n_hidden == 1 ? "" : "s");
+	strbuf_add(&text, ", run " CMD("dmg system health"));
+	diag_verdict(&(struct diag_layout){.out = out}, strbuf_str(&text));
+	out->error = out->error ?: text.error;
+}
+
 void
 dmg_add_status(struct strbuf *out, const struct ctl_overview *o, unsigned width)
 {
 	_cleanup_(strbuf_fini) struct strbuf rest = STRBUF_INIT;
-	struct screen                        s    = {.out = &rest, .width = width - LABEL_WIDTH};
+	struct screen s = {.out = &rest, .width = width - LABEL_WIDTH, .health = &o->health};
+	bool          has_last_line = o->health.status != DAOSCTL_HEALTH_OK;
+	size_t        n_hidden;
 
 	add_replicas(&s, o);
 	add_ranks(&s, o);
 	add_pools(&s, o);
 	add_capacity(&s, o);
 	add_work(&s, o);
-	if (o->health.status != DAOSCTL_HEALTH_OK)
-		diag_verdict(&(struct diag_layout){.out = &rest},
-			     "For the fixes, run " CMD("dmg system health"));
 	s.out = out;
 	add_system(&s, o);
-	add_health(&s, &o->health, SCREEN_LINES - count_lines(&rest));
+	n_hidden = add_health(&s, &o->health, SCREEN_LINES - count_lines(&rest) - has_last_line);
 	strbuf_add(out, strbuf_str(&rest));
+	if (has_last_line)
+		add_last_line(out, n_hidden);
 	out->error = out->error ?: rest.error;
 	strbuf_fini(&s.line);
 }

@@ -134,6 +134,30 @@ results_and_repeats_are_not_counted(void **state)
 	assert_non_null(strstr(strbuf_str(&out), "WARN, 1 problem, 1 muted\n"));
 }
 
+static void
+what_is_left_out_is_counted(void **state)
+{
+	static const struct daosctl_health_problem problems[] = {
+	    {.id = "A", .summary = "", .pool = "muted"},
+	    {.id = "A", .summary = "", .pool = "alpha"},
+	    {.id = "A", .summary = "", .pool = "beta"},
+	    {.id = "A", .summary = "", .pool = "gamma"},
+	    {.id = "B", .summary = "", .hosts = "host1"},
+	    {.id = "B", .summary = "", .hosts = "host2"},
+	    {.id = "C", .summary = ""},
+	    {.id = "D", .summary = ""},
+	    {.id = "D", .summary = ""},
+	    {.id = "E", .summary = ""},
+	};
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	show(&out, problems, ARRAY_SIZE(problems));
+	assert_non_null(strstr(strbuf_str(&out), " A (pool alpha) and 2 more\n"));
+	assert_non_null(strstr(strbuf_str(&out), " B (hosts host1) and 1 more\n"));
+	assert_non_null(strstr(strbuf_str(&out), " C\n"));
+	assert_non_null(strstr(strbuf_str(&out), "For the fixes and 2 more failed checks, run"));
+}
+
 int
 __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 {
@@ -141,6 +165,7 @@ __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 	    cmocka_unit_test(everything_at_once_fits_24_lines_of_80_columns),
 	    cmocka_unit_test(the_gravest_problem_is_shown_in_full),
 	    cmocka_unit_test(results_and_repeats_are_not_counted),
+	    cmocka_unit_test(what_is_left_out_is_counted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
