@@ -56,6 +56,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_DOWN, WARN)                                                                      \
 	X(REPLICA_LAGGING, WARN)                                                                   \
 	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
+	X(REPLICAS_ONLY_TWO, WARN)                                                                 \
 	X(REPLICA_DISK_FULL, WARN)                                                                 \
 	X(BACKUP_FAILED, WARN)                                                                     \
 	X(BACKUP_MISSING, WARN)                                                                    \

@@ -341,6 +341,23 @@ report_listed_by_mistake(struct health_run *run, const Health__Host *host)
 	return false;
 }
 
+/* A list has an odd number of hosts, so a current one hides two voters only after a removal. */
+static void
+check_list(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	if (!is_list_current(run, facts))
+		report_outdated_list(run, host);
+	else if (host->role == HEALTH__HOST__ROLE__VOTER && run->n_voters == 2 &&
+		 run->replicas.n == 2)
+		health_add(
+		    run, HEALTH_REPLICAS_ONLY_TWO,
+		    (struct health_finding){
+			.summary = "the management service has two replicas, so it loses its "
+				   "quorum if either one fails",
+			.host    = host,
+			.fix = FIX(ADD_REPLICA, "add a third: " RUN_REPLICA_ADD, .hosts = "?")});
+}
+
 void
 health_check_membership(struct health_run *run, const Health__Host *host)
 {
@@ -353,7 +370,7 @@ health_check_membership(struct health_run *run, const Health__Host *host)
 		health_check_followed_database(run, host);
 	} else if (!health_check_superseded_copy(run, host) && facts != NULL &&
 		   facts->n_configured_replicas > 0 && run->facts->has_database &&
-		   run->leader != NULL && !is_list_current(run, facts)) {
-		report_outdated_list(run, host);
+		   run->leader != NULL) {
+		check_list(run, host, facts);
 	}
 }

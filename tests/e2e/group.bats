@@ -23,7 +23,7 @@ said() { grep -q "$2" "$H/$1/log/server.log"; }
 	run dmg system replica remove "127.0.0.$a"
 	echo "$output"
 	[ "$status" = 0 ]
-	[[ $output == *"2 replicas survive the loss of as many as 1 do"* ]]
+	[[ $output == *"2 replicas lose their quorum if 1 of them fails"* ]]
 	wait_until 20 said $a 'no longer a replica of the management service'
 	run on $a dmg system query
 	[ "$status" = 0 ] # shown the way to the others

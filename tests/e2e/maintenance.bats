@@ -298,7 +298,8 @@ ranks_for_clients() {
 	[ "$(dmg_json system replica list | jq '[.response.replicas[] | select(.role != "absent")] | length')" = 2 ]
 	unreserved
 	values_are_intact
-	wait_until 30 dmg system health
+	wait_until 30 dmg system health --ignore REPLICAS_ONLY_TWO
+	[[ $(dmg system health) == *REPLICAS_ONLY_TWO* ]]
 
 	on 4 stop_server
 	on 4 start_server

@@ -186,7 +186,7 @@ new_site_with_data() {
 	stop_load
 	is_intact tank single
 	is_intact tank mirrored
-	wait_until 60 dmg system health
+	wait_until 60 dmg system health --ignore REPLICAS_ONLY_TWO
 	run dmg system remove "$NET.2"
 	[[ $output == *'1 fault domain would remain, and its data needs 2'* ]]
 }

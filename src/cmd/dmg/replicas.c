@@ -136,8 +136,8 @@ finish(struct cli_call *call, int r, struct daosctl_replica_change_resp *resp,
 		char text[128];
 
 		(void)snprintf(text, sizeof(text),
-			       "%zu replicas survive the loss of as many as %zu do: add or remove one more",
-			       resp->n_voters, resp->n_voters - 1);
+			       "%zu replicas lose their quorum if %zu of them fail%s: add or remove one more",
+			       resp->n_voters, resp->n_voters / 2, resp->n_voters == 2 ? "s" : "");
 		dmg_add_warning(call, &out, text);
 	}
 	r = dmg_print_text(call, &out, e);

@@ -278,11 +278,11 @@ advise_on_replicas(struct ctl_work *w, size_t voters)
 	else if (voters > 0)
 		ctl_work_warn(
 		    w,
-		    "%zu replicas remain, and survive no more failures than %zu: add one "
+		    "%zu replicas remain, and the quorum is lost if %zu of them fail%s: add one "
 		    "with " CMD_NAME(
 			"dmg system replica add") ". Until then leave mgmt_svc_replicas as it is: "
 						  "it needs an odd number of hosts",
-		    voters, voters - 1);
+		    voters, voters / 2, voters == 2 ? "s" : "");
 }
 
 static bool

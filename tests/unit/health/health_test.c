@@ -1694,6 +1694,16 @@ outdated_replica_lists_are_folded(void **state)
 	assert_non_null(strstr(report.problems.v[1].fix, "Restart a server safely"));
 }
 
+static void
+two_replicas_are_reported_although_the_lists_are_current(void **state)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		configure_replicas(i, 0, 2);
+	s.hosts[2].role = HEALTH__HOST__ROLE__MEMBER;
+	assert_string_equal(problems(), "REPLICAS_ONLY_TWO");
+	assert_string_equal(report.problems.v[0].hosts, "node[0-1]:10001");
+}
+
 /* ---- advice ---- */
 
 static void
@@ -2713,6 +2723,7 @@ main(void)
 	    CASE(a_long_cause_is_not_cut_within_a_mark),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
+	    CASE(two_replicas_are_reported_although_the_lists_are_current),
 	    CASE(no_format_is_advised_while_a_silent_replica_may_have_the_database),
 	    CASE(a_member_shows_that_the_database_is_lost),
 	    CASE(a_database_under_another_engine_is_not_restored),
