@@ -15,6 +15,11 @@ run_script() {
 run_script prolog 1017
 kv cont create job-1017 box
 
+# A repetition keeps the pool, and no job gets another user's.
+run_script prolog 1017
+fails run_script prolog 1017 alice
+kv cont list job-1017 | grep box
+
 # Only a missing pool counts as success.
 mv /etc/slurm/daos/slurm.key{,.away}
 fails run_script epilog 1017
@@ -24,5 +29,6 @@ run_script epilog 1017
 holds '.pools | length == 0' pool list
 run_script epilog 1017
 
+run_script prolog 1018 robin@lab.example
 run_script prolog 1018 robin@lab.example
 run_script epilog 1018

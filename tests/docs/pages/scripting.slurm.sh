@@ -86,14 +86,55 @@ dmg pool create --size 256MB job-first &
 first=$!
 eventually is_creating
 job=$(submit true)
-eventually pgrep -f "^dmg pool create job-$job "
+eventually pgrep -f "^dmg --json pool create job-$job "
 scancel "$job"
 eventually job_is "$job" CANCELLED
 kill -CONT "${engines[@]}"
 wait $first
-eventually fails pgrep -f "^dmg pool create job-$job "
+eventually fails pgrep -f "^dmg --json pool create job-$job "
 dmg pool destroy job-first
 has_no_pool
+
+# pools_created JOB N
+pools_created() { holds "[.events[] | select(.result == \"ok\")] | length == $2" system events --id pool_create --pool "job-$1"; }
+# runs_again JOB PID: another process than that one works on the job's pool.
+runs_again() { pgrep -f "^dmg --json pool .* job-$1" | grep -qvx "$2"; }
+
+# finish_prolog JOB: the engines go on, and the job runs once.
+finish_prolog() {
+	kill -CONT "${engines[@]}"
+	eventually job_is "$1" COMPLETED
+	scontrol show job "$1" | grep -w Restarts=0
+	eventually was_destroyed "$1"
+	has_no_pool
+}
+
+echo "--- a reconfiguration while the engines create the pool"
+kill -STOP "${engines[@]}"
+job=$(submit true)
+eventually is_creating
+first=$(pgrep -f "^dmg --json pool create job-$job ")
+scontrol reconfigure
+[[ $(slurmctld -V) == *' 22.'* ]] || eventually runs_again "$job" "$first"
+finish_prolog "$job"
+
+echo "--- a requeue, after which the job has an empty pool"
+# shellcheck disable=SC2016 # the job expands it
+job=$(submit 'touch run$SLURM_RESTART_COUNT; sleep infinity')
+eventually test -e /tmp/run
+dmg pool update-acl "job-$job" --entry A::root@:rw
+kv cont create "job-$job" box
+scontrol requeue "$job"
+eventually job_is "$job" PENDING
+eventually was_destroyed "$job"
+scontrol update "JobId=$job" StartTime=now
+eventually test -e /tmp/run1
+pools_created "$job" 2
+dmg pool update-acl "job-$job" --entry A::root@:rw
+kv cont create "job-$job" box
+scancel "$job"
+eventually job_is "$job" CANCELLED
+eventually has_no_pool
 
 echo "--- a job whose prolog fails"
 run_script prolog $((job + 1))
