@@ -73,7 +73,7 @@ add_scalar(struct strbuf *b, const char *key, const char *value)
 	for (const unsigned char *p = (const unsigned char *)value; *p != '\0'; p++) {
 		if (*p == '"' || *p == '\\')
 			strbuf_addf(b, "\\%c", *p);
-		else if (*p < 0x20)
+		else if (*p < 0x20 || *p == 0x7f)
 			strbuf_addf(b, "\\x%02x", *p);
 		else
 			strbuf_add_char(b, (char)*p);
@@ -230,9 +230,11 @@ set_value(struct parse *p, enum key key, const char *value, size_t line)
 		sb->valid_rank = str_eq(value, "true");
 		return 0;
 	case KEY_HOSTFAULTDOMAIN:
-		if (copy_text(value, sb->fault_domain, sizeof(sb->fault_domain)) < 0 ||
+		/* It may have control characters, because ranks have joined with such domains. */
+		if (strlen(value) >= sizeof(sb->fault_domain) ||
 		    (value[0] != '\0' && value[0] != '/'))
 			return damaged(p, line, "hostfaultdomain is not a path");
+		memcpy(sb->fault_domain, value, strlen(value) + 1);
 		return 0;
 	case KEY_INCARNATION:
 		if (parse_number(value, UINT64_MAX, &sb->incarnation) < 0)

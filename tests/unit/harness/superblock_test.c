@@ -55,6 +55,19 @@ test_the_three_writes_have_upstreams_sizes(void **state)
 }
 
 static void
+test_a_fault_domain_with_control_characters_is_read_back(void **state)
+{
+	struct har_superblock sb = sample(), back;
+	struct strbuf         b  = STRBUF_INIT;
+
+	strcpy(sb.fault_domain, "/a\nb\x1b\x7f");
+	har_superblock_format(&sb, &b);
+	assert_int_equal(har_superblock_parse("superblock", b.s, b.len, &back, NULL), 0);
+	assert_string_equal(back.fault_domain, sb.fault_domain);
+	strbuf_fini(&b);
+}
+
+static void
 test_values_that_yaml_would_misread_are_quoted(void **state)
 {
 	static const struct {
@@ -315,6 +328,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_the_three_writes_have_upstreams_sizes),
 	    cmocka_unit_test(test_values_that_yaml_would_misread_are_quoted),
+	    cmocka_unit_test(test_a_fault_domain_with_control_characters_is_read_back),
 	    cmocka_unit_test(test_parse_returns_what_was_written),
 	    cmocka_unit_test(test_stored_superblock_with_a_system_id),
 	    cmocka_unit_test(test_the_followed_database_is_a_comment),
