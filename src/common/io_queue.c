@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <stdalign.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/queue.h>
 #include <time.h>
@@ -27,7 +28,10 @@ struct io_queue {
 	size_t bytes;
 	int    result;
 	enum { OPEN, JOINED, DETACHED } state;
+	bool is_interruptible;
 };
+
+static atomic_size_t n_tasks; /* of the queues that are not interruptible */
 
 static void
 destroy(struct io_queue *q)
@@ -64,6 +68,7 @@ serve(void *arg)
 		STAILQ_REMOVE_HEAD(&q->tasks, link);
 		q->bytes -= t->size;
 		q->result = r;
+		n_tasks -= !q->is_interruptible;
 		free(t);
 		pthread_mutex_unlock(&q->lock);
 		pthread_cond_broadcast(&q->changed);
@@ -89,6 +94,18 @@ io_queue_new(struct io_queue **ret)
 	}
 	*ret = q;
 	return 0;
+}
+
+void
+io_queue_set_interruptible(struct io_queue *q)
+{
+	q->is_interruptible = true;
+}
+
+bool
+io_queues_are_busy(void)
+{
+	return n_tasks > 0;
 }
 
 struct io_queue *
@@ -157,6 +174,7 @@ io_queue_run(struct io_queue *q, io_task_fn fn, const void *data, size_t size, u
 		return -ENOBUFS;
 	}
 	q->bytes += t->size;
+	n_tasks += !q->is_interruptible;
 	STAILQ_INSERT_TAIL(&q->tasks, t, link);
 	pthread_mutex_unlock(&q->lock);
 	pthread_cond_broadcast(&q->changed);

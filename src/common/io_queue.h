@@ -15,6 +15,10 @@ struct io_queue;
 typedef int (*io_task_fn)(const void *data);
 
 int io_queue_new(struct io_queue **ret);
+/* For a queue whose tasks a signal can interrupt, such as writes to a pipe. Call it before the first. */
+void io_queue_set_interruptible(struct io_queue *q);
+/* Whether any other queue of the process has a task, also a freed one. An exec would wait for it. */
+bool io_queues_are_busy(void);
 /* Does not wait for tasks: the thread ends after the last one. Accepts NULL and returns NULL. */
 struct io_queue *io_queue_free(struct io_queue *q);
 

@@ -169,6 +169,10 @@ log_use_queues(void)
 		r = io_queue_new(&file_output.queue);
 	if (r == 0 && sink.opts.syslog)
 		r = io_queue_new(&syslog_output.queue);
+	if (r == 0)
+		io_queue_set_interruptible(terminal_output.queue);
+	if (r == 0 && sink.opts.syslog)
+		io_queue_set_interruptible(syslog_output.queue);
 	return r == 0 && atexit(log_flush) != 0 ? -ENOMEM : r;
 }
 

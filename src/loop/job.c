@@ -131,9 +131,15 @@ loop_has_jobs(const struct loop *l)
 	return false;
 }
 
+bool
+loop_has_work(const struct loop *l)
+{
+	return l->jobs != NULL || l->n_work > 0;
+}
+
 void
 loop_drain(struct loop *l)
 {
-	while (l->jobs != NULL || l->n_work > 0)
+	while (loop_has_work(l))
 		(void)loop_run_once(l, true);
 }

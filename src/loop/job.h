@@ -18,6 +18,8 @@ int loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg);
 
 /* Whether a job is running or waiting. */
 bool loop_has_jobs(const struct loop *l);
+/* The same for jobs and for the work of loop_work_submit(). */
+bool loop_has_work(const struct loop *l);
 
 /*
  * Runs the loop until all jobs and all work of loop_work_submit() have completed, including what

@@ -152,6 +152,16 @@ stops_cleanly() {
 	stops_cleanly
 }
 
+@test "a reexec is refused for a backup that has only just begun to hang" {
+	start_system_with_backup_disk
+	freeze "$H/1/backups"
+	backup_hangs() { grep -qs '^State:.D' /proc/"${HOSTS[1]}"/task/*/status; }
+	wait_until 60 backup_hangs
+	run -1 timeout 60 "$BIN/daos_server" reexec -o "$H/1/conf/server.yml" --timeout 10
+	[[ $output == *"the file system of $H/1/backups does not answer"* ]]
+	dmg system query
+}
+
 @test "a stop waits for a forced format, which saves the database elsewhere while the backup directory hangs" {
 	start_system_with_backup_disk
 	dmg system stop

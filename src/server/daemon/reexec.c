@@ -108,10 +108,11 @@ begin(struct srv_reexec *x, const Handover__Request *request)
 		srv_reexec_refuse(x, &f);
 		return;
 	}
-	x->timeout_s   = request->timeout_s;
-	x->deadline_ms = 0;
-	x->paused_ms   = 0;
-	x->obstacle[0] = '\0';
+	x->timeout_s    = request->timeout_s;
+	x->deadline_ms  = 0;
+	x->paused_ms    = 0;
+	x->awaits_files = false;
+	x->obstacle[0]  = '\0';
 	log_info("reexec as %s was requested", opts->program);
 	(void)snprintf(text, sizeof(text), "Checking %s with %s", opts->program, opts->config_path);
 	srv_reexec_reply_progress(x->requester_fd, text);

@@ -37,6 +37,7 @@ struct srv_reexec {
 	struct srv_reexec_check check;
 	uint64_t                checked_ms;
 	uint64_t                paused_ms;        /* when the last attempt began */
+	bool                    awaits_files;     /* a file operation has ended that attempt */
 	uint64_t                only_requests_ms; /* when nothing else was last in its way */
 	uint64_t                resigned_ms;      /* when it last offered the leadership early */
 	char                    obstacle[160];    /* what the request last waited for */

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/io_queue.h"
 #include "common/log.h"
 #include "drpc/server_socket.h"
 #include "harness/handover.h"
@@ -29,6 +30,8 @@
 #define REOPEN_MS      10000
 #define RETRY_MS       1000 /* between attempts */
 #define BUSY_RETRY_MS  3000 /* the same while calls are in flight all the time */
+
+#define FILE_OBSTACLE "a file operation has not ended"
 
 static uint64_t
 elapsed_ms(const struct srv_reexec *x, uint64_t since_ms)
@@ -111,6 +114,16 @@ static const char *
 find_obstacle(const struct srv_reexec *x)
 {
 	return find_work(x, true);
+}
+
+/*
+ * An exec waits for every thread, and the probes need seconds to notice a file system that hangs.
+ * These operations are short and frequent, so only the last step before the exec waits for them.
+ */
+static bool
+uses_files(const struct srv_reexec *x)
+{
+	return loop_has_work(x->loop) || io_queues_are_busy();
 }
 
 static bool
@@ -213,7 +226,8 @@ await_idle(struct srv_reexec *x)
 	const char  *obstacle;
 
 	shed_requests(x);
-	obstacle = find_obstacle(x);
+	x->awaits_files = x->awaits_files && uses_files(x);
+	obstacle        = find_obstacle(x) ?: x->awaits_files ? FILE_OBSTACLE : NULL;
 	if (obstacle == NULL && !srv_pause_has_drained(x->deps.modules->database))
 		obstacle = "a pool is being changed";
 	if (obstacle != NULL)
@@ -341,6 +355,12 @@ await_close(struct srv_reexec *x)
 		obstacle = find_obstacle(x); /* an engine may have exited meanwhile */
 	else if (elapsed_ms(x, x->phase_ms) < CLOSE_MS)
 		return;
+	if (obstacle == NULL && uses_files(x)) {
+		if (elapsed_ms(x, x->phase_ms) < DRAIN_MS)
+			return;
+		x->awaits_files = true;
+		obstacle        = FILE_OBSTACLE;
+	}
 	if (obstacle == NULL && !srv_reexec_check_is_current(&x->check, x->deps.opts->program))
 		obstacle = "the program changed after it was checked";
 	if (obstacle != NULL) {
