@@ -1,14 +1,15 @@
 /*
- * Requests about all pools of the system.
+ * Requests about all pools of the system. The leader asks one pool after the other, and the pools
+ * for which its time did not suffice get requests of their own.
  */
 #include <daos_control/pool.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/foreign_phrases.h"
 #include "config/config.h"
-#include "control/control_private.h"
+#include "control/all_pools.h"
 #include "control/pool/rebuild_wait.h"
-#include "control/system/named_hosts.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
@@ -35,7 +36,47 @@ daosctl_pool_results_fini(struct daosctl_pool_results *r)
 	*r = (struct daosctl_pool_results){0};
 }
 
+/* Sends one pool the request of that row. */
+typedef int (*ask_pool_fn)(struct daosctl *c, const struct daosctl_pool_result *row, bool option,
+			   struct daosctl_error *e);
+
+/* Goes on until a pool uses up the time of a whole request without a success. */
+static void
+ask_remaining_pools(struct daosctl *c, struct daosctl_pool_results *results, ask_pool_fn ask,
+		    bool option)
+{
+	struct daosctl_pool_result *v = (struct daosctl_pool_result *)(uintptr_t)results->v;
+
+	for (size_t i = 0; c->timeout_ms == 0 && i < results->n; i++) {
+		uint64_t             begin_ms = loop_now_ms(c->loop);
+		struct daosctl_error e;
+
+		if (!v[i].errored || !ctl_had_no_turn(v[i].msg))
+			continue;
+		v[i].errored = ask(c, &v[i], option, &e) != 0;
+		v[i].msg     = v[i].errored ? ctl_arena_text(results->memory, e.text) : "";
+		if (v[i].errored && loop_now_ms(c->loop) - begin_ms >= CTL_MS_TOTAL_MS / 2)
+			return;
+	}
+}
+
 /* ---- drain and reintegrate ---- */
+
+static int
+move_rank(struct daosctl *c, const struct daosctl_pool_result *row, bool reintegrate,
+	  struct daosctl_error *e)
+{
+	_cleanup_(daosctl_pool_results_fini) struct daosctl_pool_results own = {0};
+	char                                                             rank[16];
+	int                                                              r;
+
+	(void)snprintf(rank, sizeof(rank), "%u", row->rank);
+	r = daosctl_pool_ranks(c, reintegrate ? DAOSCTL_POOL_REINTEGRATE : DAOSCTL_POOL_DRAIN,
+			       &(struct daosctl_pool_ranks_req){row->pool, rank}, &own, e);
+	if (r != 0 || !own.v[0].errored)
+		return r;
+	return ctl_error_set(e, -EREMOTEIO, "%s", own.v[0].msg);
+}
 
 static int
 take_drain(const ProtobufCMessage *message, void *arg)
@@ -70,8 +111,8 @@ ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
 {
 	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
 	Mgmt__SystemDrainReq                                   m = MGMT__SYSTEM_DRAIN_REQ__INIT;
-	_cleanup_(rpc_status_fini) struct rpc_status           status = RPC_STATUS_INIT;
-	struct daosctl_pool_results                            resp   = {0};
+	_cleanup_(rpc_status_fini) struct rpc_status           status       = RPC_STATUS_INIT;
+	struct daosctl_pool_results                            resp         = {0};
 	bool                                                   was_repeated = false;
 	int                                                    r;
 
@@ -85,18 +126,19 @@ ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
 	m.ranks = filter.ranks;
 	m.hosts = filter.hosts;
 	m.reint = req->reintegrate;
-	r       = ctl_ms_sync_named(c,
-			      &(struct ctl_sync_opts){.method           = "SystemDrain",
-						      .req              = &m.base,
-						      .take             = take_drain,
-						      .arg              = &resp,
-						      .ret_status       = &status,
-						      .ret_was_repeated = &was_repeated},
-			      &m.hosts, e);
+	r       = ctl_ms_sync_all_pools(c,
+					(struct ctl_sync_opts){.method           = "SystemDrain",
+							       .req              = &m.base,
+							       .take             = take_drain,
+							       .arg              = &resp,
+							       .ret_status       = &status,
+							       .ret_was_repeated = &was_repeated},
+					&m.hosts, e);
 	if (was_repeated && strstr(status.message ?: "", FOREIGN_NO_POOL_RANKS) != NULL)
 		r = 0; /* an earlier copy has left nothing to do */
 	if (r != 0)
 		return r;
+	ask_remaining_pools(c, &resp, move_rank, req->reintegrate);
 	*ret              = resp;
 	*ret_was_repeated = was_repeated;
 	return 0;
@@ -132,6 +174,13 @@ take_rebuild(const ProtobufCMessage *message, void *arg)
 	return finish_results(&a, v, m->n_results, arg);
 }
 
+static int
+change_rebuild(struct daosctl *c, const struct daosctl_pool_result *row, bool force,
+	       struct daosctl_error *e)
+{
+	return daosctl_pool_rebuild(c, row->pool, (enum daosctl_rebuild_op)row->op, force, e);
+}
+
 int
 daosctl_system_rebuild(struct daosctl *c, enum daosctl_rebuild_op op, bool force,
 		       struct daosctl_pool_results *ret, struct daosctl_error *e)
@@ -150,9 +199,11 @@ daosctl_system_rebuild(struct daosctl *c, enum daosctl_rebuild_op op, bool force
 							.take   = take_rebuild,
 							.arg    = &resp},
 				e);
-	if (r == 0)
-		*ret = resp;
-	return r;
+	if (r != 0)
+		return r;
+	ask_remaining_pools(c, &resp, change_rebuild, force);
+	*ret = resp;
+	return 0;
 }
 
 /* ---- cleanup ---- */
@@ -189,11 +240,11 @@ daosctl_system_cleanup(struct daosctl *c, const char *machine, struct daosctl_po
 	if (str_empty(machine))
 		return ctl_error_set(e, -EINVAL, "a cleanup needs the name of a machine");
 	m.machine = (char *)(uintptr_t)machine;
-	r         = ctl_ms_sync(
-		    c,
-		    &(struct ctl_sync_opts){
+	r         = ctl_ms_sync_all_pools(
+            c,
+            (struct ctl_sync_opts){
 			.method = "SystemCleanup", .req = &m.base, .take = take_cleanup, .arg = &resp},
-		    e);
+            NULL, e);
 	if (r == 0)
 		*ret = resp;
 	return r;
@@ -215,14 +266,14 @@ daosctl_system_self_heal(struct daosctl *c, struct daosctl_error *e)
 	int32_t                     status = 0;
 	int                         r;
 
-	r = ctl_ms_sync(c,
-			&(struct ctl_sync_opts){.method = "SystemSelfHealEval",
-						.req    = &m.base,
-						.retry  = CTL_RETRY_CONNECTION,
-						.what   = "system self-heal eval",
-						.take   = take_status,
-						.arg    = &status},
-			e);
+	r = ctl_ms_sync_all_pools(c,
+				  (struct ctl_sync_opts){.method = "SystemSelfHealEval",
+							 .req    = &m.base,
+							 .retry  = CTL_RETRY_CONNECTION,
+							 .what   = "system self-heal eval",
+							 .take   = take_status,
+							 .arg    = &status},
+				  NULL, e);
 	if (r == 0 && status != 0) {
 		struct rpc_status s = RPC_STATUS_INIT;
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/sysprop.h"
-#include "control/control_private.h"
+#include "control/all_pools.h"
 #include "mgmt/system.pb-c.h"
 
 /* ---- attributes ---- */
@@ -16,9 +16,9 @@ daosctl_system_set_attrs(struct daosctl *c, const struct daosctl_pair *pairs, si
 			 struct daosctl_error *e)
 {
 	typedef Mgmt__SystemSetAttrReq__AttributesEntry entry;
-	Mgmt__SystemSetAttrReq                          m    = MGMT__SYSTEM_SET_ATTR_REQ__INIT;
-	_cleanup_(freep) entry                         *rows = calloc(n + 1, sizeof(*rows));
-	_cleanup_(freep) entry                        **list = calloc(n + 1, sizeof(*list));
+	Mgmt__SystemSetAttrReq                          m       = MGMT__SYSTEM_SET_ATTR_REQ__INIT;
+	_cleanup_(freep) entry                         *rows    = calloc(n + 1, sizeof(*rows));
+	_cleanup_(freep) entry                        **list    = calloc(n + 1, sizeof(*list));
 	bool                                            deletes = false;
 
 	if (n == 0)
@@ -84,10 +84,10 @@ daosctl_system_get_attrs(struct daosctl *c, const char *const *keys, size_t n,
 	m.n_keys = n;
 	m.keys   = (char **)(uintptr_t)keys;
 	r        = ctl_ms_sync(
-		   c,
-		   &(struct ctl_sync_opts){
+            c,
+            &(struct ctl_sync_opts){
 		       .method = "SystemGetAttr", .req = &m.base, .take = take_attrs, .arg = &resp},
-		   e);
+            e);
 	if (r == 0)
 		*ret = resp;
 	return r;
@@ -166,12 +166,12 @@ daosctl_system_set_props(struct daosctl *c, const struct daosctl_pair *pairs, si
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	m.n_properties = n;
 	m.properties   = list;
-	return ctl_ms_sync(c,
-			   &(struct ctl_sync_opts){.method        = "SystemSetProp",
-						   .req           = &m.base,
-						   .what          = "system set-prop",
-						   .plain_contact = true},
-			   e);
+	return ctl_ms_sync_all_pools(c,
+				     (struct ctl_sync_opts){.method        = "SystemSetProp",
+							    .req           = &m.base,
+							    .what          = "system set-prop",
+							    .plain_contact = true},
+				     NULL, e);
 }
 
 static int

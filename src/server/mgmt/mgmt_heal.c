@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "common/der.h"
+#include "common/error_cause.h"
 #include "common/log.h"
 #include "common/name_list.h"
 #include "common/sysprop.h"
@@ -129,6 +130,9 @@ heal_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
 
 	if (failed == NULL)
 		return 0;
+	/* The client then asks again, with more time. */
+	if (x->failures.n == 0 && str_starts(failed->message ?: "", CAUSE_TEXT_NO_TURN))
+		return -ETIMEDOUT;
 	log_error("pool %s did not evaluate self_heal: %s", step->pool,
 		  rpc_status_format(failed, text, sizeof(text)));
 	name_list_add(&x->failures, step->pool);
