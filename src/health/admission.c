@@ -371,7 +371,7 @@ note_overridden(struct request *x, size_t first)
 	add_note_take(x, strbuf_take(&text));
 }
 
-/* No reason to refuse: maintenance is the way to repair such storage. */
+/* For a drain, a renewal or a forced stop: maintenance is the way to repair such storage. */
 static void
 note_failed_storage(struct request *x)
 {

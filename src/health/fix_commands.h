@@ -16,6 +16,7 @@
 #define RUN_CONTAINER_CHECK             CMD("daos container check {pool} CONTAINER")
 #define RUN_CERT_ISSUE_AGENT            CMD("daos_server cert issue CA_DIR --role agent --name NAME")
 #define RUN_CERT_RENEW                  CMD("daos_server cert renew CA_DIR")
+#define RUN_CONFIG_CHECK                CMD("daos_server config check")
 #define RUN_CERT_SHOW                   CMD("daos_server cert show")
 #define RUN_REEXEC                      CMD("daos_server reexec")
 #define RUN_REEXEC_ON_HOSTS             CMD("clush -bS -f1 -w HOSTS daos_server reexec")

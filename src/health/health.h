@@ -62,6 +62,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(BACKUP_MISSING, WARN)                                                                    \
 	X(STORAGE_VOLATILE, WARN)                                                                  \
 	X(RELOAD_FAILED, WARN)                                                                     \
+	X(CONFIG_INVALID, WARN)                                                                    \
 	X(EVENT_HISTORY_FAILED, WARN)                                                              \
 	X(TELEMETRY_FAILED, WARN)                                                                  \
 	X(REPLICA_LIST_UNSAVED, WARN)                                                              \

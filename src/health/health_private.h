@@ -256,6 +256,7 @@ void health_add_pool_failure(struct health_run *run, enum health_check check,
 /* ---- corrections.c ---- */
 
 void health_check_settings(struct health_run *run, const Health__Host *host);
+void health_check_config_file(struct health_run *run, const Health__Host *host);
 void health_check_corrections(struct health_run *run, const Health__Host *host,
 			      const Health__Engine *engine);
 void health_check_data_risks(struct health_run *run, const Health__Pool *pool);
@@ -340,6 +341,8 @@ bool health_stop_judges(const struct health_stop *stop, const Health__Pool *pool
 void health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
 		      enum health_purpose purpose);
 void health_stop_fini(struct health_stop *stop);
+/* Adds a reason for each host or rank that is known to be unable to start again. */
+void health_check_next_start(struct health_run *run, const struct health_stop *stop);
 /* Adds a reason and returns false if the states of ranks cannot be trusted. */
 bool health_check_known(struct health_run *run);
 /* Whether a voter counts for the quorum: it runs, does not lag, and is not reserved. */

@@ -280,6 +280,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 			health_check_corrections(run, host, facts->engines[i]);
 		}
 		health_check_settings(run, host);
+		health_check_config_file(run, host);
 		check_devices(run, host, facts);
 		check_storage(run, host, facts);
 		health_check_memory(run, host);

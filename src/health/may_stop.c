@@ -33,7 +33,7 @@ check_no_maintenance(struct health_run *run)
 	}
 }
 
-/* Other purposes only get a note, because maintenance is the way to repair such storage. */
+/* No option overrides this. health_check_next_start() has the rule of the other purposes. */
 static void
 check_can_start(struct health_run *run, const struct health_stop *stop)
 {
@@ -218,7 +218,7 @@ health_reason_override(enum health_purpose purpose, const struct health_problem 
 		return HEALTH_OVERRIDE_NEVER;
 	if (is_unchecked)
 		return HEALTH_OVERRIDE_FORCE;
-	if (str_eq(reason->id, "STOP_MS_QUORUM"))
+	if (str_eq(reason->id, "STOP_MS_QUORUM") || str_eq(reason->id, "STOP_CANNOT_START"))
 		return HEALTH_OVERRIDE_FORCE;
 	if (str_eq(reason->id, "STOP_VOLATILE_STORAGE"))
 		return HEALTH_OVERRIDE_FORCE; /* for these purposes, only of the system database */

@@ -476,6 +476,7 @@ health_check_stop(struct health_run *run, const struct health_stop *stop)
 	if (run->facts->has_database)
 		health_check_quorum(run, stop);
 	health_check_volatile(run, stop);
+	health_check_next_start(run, stop);
 	return known;
 }
 

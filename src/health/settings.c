@@ -3,8 +3,7 @@
 #include "health/engine_notes.h"
 #include "health/health_private.h"
 
-#define RUN_CONFIG_CHECK CMD("daos_server config check")
-#define EDITS_SHOWN      4 /* different ones; hosts with the same edit share a sentence */
+#define EDITS_SHOWN 4 /* different ones; hosts with the same edit share a sentence */
 
 void
 health_check_settings(struct health_run *run, const Health__Host *host)

@@ -164,7 +164,9 @@ on_hidden_overlay() {
 	run -1 dmg system rolling-restart --force
 	[[ $output == *"STOP_STORAGE_FAILED: rank $rank could not start again until control_metadata.path"* ]]
 	dmg system rolling-restart --dry-run --ranks "$(rank_of 1)"
-	run -0 dmg system maintenance enter "$NET.2"
+	run -1 dmg system maintenance enter "$NET.2"
+	[[ $output == *STOP_CANNOT_START*"rank $rank could not start again until control_metadata.path"* ]]
+	run -0 dmg system maintenance enter "$NET.2" --force
 	[[ $output == *"Rank $rank cannot start again until control_metadata.path"* ]]
 	wait_until 20 reports STORAGE_FAILED "$rank" "control_metadata.path"
 }

@@ -31,8 +31,9 @@ compare_texts(struct comparison *c, const char *text, size_t len)
 
 	if (len == loaded_len && memcmp(text, loaded, len) == 0)
 		return 0;
-	r = cfg_server_load_text(c->cfg->path, loaded, loaded_len, &before, &problems)
-		?: cfg_server_load_text(c->cfg->path, text, len, &after, &problems)
+	r                       = cfg_server_load_text(c->cfg->path, text, len, &after, &problems);
+	c->found.prevents_start = r == -EINVAL;
+	r = r ?: cfg_server_load_text(c->cfg->path, loaded, loaded_len, &before, &problems)
 		?: cfg_server_restart_keys(before, after, &c->found.restart_keys)
 		?: cfg_server_reexec_keys(before, after, &c->found.reexec_keys);
 	(void)cfg_server_free(before); /* always NULL */
@@ -53,8 +54,9 @@ compare_file(void *arg)
 
 	if (stat(c->cfg->path, &st) == 0 && !S_ISREG(st.st_mode))
 		return; /* a pipe cannot be read twice */
-	r = fs_read_file(c->cfg->path, (size_t)CFG_MAX_BYTES, &text, &len)
-		?: compare_texts(c, text, len);
+	r                       = fs_read_file(c->cfg->path, (size_t)CFG_MAX_BYTES, &text, &len);
+	c->found.prevents_start = r == -ENOENT || r == -EACCES;
+	r                       = r ?: compare_texts(c, text, len);
 	if (r < 0)
 		strbuf_add(&c->found.error, r == -EINVAL ? "it has errors" : strerror(-r));
 }
@@ -95,9 +97,10 @@ srv_config_edit_describe(const struct srv_health *s, Health__ConfigEdit *ret)
 	const struct srv_config_edit *edit = &s->config_edit;
 
 	health__config_edit__init(ret);
-	ret->path         = TEXT(s->deps.host->cfg->path);
-	ret->reexec_keys  = TEXT(strbuf_str(&edit->reexec_keys));
-	ret->restart_keys = TEXT(strbuf_str(&edit->restart_keys));
+	ret->path           = TEXT(s->deps.host->cfg->path);
+	ret->reexec_keys    = TEXT(strbuf_str(&edit->reexec_keys));
+	ret->restart_keys   = TEXT(strbuf_str(&edit->restart_keys));
+	ret->prevents_start = edit->prevents_start && !s->reads_config;
 	ret->error = TEXT(s->reads_config ? "it was not read in time" : strbuf_str(&edit->error));
 	return edit->reexec_keys.len + edit->restart_keys.len > 0 || !str_empty(ret->error) ? ret
 											    : NULL;

@@ -1,0 +1,116 @@
+/* What is known to keep a running host from starting again: the check, and the reasons against a stop. */
+#include "health/health_private.h"
+
+#define REASON "STOP_CANNOT_START"
+
+/* NULL if the file is not known to prevent a start. */
+static const Health__ConfigEdit *
+invalid_config(const Health__HostFacts *facts)
+{
+	const Health__ConfigEdit *edit = facts->config_edit;
+
+	if (edit == NULL)
+		return NULL;
+	/* Release 0.9.0 sends only the text. */
+	return edit->prevents_start || str_eq(edit->error, "it has errors") ? edit : NULL;
+}
+
+static struct health_finding
+describe_config(const Health__Host *host, const Health__ConfigEdit *edit,
+		char summary[HEALTH_TEXT_SIZE])
+{
+	(void)marks_snprintf(summary, HEALTH_TEXT_SIZE,
+			     "the server could not start again with %s: %s", edit->path,
+			     edit->error);
+	return (struct health_finding){
+	    .summary = summary,
+	    .host    = host,
+	    .fix = FIX(EDIT_CONFIG, "correct that file on these hosts, before they are stopped or "
+				    "rebooted. To see its errors there: " RUN_CONFIG_CHECK)};
+}
+
+void
+health_check_config_file(struct health_run *run, const Health__Host *host)
+{
+	const Health__ConfigEdit *edit = invalid_config(health_host_facts(host));
+	char                      summary[HEALTH_TEXT_SIZE];
+
+	if (edit != NULL)
+		health_add(run, HEALTH_CONFIG_INVALID, describe_config(host, edit, summary));
+}
+
+static void
+check_server(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	const Health__ConfigEdit *edit = invalid_config(facts);
+	char                      summary[HEALTH_TEXT_SIZE];
+
+	if (edit != NULL)
+		health_add_reason(run, REASON, describe_config(host, edit, summary));
+	for (size_t i = 0; i < facts->n_failures; i++)
+		if (facts->failures[i]->kind == HEALTH__SERVER_FAILURE__KIND__CERTIFICATES)
+			health_add_reason(
+			    run, REASON,
+			    (struct health_finding){
+				.summary = "the server could not start again, because its "
+					   "certificate files failed their latest reload",
+				.host    = host,
+				.fix = FIX(RELOAD_SERVER, "on these hosts: correct those files; "
+							  "then: " RUN_SYSTEMCTL_RELOAD)});
+}
+
+static void
+check_storage(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < facts->n_storage_errors; i++) {
+		const Health__EngineError *e    = facts->storage_errors[i];
+		const Health__Rank        *rank = health_find_rank(run, e->rank);
+
+		if (rank == NULL || !str_eq(rank->state, "joined"))
+			continue;
+		(void)marks_snprintf(summary, sizeof(summary),
+				     "rank %u could not start again until %s is repaired: %s",
+				     e->rank, str_empty(e->path) ? "scm_mount" : e->path, e->cause);
+		health_add_reason(
+		    run, REASON,
+		    (struct health_finding){
+			.summary = summary,
+			.host    = host,
+			.rank    = &e->rank,
+			.fix     = FIX(INSPECT,
+				       "to repair that storage, enter maintenance with --drain, or "
+					   "with --force if the pools may wait for the repair")});
+	}
+}
+
+/* Whether the stop ends anything. A host that serves nothing needs its maintenance for the repair. */
+static bool
+is_in_service(const struct health_run *run, size_t index)
+{
+	for (size_t i = 0; i < run->facts->n_ranks; i++)
+		if (run->facts->ranks[i]->host == index &&
+		    str_eq(run->facts->ranks[i]->state, "joined"))
+			return true;
+	return health_replica_runs(run->facts->hosts[index]);
+}
+
+void
+health_check_next_start(struct health_run *run, const struct health_stop *stop)
+{
+	if (stop->purpose == HEALTH_FOR_REMOVAL)
+		return;
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host      *host  = run->facts->hosts[i];
+		const Health__HostFacts *facts = health_host_facts(host);
+
+		if (!stop->hosts[i] || facts == NULL)
+			continue;
+		if (stop->is_question || is_in_service(run, i))
+			check_server(run, host, facts);
+		/* A drain is the remedy for failing storage: no pool waits for the ranks. */
+		if (stop->purpose != HEALTH_FOR_DRAIN)
+			check_storage(run, host, facts);
+	}
+}
