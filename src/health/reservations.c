@@ -401,8 +401,16 @@ health_check_awaited(struct health_run *run, const Health__Pool *pool,
 static void
 check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 {
-	char summary[HEALTH_TEXT_SIZE];
+	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], options[HEALTH_PLAN_OPTIONS_SIZE];
 
+	health_plan_options(r, options);
+	health_format_fix(
+	    fix, sizeof(fix),
+	    "continue it, which stops and starts the remaining ranks: " CMD_HARM(
+		ROLLING_RESTART,
+		"dmg system rolling-restart%s") "; " MARK_OR
+						"or cancel it: " RUN_ROLLING_RESTART_ABORT,
+	    options);
 	(void)marks_snprintf(summary, sizeof(summary),
 			     "the rolling restart by %s has not finished%s%s", r->owner,
 			     str_empty(r->error) ? "" : ": ", r->error);
@@ -410,12 +418,9 @@ check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 	    run, HEALTH_ROLLING_RESTART,
 	    (struct health_finding){
 		.summary = summary,
-		.fix =
-		    r->drive
-			? FIX(WAIT, "wait; to end it after this step: " RUN_ROLLING_RESTART_ABORT)
-			: FIX(ROLLING_RESTART, "continue it, which stops and starts the remaining "
-					       "ranks: " HARM_ROLLING_RESTART "; " MARK_OR
-					       "or cancel it: " RUN_ROLLING_RESTART_ABORT)});
+		.fix     = r->drive ? FIX(WAIT,
+					  "wait; to end it after this step: " RUN_ROLLING_RESTART_ABORT)
+				    : FIX(ROLLING_RESTART, fix)});
 }
 
 void

@@ -2,6 +2,7 @@
 #include "health/verdict.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 #include "common/crc.h"
 #include "health/fix_commands.h"
@@ -114,6 +115,16 @@ check_no_new_error(const Health__SystemFacts *facts, const Admin__Reservation *p
 	return err < 0 ? err : HEALTH_REACHED;
 }
 
+void
+health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS_SIZE])
+{
+	(void)snprintf(out, HEALTH_PLAN_OPTIONS_SIZE, "%s%s%.0u",
+		       plan->drain     ? " --drain"
+		       : plan->degrade ? " --degrade"
+				       : "",
+		       plan->max_hosts != 0 ? " --max-hosts " : "", plan->max_hosts);
+}
+
 const Health__Host *
 health_replica_without_steps(const Health__SystemFacts *facts)
 {
@@ -146,23 +157,59 @@ check_replicas(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 	return HEALTH_REACHED;
 }
 
-static int
-judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
-	   const struct rank_set *next, bool *hosts, struct strbuf *why)
+static bool
+is_drained_for_maintenance(const Admin__Reservation *r)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	Admin__Reservation                       hold  = *plan;
-	int r = rank_set_parse(&ranks, plan->restarted, NULL) ?: rank_set_merge(&ranks, next);
+	return r != NULL && reservation_takes_host(r) && reservation_is_drained(r);
+}
+
+/*
+ * Whether the ranks that the plan has restarted, and the next ones, run in whole pools. It goes on
+ * without ranks that are drained, and without excluded ones whose data the pools have rebuilt.
+ */
+static int
+check_plan_ranks(const Health__SystemFacts *facts, const Admin__Reservation *plan,
+		 const Admin__Reservation *const *reserved, const struct rank_set *next,
+		 struct strbuf *why)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, needed = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set gone = RANK_SET_INIT;
+	int                                      r    = rank_set_parse(&all, plan->ranks, NULL)
+							    ?: rank_set_parse(&needed, plan->restarted, NULL);
 
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];
+		/* The restart may be the cause, so an administrator must look before others follow. */
+		bool has_failed =
+		    rank_set_has(&needed, rank->rank) &&
+		    facts->hosts[rank->host]->contact == HEALTH__HOST__CONTACT__ANSWERED;
 
-		hosts[rank->host] |= rank_set_has(next, rank->rank);
-		if (str_eq(rank->state, "adminexcluded"))
-			r = rank_set_del(&ranks, rank->rank);
+		if (rank_set_has(next, rank->rank) && !str_eq(rank->state, "adminexcluded"))
+			r = rank_set_add(&needed, rank->rank);
+		else if (str_eq(rank->state, "adminexcluded") ||
+			 is_drained_for_maintenance(reserved[rank->host]))
+			r = rank_set_del(&needed, rank->rank);
+		else if (str_eq(rank->state, "excluded") && rank_set_has(&all, rank->rank) &&
+			 !has_failed)
+			r = rank_set_del(&needed, rank->rank) ?: rank_set_add(&gone, rank->rank);
 	}
 	if (r == 0)
-		r = health_progress(facts, &ranks, HEALTH_GOAL_WHOLE, why);
+		r = health_progress(facts, &needed, HEALTH_GOAL_WHOLE, why);
+	if (r == 0 && !rank_set_empty(&gone))
+		r = health_progress(facts, &gone, HEALTH_GOAL_DRAINED, why);
+	return r;
+}
+
+static int
+judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
+	   const Admin__Reservation *const *reserved, const struct rank_set *next, bool *hosts,
+	   struct strbuf *why)
+{
+	Admin__Reservation hold = *plan;
+	int                r    = check_plan_ranks(facts, plan, reserved, next, why);
+
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		hosts[facts->ranks[i]->host] |= rank_set_has(next, facts->ranks[i]->rank);
 	if (r > 0)
 		strbuf_add(why, "; " MARK_FIX "see " NAME_HEALTH);
 	if (r == 0)
@@ -217,7 +264,7 @@ health_judge_stop(const Health__SystemFacts *facts, const char *name, const stru
 	if (r == NULL)
 		return -ENOENT;
 	if (reservation_is_plan(r))
-		return judge_step(facts, r, next, hosts, why);
+		return judge_step(facts, r, reserved, next, hosts, why);
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		const Admin__Reservation *other = reserved[i];
 

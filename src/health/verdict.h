@@ -27,6 +27,9 @@ int health_judge_stop(const Health__SystemFacts *facts, const char *name,
  * yet to restart, to the next step. Errors as for health_evaluate().
  */
 int health_choose_step(const Health__SystemFacts *facts, const char *name, struct rank_set *ranks);
+/* The options of dmg that continue a plan as it began, each after a space: " --drain". */
+#define HEALTH_PLAN_OPTIONS_SIZE 40
+void health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS_SIZE]);
 /* A replica that is not known to follow `drain` and `max_hosts` of a plan as the leader; or NULL. */
 const Health__Host *health_replica_without_steps(const Health__SystemFacts *facts);
 /* Why the drain or the reintegration of a reservation is stalled; NULL: it is not. */

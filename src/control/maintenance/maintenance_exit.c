@@ -487,7 +487,7 @@ take_reservations(const ProtobufCMessage *msg, void *arg)
 		    .owner    = ctl_arena_text(memory, r->owner),
 		    .reason   = ctl_arena_text(memory, r->reason),
 		    .begin_ms = r->begin_ms,
-		    .end_ms   = r->end_ms};
+		    .end_ms   = reservation_is_plan(r) ? 0 : r->end_ms};
 	}
 	if (ctl_arena_error(memory) != 0)
 		return -ENOMEM;

@@ -2,12 +2,13 @@
 #include <stdio.h>
 
 #include "control/maintenance/planned_work.h"
+#include "control/maintenance/restart_skips.h"
 #include "health/engine_notes.h"
 #include "health/rank_sets.h"
 #include "health/steps.h"
 
 #define TRIES    8 /* while other reservations change */
-#define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
+#define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart%s")
 
 struct restart {
 	struct ctl_work                           w; /* w.ranks: those of the plan */
@@ -23,6 +24,9 @@ struct restart {
 	size_t   n_timed;    /* the steps that have begun since timed_ms */
 	uint64_t timed_ms;
 
+	struct rank_set skipped;        /* at the latest look */
+	size_t          n_reservations; /* likewise */
+
 	/* With max_hosts. The steps that were not announced yet are a forecast. */
 	struct rank_set begun;     /* the ranks of the others */
 	size_t          mean_size; /* in ranks, of the first forecast */
@@ -34,6 +38,7 @@ restart_fini(struct restart *x)
 {
 	daosctl_system_query_resp_fini(&x->members);
 	rank_set_fini(&x->restarted);
+	rank_set_fini(&x->skipped);
 	rank_set_fini(&x->begun);
 	ctl_work_fini(&x->w);
 }
@@ -86,13 +91,18 @@ has_new_options(const struct restart *x)
 	return x->like.drain || x->like.max_hosts != 0;
 }
 
-/* Any replica can become the leader, and an older one would hold one fault domain at a time. */
+/*
+ * Any replica can become the leader, and an older one would hold one fault domain at a time. A plan that
+ * has such options has passed this check, so a replica that has died since does not block it.
+ */
 static int
-require_replicas(struct restart *x)
+require_replicas(struct restart *x, const Admin__Reservation *plan)
 {
 	const Health__Host *host = health_replica_without_steps(x->w.facts);
 
 	if (!has_new_options(x) || host == NULL)
+		return 0;
+	if (host->facts == NULL && plan != NULL && (plan->drain || plan->max_hosts != 0))
 		return 0;
 	if (host->facts != NULL)
 		return ctl_error_set(
@@ -131,23 +141,16 @@ adopt_plan(struct restart *x, const Admin__Reservation *plan, bool named)
 }
 
 static bool
-is_in_step(Admin__Reservation *const *list, size_t n, uint32_t rank)
+has_step(const struct restart *x, const struct daosctl_member *m)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-
-	for (size_t i = 0; i < n; i++)
-		if (reservation_is_step(list[i]) &&
-		    rank_set_parse(&ranks, list[i]->ranks, NULL) == 0 && rank_set_has(&ranks, rank))
-			return true;
-	return false;
+	return rank_set_has(&x->w.ranks, m->rank) && !rank_set_has(&x->skipped, m->rank);
 }
 
 static bool
 is_pending(const struct restart *x, const struct daosctl_member *m)
 {
-	return m->state != DAOSCTL_STATE_ADMIN_EXCLUDED &&
-	       ((m->incarnation <= x->incarnation && !rank_set_has(&x->restarted, m->rank)) ||
-		is_in_step(x->w.facts->reservations, x->w.facts->n_reservations, m->rank));
+	return (m->incarnation <= x->incarnation && !rank_set_has(&x->restarted, m->rank)) ||
+	       ctl_rank_is_in_step(x->w.facts->reservations, x->w.facts->n_reservations, m->rank);
 }
 
 /* The ranks of the plan in a fault domain: all, or those that still have to restart. */
@@ -159,7 +162,7 @@ domain_ranks(const struct restart *x, const char *domain, bool pending, struct r
 	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
 		const struct daosctl_member *m = &x->members.members[i];
 
-		if (rank_set_has(&x->w.ranks, m->rank) && str_eq(m->fault_domain, domain) &&
+		if (has_step(x, m) && str_eq(m->fault_domain, domain) &&
 		    (!pending || is_pending(x, m)))
 			r = rank_set_add(ret, m->rank);
 	}
@@ -177,7 +180,7 @@ list_domains(struct restart *x)
 							 pending = RANK_SET_INIT;
 		const struct daosctl_member *m                   = &x->members.members[i];
 
-		if (!rank_set_has(&x->w.ranks, m->rank) || rank_set_has(&listed, m->rank))
+		if (!has_step(x, m) || rank_set_has(&listed, m->rank))
 			continue;
 		r = domain_ranks(x, m->fault_domain, false, &all)
 			?: domain_ranks(x, m->fault_domain, true, &pending)
@@ -222,9 +225,9 @@ list_forecast(struct restart *x)
 	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
 		const struct daosctl_member *m = &x->members.members[i];
 
-		if (!rank_set_has(&x->w.ranks, m->rank) || m->state == DAOSCTL_STATE_ADMIN_EXCLUDED)
+		if (!has_step(x, m))
 			continue;
-		if (is_in_step(facts->reservations, facts->n_reservations, m->rank))
+		if (ctl_rank_is_in_step(facts->reservations, facts->n_reservations, m->rank))
 			r = rank_set_add(&running, m->rank);
 		else
 			r = rank_set_add(is_pending(x, m) ? &later : &x->begun, m->rank);
@@ -247,13 +250,23 @@ list_forecast(struct restart *x)
 	return 0;
 }
 
+/* `is_for_all`: the command asks for all ranks, of which a new plan has only the joined ones. */
 static int
-list_steps(struct restart *x)
+list_steps(struct restart *x, bool is_for_all)
 {
+	_cleanup_(rank_set_fini) struct rank_set asked = RANK_SET_INIT;
 	int r = query_members(x, (struct daosctl_rank_filter){0});
 
 	if (r != 0)
 		return r;
+	r = rank_set_copy(&asked, &x->w.ranks);
+	for (size_t i = 0; r == 0 && is_for_all && i < x->members.n_members; i++)
+		r = rank_set_add(&asked, x->members.members[i].rank);
+	r = r
+		?: ctl_work_find_skips(&x->w, &asked, &x->members, x->w.facts->reservations,
+				       x->w.facts->n_reservations, &x->skipped);
+	if (r != 0)
+		return ctl_work_errno(&x->w, r);
 	/* Each rank is in at most one step that has begun, and in one of the forecast. */
 	x->steps = ctl_arena_alloc(
 	    x->w.memory, x->members.n_members + rank_set_count(&x->w.ranks) + 1, sizeof(*x->steps));
@@ -425,12 +438,24 @@ announce_time_left(struct restart *x)
 			     (unsigned)(minutes % 60));
 }
 
+/* Whether the ranks of a step have been skipped since it was listed. */
+static bool
+is_skipped(const struct restart *x, const struct daosctl_restart_step *step)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	return rank_set_parse(&ranks, step->ranks, NULL) == 0 &&
+	       health_ranks_within(&ranks, &x->skipped);
+}
+
 static void
 announce_steps(struct restart *x, size_t n)
 {
 	for (; x->n_announced < n; x->n_announced++) {
 		const struct daosctl_restart_step *step = &x->steps[x->n_announced];
 
+		if (is_skipped(x, step))
+			continue;
 		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", x->n_announced + 1,
 			     x->n_expected, step->done ? "Already restarted:" : "Restarting",
 			     step->ranks, step->fault_domain);
@@ -506,12 +531,12 @@ follow_steps(struct restart *x, const Admin__ReservationsResp *list)
 		if (x->steps[i].done || rank_set_parse(&ranks, x->steps[i].ranks, NULL) < 0)
 			continue;
 		for (uint64_t rank = 0; rank_set_next(&ranks, &rank); rank++) {
-			runs |=
-			    is_in_step(list->reservations, list->n_reservations, (uint32_t)rank);
+			runs |= ctl_rank_is_in_step(list->reservations, list->n_reservations,
+						    (uint32_t)rank);
 			stopped |= rank_set_has(&x->restarted, (uint32_t)rank);
 		}
 		if (!runs && !stopped)
-			break;
+			continue;
 		announce_steps(x, i + 1);
 		x->steps[i].done = !runs;
 	}
@@ -519,16 +544,34 @@ follow_steps(struct restart *x, const Admin__ReservationsResp *list)
 
 /* A stored error has no marks, so the step that stands out is the one that leads to marked advice. */
 static int
-report_pause(struct restart *x, const char *error)
+report_pause(struct restart *x, const Admin__Reservation *plan)
 {
-	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", error);
+	_cleanup_(freep) char *advice = NULL;
+	char                   options[HEALTH_PLAN_OPTIONS_SIZE];
+
+	health_plan_options(plan, options);
+	advice = str_format("see what needs repair: " CMD(
+				"dmg system health") ". " MARK_FIX
+						     "To continue after the repair, run " CONTINUE,
+			    options);
+	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", plan->error);
 	ctl_error_advise(x->w.e, ADVICE(INSPECT));
 	ctl_error_advise(x->w.e, ADVICE(ROLLING_RESTART));
-	ctl_work_explain(&x->w, "the restart has stopped",
-			 "see what needs repair: " CMD(
-			     "dmg system health") ". " MARK_FIX
-						  "To continue after the repair, run " CONTINUE);
+	ctl_work_explain(&x->w, "the restart has stopped", advice);
 	return -EREMOTEIO;
+}
+
+/* A step has begun or ended, and the leader may have skipped ranks on the way. */
+static int
+follow_skips(struct restart *x, const Admin__ReservationsResp *list)
+{
+	_cleanup_(daosctl_system_query_resp_fini) struct daosctl_system_query_resp now = {0};
+
+	x->n_reservations = list->n_reservations;
+	return daosctl_system_query(x->w.c, &(struct daosctl_system_query_req){0}, &now, x->w.e)
+		   ?: ctl_work_errno(&x->w, ctl_work_find_skips(&x->w, &x->w.ranks, &now,
+								list->reservations,
+								list->n_reservations, &x->skipped));
 }
 
 static int
@@ -536,9 +579,12 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 {
 	struct restart           *x    = arg;
 	const Admin__Reservation *plan = ctl_find_reservation(list, "rolling_restart");
+	int                       r    = 0;
 
-	if (plan == NULL)
-		return 0;
+	if (plan == NULL || list->n_reservations != x->n_reservations)
+		r = follow_skips(x, list);
+	if (r != 0 || plan == NULL)
+		return r;
 	if (rank_set_parse(&x->restarted, plan->restarted, NULL) < 0)
 		return ctl_work_errno(&x->w, -ENOMEM);
 	if (x->like.max_hosts == 0)
@@ -562,7 +608,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 	if (str_empty(plan->error))
 		return ctl_error_set(x->w.e, -ECANCELED,
 				     "a dmg of release 0.3.0 has taken the restart over");
-	return report_pause(x, plan->error);
+	return report_pause(x, plan);
 }
 
 /* The plan is also gone after an abort, so each rank is compared with its own earlier incarnation. */
@@ -581,8 +627,7 @@ check_finished(struct restart *x)
 
 		while (k < before.n_members && before.members[k].rank < m->rank)
 			k++;
-		if (k < before.n_members && rank_set_has(&x->w.ranks, m->rank) &&
-		    m->state != DAOSCTL_STATE_ADMIN_EXCLUDED && m->incarnation <= x->incarnation &&
+		if (k < before.n_members && has_step(x, m) && m->incarnation <= x->incarnation &&
 		    m->incarnation == before.members[k].incarnation &&
 		    !rank_set_has(&x->restarted, m->rank))
 			r = ctl_error_set(x->w.e, -ECANCELED,
@@ -592,7 +637,7 @@ check_finished(struct restart *x)
 	if (r == 0)
 		announce_steps(x, x->n_steps);
 	for (size_t i = 0; r == 0 && i < x->n_steps; i++)
-		x->steps[i].done = true;
+		x->steps[i].done = !is_skipped(x, &x->steps[i]);
 	return r;
 }
 
@@ -630,13 +675,13 @@ run(struct restart *x)
 	x->incarnation = UINT64_MAX;
 	plan           = find(x->w.facts, reservation_is_plan);
 	if (plan != NULL)
-		r = adopt_plan(x, plan, named) ?: require_replicas(x);
+		r = adopt_plan(x, plan, named) ?: require_replicas(x, plan);
 	else
 		r = (named ? 0 : select_ranks(x, false, &x->w.ranks))
-			?: require_replicas(x) ?: check_ready(x);
+			?: require_replicas(x, NULL) ?: check_ready(x);
 	checks_steps = r == HEALTH_REACHED && plan == NULL && (x->like.degrade || x->like.drain);
 	if (r >= 0)
-		r = list_steps(x);
+		r = list_steps(x, plan == NULL && !named);
 	if (r == 0 && checks_steps)
 		r = check_all_steps(x);
 	if (r != 0)

@@ -141,8 +141,10 @@ begin_work(struct avail_step *s, struct avail_item *x)
 void
 avail_in_reserved(struct avail_step *s, struct avail_item *x)
 {
-	if (x->msg->drive && x->msg->kind == AVAIL_KIND(ROLLING_RESTART)) {
-		avail_advance_plan(s, x);
+	/* A plan has no time limit: it stays until it is finished or aborted. */
+	if (reservation_is_plan(x->msg)) {
+		if (x->msg->drive)
+			avail_advance_plan(s, x);
 		return;
 	}
 	if (x->msg->kind == AVAIL_KIND(RESTART) && has_restarted(s, x)) {
@@ -159,8 +161,6 @@ avail_in_reserved(struct avail_step *s, struct avail_item *x)
 		return;
 	if (!time_is_up(x))
 		store_time_left(s, x);
-	else if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART))
-		x->dropped = true;
 	else
 		avail_move_because(x, AVAIL_STATE(EXPIRED), "its time is up");
 }

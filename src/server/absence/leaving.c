@@ -221,7 +221,7 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 	if (pending == NULL) {
 		complete_drain(s, x);
 	} else if (pending->change_failures >= DRAIN_TRIES &&
-		   pending->ended_ms >= progress->since_ms) {
+		   pending->changed_ms >= progress->since_ms) {
 		avail_append(s, x, &x->msg->error, "the drain has failed: pool %s refuses it: %s",
 			     pending->stored->name, pending->error ?: "no reason is known");
 		avail_move(x, AVAIL_STATE(RESERVED));

@@ -201,7 +201,8 @@ static bool
 needs_hosts(const struct avail_step *s)
 {
 	vec_foreach (&s->items, x)
-		if (!reservation_is_drain(x->msg) || reservation_is_step(x->msg))
+		if (reservation_is_step(x->msg) ||
+		    (!reservation_is_drain(x->msg) && !reservation_is_plan(x->msg)))
 			return true;
 	return s->moving || avail_absences_need_polls(s);
 }

@@ -34,6 +34,7 @@ struct avail_progress {
 	struct rank_set    chosen; /* see avail_step_chosen() */
 
 	uint64_t moved_ms;       /* when a rebuild was last seen */
+	uint64_t running_ms;     /* when its restarted ranks last ran; 0: never */
 	uint64_t excluded_ms;    /* since when all its pools lack the ranks */
 	uint64_t uncommitted_ms; /* when its ranks last had uncommitted writes */
 	uint64_t map_poll;       /* the latest AVAIL_POLL_MAP that was counted */

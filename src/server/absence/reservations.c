@@ -25,7 +25,7 @@ static const uint64_t default_duration_s[] = {
     [AVAIL_KIND(MAINTENANCE)]     = 4 * 3600ULL,
     [AVAIL_KIND(REMOVAL)]         = 7 * 86400ULL,
     [AVAIL_KIND(RESTART)]         = 4 * 3600ULL,
-    [AVAIL_KIND(ROLLING_RESTART)] = 86400,
+    [AVAIL_KIND(ROLLING_RESTART)] = DURATION_MAX_S, /* leaders up to release 0.9.0 count it */
 };
 #define DRAIN_DURATION_S (7 * 86400ULL)
 
@@ -375,6 +375,22 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 		msg->phase = req->phase;
 }
 
+/*
+ * The restarted ranks of a plan that is continued. The failure of such a rank stops the plan once, and
+ * whoever continues it accepts the ranks that are excluded by then. NULL without memory.
+ */
+static char *
+restarted_without_excluded(const struct editor *e, const Admin__Reservation *plan)
+{
+	AVAIL_RANKS(ranks);
+	int r = rank_set_parse(&ranks, plan->restarted, NULL) == -ENOMEM ? -ENOMEM : 0;
+
+	for (size_t i = 0; r == 0 && i < e->in->members.n; i++)
+		if (e->in->members.v[i]->state == SYS_MEMBER_EXCLUDED)
+			r = rank_set_del(&ranks, e->in->members.v[i]->rank);
+	return r == 0 ? rank_set_wire_text(&ranks) : NULL;
+}
+
 static int
 reserve_one(struct editor *e, const Admin__ReserveReq *req, const struct named_host *host,
 	    char *ranks)
@@ -384,7 +400,8 @@ reserve_one(struct editor *e, const Admin__ReserveReq *req, const struct named_h
 	const Admin__Reservation     *old    = stored != NULL ? stored->msg : NULL;
 	bool renews = old != NULL && !reservation_is_ending(old) && old->kind == req->kind;
 	int  r      = old != NULL ? check_takeover(e, req, old, name) : 0;
-	Admin__Reservation msg;
+	_cleanup_(freep) char *restarted = NULL;
+	Admin__Reservation     msg;
 
 	if (r < 0)
 		return r;
@@ -396,6 +413,10 @@ reserve_one(struct editor *e, const Admin__ReserveReq *req, const struct named_h
 	/* A plan that is continued keeps its ranks. */
 	if (!renews || host->address != NULL)
 		msg.ranks = ranks;
+	else
+		msg.restarted = restarted = restarted_without_excluded(e, old);
+	if (msg.restarted == NULL)
+		return -ENOMEM;
 	msg.name  = TEXT(name);
 	msg.owner = TEXT(e->in->owner);
 	set_treatment(&msg, req, old);

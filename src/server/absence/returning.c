@@ -3,18 +3,51 @@
 
 #define QUIET_POLLS 2
 
+/*
+ * Whether a drained host does not answer, and had died before its restart or in an earlier try. One that
+ * dies with its restart stops the plan once, because the restart may be the cause.
+ */
+static bool
+is_lost(const struct avail_step *s, const struct avail_item *x)
+{
+	if (!reservation_is_drained(x->msg) || x->progress->running_ms != 0 ||
+	    !health_ranks_within(&x->ranks, &x->progress->silent) ||
+	    avail_overlap(&x->ranks, &s->joined))
+		return false;
+	return x->msg->stopped || health_ranks_within(&x->ranks, &s->excluded);
+}
+
+/* The host stays drained in a maintenance, and the plan goes on without it. */
+static void
+set_aside(struct avail_step *s, struct avail_item *x)
+{
+	x->msg->kind        = AVAIL_KIND(MAINTENANCE);
+	x->msg->incarnation = RESERVATION_NO_INCARNATION;
+	avail_append(s, x, &x->msg->reason, "the host was lost in its step");
+	avail_finish_stop(x);
+}
+
+/* A host can wait here for days for the others of its step. Only the time without its ranks counts. */
 void
 avail_in_restarting(struct avail_step *s, struct avail_item *x)
 {
-	if (!x->progress->answered)
+	struct avail_progress *p = x->progress;
+
+	if (!p->answered || !avail_hosts_are_current(s->a))
 		return;
 	if (avail_all_run(s, x)) {
+		p->running_ms = s->in->now_ms;
 		if (!reservation_is_drain(x->msg) || !avail_drained_step_is_behind(s))
 			avail_begin_return(x);
-	} else if (avail_report_request(s, x, "started")) {
+	} else if (is_lost(s, x)) {
+		set_aside(s, x);
+	} else if (p->running_ms == 0 && avail_report_request(s, x, "started")) {
 		avail_finish_stop(x);
-	} else if (avail_elapsed_ms(s, x) >= AVAIL_START_MS) {
-		avail_append(s, x, &x->msg->error, "the ranks of %s have not joined", x->msg->name);
+	} else if (s->in->now_ms - MAX(p->since_ms, p->running_ms) >= AVAIL_START_MS) {
+		avail_append(s, x, &x->msg->error,
+			     p->running_ms == 0 ? "the ranks of %s have not joined"
+						: "the ranks of %s went down after their restart",
+			     x->msg->name);
 		avail_finish_stop(x);
 	}
 }

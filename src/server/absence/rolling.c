@@ -2,7 +2,8 @@
  * A rolling restart. The plan has the ranks and those that are restarted. Each step is a reservation
  * for each of its hosts, and the next begins when the pools are whole again. A step has the hosts of one
  * fault domain, or with max_hosts those that health chooses together with its verdict. No later step is
- * stored, because each drain moves the pools' service replicas.
+ * stored, because each drain moves the pools' service replicas. Neither is it stored which ranks the
+ * plan skips: a rank that comes back has restarted.
  */
 #include "rpc/message.h"
 #include "server/absence/machine_private.h"
@@ -50,20 +51,45 @@ avail_drained_step_is_behind(const struct avail_step *s)
 	return false;
 }
 
+/*
+ * Adds the ranks that the plan skips: those that the system has excluded, and those that another
+ * reservation has drained. Health's verdict waits until the pools are whole without them.
+ */
+static void
+find_skipped(struct avail_step *s, struct rank_set *ret)
+{
+	avail_check(s, rank_set_merge(ret, &s->excluded));
+	vec_foreach (&s->items, x)
+		if (reservation_takes_host(x->msg) && reservation_is_drained(x->msg))
+			avail_check(s, rank_set_merge(ret, &x->ranks));
+}
+
+/* Whether another reservation is draining ranks of the plan, which it will then skip. */
+static bool
+awaits_drain(const struct avail_step *s, const struct avail_item *plan)
+{
+	vec_foreach (&s->items, x)
+		if (reservation_is_drain(x->msg) && x->msg->drive &&
+		    avail_overlap(&x->ranks, &plan->ranks))
+			return true;
+	return false;
+}
+
 /* The ranks that have not restarted: all that health may choose from, or those of the next domain. */
 static void
 find_next(struct avail_step *s, const struct avail_item *plan, struct rank_set *ret)
 {
 	const char *domain = NULL;
-	AVAIL_RANKS(restarted);
+	AVAIL_RANKS(passed);
 
-	if (rank_set_parse(&restarted, plan->msg->restarted, NULL) == -ENOMEM)
+	if (rank_set_parse(&passed, plan->msg->restarted, NULL) == -ENOMEM)
 		avail_check(s, -ENOMEM);
+	find_skipped(s, &passed);
 	for (uint64_t rank = 0; rank_set_next(&plan->ranks, &rank); rank++) {
 		const struct sys_member *m = sys_members_by_rank(&s->in->members, (uint32_t)rank);
 
 		/* The plan has the highest incarnation from before it began. */
-		if (rank_set_has(&restarted, m->rank) || m->incarnation > plan->msg->incarnation)
+		if (rank_set_has(&passed, m->rank) || m->incarnation > plan->msg->incarnation)
 			continue;
 		domain = domain != NULL ? domain : m->fault_domain;
 		if (plan->msg->max_hosts != 0 || str_eq(domain, m->fault_domain))
@@ -212,15 +238,18 @@ avail_advance_plan(struct avail_step *s, struct avail_item *plan)
 	enum avail_verdict verdict;
 	AVAIL_RANKS(next);
 
-	if (follow_step(s, plan)) {
+	/* The limit for an unsure verdict does not run while the plan waits for other work. */
+	if (follow_step(s, plan) || awaits_drain(s, plan)) {
 		plan->progress->moved_ms = s->in->now_ms;
 		return;
 	}
 	find_next(s, plan, &next);
 	if (plan->msg->max_hosts != 0)
 		postpone_reserved(s, &next);
-	if (is_taken(s, plan, &next))
+	if (is_taken(s, plan, &next)) {
+		plan->progress->moved_ms = s->in->now_ms;
 		return;
+	}
 	verdict = avail_may_stop(s, plan, &next);
 	vec_foreach (&s->a->pools, p)
 		if (verdict == AVAIL_GO && leaves_pools(plan) && !avail_pool_is_current(s->a, p))

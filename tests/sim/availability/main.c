@@ -32,15 +32,19 @@ static const char *const violations[VIOLATIONS] = {
     [EXIT_LEFT_TARGET_OUT]       = "a maintenance ended without a rank that it had taken out",
     [EXIT_RETURNED_TOO_MUCH] =
 	"the leader reintegrated a target that was out before the maintenance",
-    [EXIT_STOPPED_USED_RANK]    = "the leader stopped a returning rank that a pool uses",
-    [STALE_READS]               = "a hold hid uncommitted writes",
-    [WRONG_PARITY]              = "a hold left wrong parity",
-    [WRONG_BLOCKS]              = "a drain or a degraded stop wrote wrong blocks",
-    [SKIPPED_OBJECTS]           = "the reintegration of a pool's leader skipped objects",
-    [FAULTY_TARGET_RETURNED]    = "a target on a faulty drive was reintegrated",
-    [NEEDLESS_PRECAUTION]       = "an engine was protected from a fault that it does not have",
-    [STEP_TOO_LARGE]            = "a step has more hosts than its plan or a pool allows",
-    [DRAINED_STEP_NOT_RETURNED] = "a drained step ended like a hold",
+    [EXIT_STOPPED_USED_RANK]     = "the leader stopped a returning rank that a pool uses",
+    [STALE_READS]                = "a hold hid uncommitted writes",
+    [WRONG_PARITY]               = "a hold left wrong parity",
+    [WRONG_BLOCKS]               = "a drain or a degraded stop wrote wrong blocks",
+    [SKIPPED_OBJECTS]            = "the reintegration of a pool's leader skipped objects",
+    [FAULTY_TARGET_RETURNED]     = "a target on a faulty drive was reintegrated",
+    [NEEDLESS_PRECAUTION]        = "an engine was protected from a fault that it does not have",
+    [STEP_TOO_LARGE]             = "a step has more hosts than its plan or a pool allows",
+    [DRAINED_STEP_NOT_RETURNED]  = "a drained step ended like a hold",
+    [PLAN_STOPPED_WITHOUT_FAULT] = "a rolling restart stopped without a fault",
+    [PLAN_FORGOTTEN]             = "a rolling restart ended before a rank in service had restarted",
+    [PLAN_CANNOT_FINISH]         = "a rolling restart cannot be continued to its end",
+    [RANK_RESTARTED_TWICE]       = "a rolling restart repeated a finished step",
 };
 
 struct outcome {
@@ -159,6 +163,21 @@ run_seed(uint64_t seed, enum old_rule old_rule, FILE *trace)
 	return (struct outcome){w.violation, w.hash, w.states};
 }
 
+/* `states` is the one in which its fault came. */
+static struct outcome
+run_long_plan(uint64_t seed, FILE *trace)
+{
+	struct world w = {.random = seed, .trace = trace, .max_failed = 2};
+	unsigned     hit;
+
+	w.powered = w.started = w.joined = w.up = w.group = ALL;
+	db_create(&w);
+	pools_create(&w);
+	hit = long_plan_run(&w);
+	world_fini(&w);
+	return (struct outcome){w.violation, w.hash, hit};
+}
+
 static void
 verdict(bool ok, const char *name, const char *detail)
 {
@@ -187,6 +206,23 @@ run_seeds(uint64_t first, uint64_t n)
 		"");
 }
 
+static void
+run_long_plans(uint64_t first, uint64_t n)
+{
+	unsigned bad = 0, hit = 0;
+
+	for (uint64_t seed = first; seed < first + n; seed++) {
+		struct outcome o = run_long_plan(seed, NULL);
+
+		hit |= o.states;
+		if (o.violation != NO_VIOLATION && bad++ < 200)
+			printf("# plan %" PRIu64 ": %s\n", seed, violations[o.violation]);
+	}
+	printf("# %" PRIu64 " plans from %" PRIu64 ", %u failed\n", n, first, bad);
+	verdict(bad == 0, "rolling restarts with long drains finish", "");
+	verdict(hit == STEP_STATES, "a fault came in every state of a step", "");
+}
+
 /* The seed that fails must pass with today's rules. */
 static void
 search(enum old_rule old_rule, const char *name, enum violation expected)
@@ -207,7 +243,8 @@ main(int argc, char **argv)
 
 	if (argc < 3 || argc > 4 || str_to_u64(argv[2], 10, &n) < 0 ||
 	    (argc == 4 && str_to_u64(argv[3], 10, &third) < 0)) {
-		(void)fputs("usage: availability_sim seeds N [FIRST] | trace SEED [OLD_RULE]\n",
+		(void)fputs("usage: availability_sim seeds N [FIRST] | trace SEED [OLD_RULE]\n"
+			    "       availability_sim plans N [FIRST] | trace-plan SEED\n",
 			    stderr);
 		return 2;
 	}
@@ -215,6 +252,12 @@ main(int argc, char **argv)
 		enum violation v = run_seed(n, (enum old_rule)third, stdout).violation;
 
 		verdict(v == NO_VIOLATION, "violation: ", violations[v]);
+	} else if (str_eq(argv[1], "trace-plan")) {
+		enum violation v = run_long_plan(n, stdout).violation;
+
+		verdict(v == NO_VIOLATION, "violation: ", violations[v]);
+	} else if (str_eq(argv[1], "plans")) {
+		run_long_plans(third, n);
 	} else {
 		run_seeds(third, n);
 		search(OLD_NO_WAIT_AFTER_POWER_FAILURE, "without a wait after a power failure, ",

@@ -64,6 +64,10 @@ enum violation {
 	NEEDLESS_PRECAUTION,
 	STEP_TOO_LARGE,
 	DRAINED_STEP_NOT_RETURNED,
+	PLAN_STOPPED_WITHOUT_FAULT,
+	PLAN_FORGOTTEN,
+	PLAN_CANNOT_FINISH,
+	RANK_RESTARTED_TWICE,
 	VIOLATIONS
 };
 
@@ -374,6 +378,18 @@ void admin_maintain_faulty_host(struct world *w);
 void admin_tick(struct world *w);
 /* Ends the faults, and then the reservations that do not end by themselves. */
 void admin_finish(struct world *w);
+
+/* ---- long_plans.c ---- */
+
+#define STEP_STATE(name) BIT(AVAIL_STATE(name))
+#define STEP_STATES                                                                                \
+	(STEP_STATE(NEW) | STEP_STATE(RESERVED) | STEP_STATE(DRAINING_POOLS) |                     \
+	 STEP_STATE(CHECKING) | STEP_STATE(FLUSHING) | STEP_STATE(EXCLUDING) |                     \
+	 STEP_STATE(STOPPING) | STEP_STATE(RESTARTING) | STEP_STATE(CONVERGING) |                  \
+	 STEP_STATE(REINTEGRATING) | STEP_STATE(RESTORING))
+
+/* One rolling restart with long drains and at most one fault. Returns the state that the fault hit, as a mask. */
+unsigned long_plan_run(struct world *w);
 
 /* ---- check.c ---- */
 

@@ -451,12 +451,81 @@ a_plan_does_not_stop_a_rank_that_could_not_start_again(void **state)
 	key = health_problem_key(&report.problems.v[0]);
 	assert_int_equal(judge(plan->name, "5"), HEALTH_REACHED);
 
-	/* Maintenance is the way to the repair. */
+	/* Maintenance is the way to the repair: a drain, or a forced stop. */
 	error.rank             = 5;
 	s.facts.n_reservations = 0;
+	for (unsigned options = 0; options < 4; options++) {
+		req.degrade = (options & 1) != 0;
+		req.force   = (options & 2) != 0;
+		assert_int_equal(admit(req, 1U << 5), req.force ? 0 : EBUSY);
+	}
+	req.degrade = req.force = false;
+	req.phase               = ADMIN__RESERVATION__PHASE__DRAINING;
 	assert_int_equal(admit(req, 1U << 5), 0);
-	req.degrade = true;
+}
+
+static void
+only_force_stops_a_host_whose_server_could_not_start_again(void **state)
+{
+	Health__ConfigEdit    edit    = HEALTH__CONFIG_EDIT__INIT;
+	Health__ServerFailure failure = HEALTH__SERVER_FAILURE__INIT, *list = &failure;
+	Admin__ReserveReq     req = ADMIN__RESERVE_REQ__INIT;
+
+	s.status.excludes           = true;
+	s.host_facts[5].config_edit = &edit;
+	edit.error                  = TEXT("it was not read in time");
 	assert_int_equal(admit(req, 1U << 5), 0);
+	edit.prevents_start = true;
+	for (unsigned options = 0; options < 6; options++) {
+		req.force   = options >= 3;
+		req.degrade = options % 3 == 1;
+		req.phase   = options % 3 == 2 ? ADMIN__RESERVATION__PHASE__DRAINING
+					       : ADMIN__RESERVATION__PHASE__DOWN;
+		assert_int_equal(admit(req, 1U << 5), req.force ? 0 : EBUSY);
+		if (!req.force)
+			assert_string_equal(s.admission.decision.reasons[0]->id,
+					    "STOP_CANNOT_START");
+	}
+	req = (Admin__ReserveReq)ADMIN__RESERVE_REQ__INIT;
+	assert_int_equal(admit(req, 1U << 4), 0);
+	req.kind = ADMIN__RESERVATION__KIND__REMOVAL;
+	assert_int_equal(admit(req, 1U << 5), 0);
+
+	req.kind                   = ADMIN__RESERVATION__KIND__MAINTENANCE;
+	failure.kind               = HEALTH__SERVER_FAILURE__KIND__CERTIFICATES;
+	s.host_facts[4].failures   = &list;
+	s.host_facts[4].n_failures = 1;
+	assert_int_equal(admit(req, 1U << 4), EBUSY);
+
+	/* A rolling restart leaves the servers running. */
+	plan_restart()->drain = true;
+	assert_int_equal(judge("rolling_restart", "5"), HEALTH_REACHED);
+}
+
+static void
+a_plan_goes_on_without_ranks_that_are_drained_or_rebuilt(void **state)
+{
+	Admin__Reservation *plan = plan_restart();
+
+	plan->restarted    = TEXT("4");
+	s.ranks[4].state   = TEXT("excluded");
+	s.engines[4].state = HEALTH__ENGINE__STATE__STOPPED;
+	s.hosts[4].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	assert_int_equal(judge(plan->name, "0"), HEALTH_STALLED); /* the pool still uses it */
+	s.status.enabled_ranks    = TEXT("[1-3,5]");
+	s.status.disabled_ranks   = TEXT("4");
+	s.status.disabled_targets = 1;
+	s.status.rebuild          = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_int_equal(judge(plan->name, "0"), HEALTH_IN_PROGRESS);
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__IDLE;
+	assert_int_equal(judge(plan->name, "0"), HEALTH_REACHED);
+
+	/* The restart may be why an engine has failed on a host that runs. */
+	s.hosts[4].contact = HEALTH__HOST__CONTACT__ANSWERED;
+	assert_int_equal(judge(plan->name, "0"), HEALTH_STALLED);
+	assert_reason("rank 4 does not run");
+	reserve(4)->phase = ADMIN__RESERVATION__PHASE__DRAINED;
+	assert_int_equal(judge(plan->name, "0"), HEALTH_REACHED);
 }
 
 static void
@@ -669,6 +738,8 @@ main(void)
 	    CASE(an_older_replica_stops_a_plan_that_it_would_misread),
 	    CASE(only_a_new_error_stops_a_plan),
 	    CASE(a_plan_does_not_stop_a_rank_that_could_not_start_again),
+	    CASE(only_force_stops_a_host_whose_server_could_not_start_again),
+	    CASE(a_plan_goes_on_without_ranks_that_are_drained_or_rebuilt),
 	    CASE(a_late_host_beside_a_degraded_one_is_an_error),
 	    CASE(a_stalled_reintegration_is_reported),
 	    CASE(an_exclusion_names_the_pools_that_it_harms),

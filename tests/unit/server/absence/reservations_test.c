@@ -383,6 +383,12 @@ a_continued_plan_keeps_its_ranks_and_repeats_its_step(void **state)
 	assert_int_equal(stored("a:1")->end_ms, 13 * HOUR_MS);
 	assert_true(stored("a:1")->drive && stored("a:1")->force);
 
+	/* Whoever continues it accepts the failure of a rank that it had restarted. */
+	stored(PLAN)->restarted = strdup("0-1");
+	x.members[1].state      = SYS_MEMBER_EXCLUDED;
+	assert_int_equal(reserve(NULL), 0);
+	assert_string_equal(stored(PLAN)->restarted, "0");
+
 	assert_int_equal(release(PLAN, false), 0);
 	assert_null(sys_reservations_find(&x.table, PLAN));
 	assert_int_equal(x.table.list.n, 1);
