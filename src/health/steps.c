@@ -14,6 +14,8 @@
 /* Bounds the time if the rule refuses for a reason that no counter has. Later hosts then go alone. */
 #define REFUSALS_MAX 64
 
+#define POOLS_TRIED_FIRST 4
+
 #define UNLIMITED INT_MAX
 #define NO_DOMAIN SIZE_MAX
 
@@ -24,6 +26,7 @@ struct amount {
 /* A pool, or the management service, which has only replicas. */
 struct budget {
 	struct amount spare, taken; /* by the step that is being proposed */
+	bool          is_exact;     /* see is_counted_exactly() */
 	size_t        last_domain;  /* that it has taken; the hosts of a domain come in a row */
 };
 
@@ -137,6 +140,9 @@ is_counted_exactly(const Health__Pool *pool, const struct health_pool_loss *loss
 	if (status->disabled_targets > 0 || status->degraded || status->self_heal_off ||
 	    status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
 		return false;
+	if (status->single_copy ||
+	    status->reintegration != HEALTH__POOL_STATUS__REINTEGRATION__DATA_SYNC)
+		return false;
 	if (pool->history != NULL && pool->history->exceeded != NULL)
 		return false;
 	return rank_set_empty(&loss->down) && rank_set_empty(&loss->service_down);
@@ -152,8 +158,9 @@ count_pool(struct planner *p, size_t index)
 	if (!health_stop_judges(&(struct health_stop){0}, pool))
 		return;
 	health_pool_loss_init(&loss, &p->run, pool, NULL);
-	p->budgets[index].spare = spare_of(p, pool, &loss);
-	if (!is_counted_exactly(pool, &loss))
+	p->budgets[index].spare    = spare_of(p, pool, &loss);
+	p->budgets[index].is_exact = is_counted_exactly(pool, &loss);
+	if (!p->budgets[index].is_exact)
 		health_note_error(&p->run, vec_push(&p->inexact, pool));
 	for (size_t i = 0; i < pool->n_service_ranks; i++)
 		if (!rank_set_has(&loss.service_down, pool->service_ranks[i]))
@@ -402,25 +409,73 @@ needs_all_pools(const struct planner *p, bool is_first)
 	return is_first || p->refusals > 0;
 }
 
+/* Judges the step on these pools. Returns the first reason against it, which is in *report, or NULL. */
+static const struct health_problem *
+find_refusal(struct planner *p, Health__Pool **pools, size_t n, struct health_report *report)
+{
+	Health__SystemFacts facts = *p->run.facts;
+
+	facts.pools   = pools;
+	facts.n_pools = n;
+	memset(p->stop, 0, p->run.facts->n_hosts * sizeof(*p->stop));
+	vec_foreach (&p->step, h)
+		p->stop[(*h)->index] = true;
+	health_note_error(&p->run, health_may_stop(&facts, p->stop, p->rules.purpose, report));
+	vec_foreach (&report->problems, reason)
+		if (!p->rules.allow_unavailable ||
+		    health_reason_override(p->rules.purpose, reason) != HEALTH_OVERRIDE_UNAVAILABLE)
+			return reason;
+	health_report_fini(report);
+	*report = (struct health_report){0};
+	return NULL;
+}
+
 static bool
 may_stop(struct planner *p, bool is_first)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
-	Health__SystemFacts                                facts  = *p->run.facts;
 
-	if (!needs_all_pools(p, is_first)) {
-		facts.pools   = p->inexact.v;
-		facts.n_pools = p->inexact.n;
-	}
-	memset(p->stop, 0, p->run.facts->n_hosts * sizeof(*p->stop));
-	vec_foreach (&p->step, h)
-		p->stop[(*h)->index] = true;
-	health_note_error(&p->run, health_may_stop(&facts, p->stop, p->rules.purpose, &report));
-	vec_foreach (&report.problems, reason)
-		if (!p->rules.allow_unavailable ||
-		    health_reason_override(p->rules.purpose, reason) != HEALTH_OVERRIDE_UNAVAILABLE)
-			return false;
-	return true;
+	if (needs_all_pools(p, is_first))
+		return !find_refusal(p, p->run.facts->pools, p->run.facts->n_pools, &report);
+	return !find_refusal(p, p->inexact.v, p->inexact.n, &report);
+}
+
+/* Whether the counters leave it open that the pool cannot spare the host alone. */
+static bool
+may_need_host(const struct planner *p, const struct host *h, const struct share *share)
+{
+	const Health__HostFacts *facts = p->run.facts->hosts[h->index]->facts;
+	const struct amount     *spare = &p->budgets[share->budget].spare;
+	struct amount            cost  = cost_of(p, h, share);
+
+	return exceeds(cost.replicas, 0, spare->replicas) ||
+	       exceeds(cost.targets, 0, spare->targets) ||
+	       exceeds(share->ranks > 0, 0, spare->domains) ||
+	       (facts != NULL && facts->n_volatile_ranks > 0);
+}
+
+/*
+ * The first pool of the host shows the reasons that all pools share. Hosts are mostly refused for the
+ * same pool, so a few pools are tried before all that may need the host.
+ */
+static void
+judge_single_host(struct planner *p, struct health_planned_step *step)
+{
+	const struct host *h      = p->step.v[0];
+	VEC(Health__Pool *) pools = {0};
+
+	vec_foreach (&h->shares, share)
+		if (share->budget < p->run.facts->n_pools && p->budgets[share->budget].is_exact &&
+		    (pools.n == 0 || may_need_host(p, h, share)))
+			health_note_error(&p->run,
+					  vec_push(&pools, p->run.facts->pools[share->budget]));
+	vec_foreach (&p->inexact, pool)
+		health_note_error(&p->run, vec_push(&pools, *pool));
+	if (pools.n > POOLS_TRIED_FIRST)
+		step->refusal = find_refusal(p, pools.v, POOLS_TRIED_FIRST, &step->report);
+	if (step->refusal == NULL)
+		step->refusal = find_refusal(p, pools.v, pools.n, &step->report);
+	vec_fini(&pools);
 }
 
 size_t
@@ -455,6 +510,8 @@ add_step(struct planner *p, struct health_steps *out)
 	}
 	step->fault_domain = len > 0 ? strndup(domain, len) : strdup("/");
 	health_note_error(&p->run, step->fault_domain != NULL ? 0 : -ENOMEM);
+	if (p->rules.judges_single_hosts && p->step.n == 1)
+		judge_single_host(p, step);
 }
 
 static void
@@ -517,6 +574,7 @@ health_steps_fini(struct health_steps *steps)
 		vec_fini(&step->hosts);
 		rank_set_fini(&step->ranks);
 		free(step->fault_domain);
+		health_report_fini(&step->report);
 	}
 	vec_fini(&steps->list);
 }

@@ -12,12 +12,16 @@ struct health_step_rules {
 	bool   allow_unavailable;
 	size_t max_hosts; /* 1 to HEALTH_STEP_HOSTS_MAX */
 	size_t max_steps; /* 0: plan all */
+	bool   judges_single_hosts;
 };
 
 struct health_planned_step {
 	VEC(size_t) hosts;            /* indexes in facts->hosts */
 	struct rank_set ranks;        /* those of theirs that were asked for */
 	char           *fault_domain; /* the smallest that has all the hosts */
+	/* With judges_single_hosts: the first reason against it, which is in `report`; or NULL. */
+	const struct health_problem *refusal;
+	struct health_report         report;
 };
 
 struct health_steps {
@@ -29,7 +33,7 @@ struct health_steps {
  * the system as it is now, since each begins when the earlier ones have returned.
  *
  * health_may_stop() has passed a first step of several hosts; the others are a forecast. A host that can go with no other has a
- * step of its own, which is not judged here: it is an ordinary maintenance or restart.
+ * step of its own, also if the system cannot spare it.
  *
  * Release *ret in any case. -EINVAL for the rules, or errors as for health_evaluate().
  */

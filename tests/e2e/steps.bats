@@ -49,8 +49,53 @@ requested() { [ "$(wc -l <"$H/requests")" = "$1" ]; }
 	wait_until 30 dmg system health
 	before=$(incarnations)
 	fails STOP_POOL_SERVICE rolling-restart --drain
+	service=$(dmg_json pool list -n | jq -r '.response.pools[0].svc_reps[0]')
+	[ "$(dmg_json system maintenance plan --drain | jq -r '.response.steps[] | select(.refusal) | "\(.ranks) \(.refusal.id) \(.refusal.pool)"')" = "$service STOP_POOL_SERVICE tank" ]
+	run -0 dmg system maintenance plan --drain
+	[[ $output == *'would be refused: STOP_POOL_SERVICE of pool tank'*Refused* ]]
 	[ "$(incarnations)" = "$before" ]
 	unreserved
+}
+
+@test "a restart that is continued goes on without a host that has died, and names it" {
+	victim=$(dmg_json system query -r 1 | jq -r '.response.members[].addr | split(":")[0] | split(".")[-1]')
+	on "$victim" config_set 's/env_vars: \[/&D_LOG_SIZE=huge, /'
+	"$BIN/daos_server" reexec -o "$H/$victim/conf/server.yml"
+	fails 'dmg system rolling-restart --drain' rolling-restart --drain
+	fails 'rank 1' rolling-restart # its host answers, so the repair has failed
+	on "$victim" stop_server
+	before=$(incarnations)
+	run -0 dmg system rolling-restart
+	[[ $output == *'Skipping ranks 1: drained and in maintenance'* ]]
+	[ "$(jq -n --argjson old "$before" --argjson new "$(incarnations)" '[$old, $new] | transpose | map(select(.[0] < .[1])) | length')" = 2 ]
+	[ "$(reservations) $(reservations state)" = 'maintenance drained' ]
+}
+
+@test "Ctrl-C says that a rolling restart goes on, and how to end it" {
+	env --default-signal=INT "$BIN/dmg" -o "$H/conf/control.yml" system rolling-restart >"$H/out" 2>&1 3>&- &
+	JOB=$!
+	wait_until 60 grep Restarting "$H/out"
+	kill -INT "$JOB"
+	wait "$JOB" || ended=$?
+	[ "$ended" = 130 ]
+	grep 'the leader goes on' "$H/out"
+	grep -e "rolling-restart --abort" "$H/out"
+}
+
+@test "a host whose file has errors is reported, and only force stops it" {
+	on 4 config_line 'telemetry_prot: 9191'
+	run -1 dmg system health --refresh
+	reports CONFIG_INVALID "$NET.4:$PORT"
+	fails STOP_CANNOT_START ok-to-stop "$NET.4"
+	fails STOP_CANNOT_START maintenance enter "$NET.4"
+	run -1 "${SCRIPT[@]}" --ignore CONFIG_INVALID --hosts "$NET.4:$PORT" "${REQUEST[@]}"
+	requested 0
+	dmg system maintenance enter "$NET.4" --force --reason fan
+	run -0 dmg system start --ranks "$(member 4 rank)"
+	[[ $output == *'is still reserved by'*'(fan)'* ]]
+	on 4 config_set /telemetry_prot/d
+	dmg system maintenance exit "$NET.4"
+	wait_until 30 dmg system health --refresh
 }
 
 @test "the new options need an answer of every replica" {

@@ -103,7 +103,8 @@ const struct cli_page dmg_system_help[] = {
 	 "With --max-hosts, the leader chooses the hosts of each step when it begins: as many as "
 	 "the pools and the management service can spare, preferably of one rack.\n"
 	 "The restart stops at the first failure. Run it again with the same options to "
-	 "continue.",
+	 "continue; it then skips hosts that are drained or gone. Ctrl-C does not end it, but "
+	 "--abort does.",
      .examples = "dmg system rolling-restart --dry-run\n"
 		 "dmg system rolling-restart\n"
 		 "# While jobs run\n"

@@ -14,6 +14,7 @@
 #include "control/maintenance/step_plan.h"
 #include "control/maintenance/work_warnings.h"
 #include "health.h"
+#include "interrupt.h"
 
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)
 #define PLAN(member)    offsetof(struct dmg_plan_args, member)
@@ -237,6 +238,16 @@ with_output(struct cli_call *call, struct daosctl_maintenance_req *req)
 	return req;
 }
 
+static void
+say_at_interrupt_of_stop(const char *work, const char *hosts)
+{
+	dmg_say_at_interrupt(
+	    "if the %s has begun, the leader goes on and stops the ranks; " MARK_FIX
+	    "to follow it, repeat the command; " MARK_OR
+	    "or to undo it: " CMD("dmg system maintenance exit " HOST_ARG),
+	    work, hosts);
+}
+
 int
 dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -250,6 +261,8 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 		r = dmg_incompatible(e, "degrade", "drain");
 	if (r != 0)
 		return r;
+	if (!a->dry_run)
+		say_at_interrupt_of_stop("maintenance", req->hosts);
 	r = (a->dry_run ? ctl_maintenance_check : daosctl_maintenance_enter_with)(
 	    dmg_control(call), req,
 	    (a->degrade ? DAOSCTL_DEGRADE : 0U) |
@@ -280,6 +293,9 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r != 0)
 		return r;
+	dmg_say_at_interrupt(
+	    "if the return of the hosts has begun, the leader finishes it; " MARK_FIX
+	    "repeat the command to be sure that it has, and to follow it");
 	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
 	if (r == 0 && req->force)
 		cli_warn_if_json(call, "Overridden by --force: the pools were not checked");
@@ -302,6 +318,7 @@ dmg_system_remove(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r != 0)
 		return r;
+	say_at_interrupt_of_stop("removal", req->hosts);
 	r = daosctl_system_remove(dmg_control(call), req, &o.reasons, &error);
 	return finish(call, r, &error, &o,
 		      "removed; disable daos_server there, and take it out of hostlist", e);
@@ -378,6 +395,19 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 /* ---- plan ---- */
 
 static void
+write_refusal(struct cli_json *j, const struct ctl_step_refusal *r)
+{
+	if (r->id == NULL)
+		return;
+	cli_json_key(j, "refusal");
+	cli_json_object(j);
+	cli_json_set_string(j, "id", r->id);
+	cli_json_set_string(j, "pool", r->pool);
+	cli_json_set_string(j, "summary", r->summary);
+	cli_json_object_end(j);
+}
+
+static void
 write_steps(struct cli_json *j, const void *data)
 {
 	const struct ctl_step_plan *plan = data;
@@ -394,14 +424,34 @@ write_steps(struct cli_json *j, const void *data)
 		for (size_t k = 0; k < plan->steps[i].n_hosts; k++)
 			cli_json_string(j, plan->steps[i].hosts[k]);
 		cli_json_array_end(j);
+		write_refusal(j, &plan->steps[i].refusal);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
 	cli_json_object_end(j);
 }
 
+/* Returns whether any step is refused. Equal reasons in a row share a notice. */
+static bool
+warn_of_refusals(const struct ctl_step_plan *plan)
+{
+	const struct ctl_step_refusal *last = NULL;
+
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		const struct ctl_step_refusal *r = &plan->steps[i].refusal;
+
+		if (r->id == NULL || (last != NULL && str_eq(last->pool, r->pool) &&
+				      str_eq(last->summary, r->summary)))
+			continue;
+		cli_notice("step %zu would be refused: %s%s%s: %s", i + 1, r->id,
+			   str_empty(r->pool) ? "" : " of pool ", r->pool, r->summary);
+		last = r;
+	}
+	return last != NULL;
+}
+
 static void
-add_step_row(struct cli_table *t, size_t number, const struct ctl_step *step)
+add_step_row(struct cli_table *t, size_t number, const struct ctl_step *step, bool has_refusals)
 {
 	_cleanup_(strbuf_fini) struct strbuf list  = STRBUF_INIT;
 	_cleanup_(freep) char               *hosts = NULL;
@@ -414,16 +464,19 @@ add_step_row(struct cli_table *t, size_t number, const struct ctl_step *step)
 	cli_table_cell(t, 1, "%s", step->fault_domain);
 	cli_table_cell(t, 2, "%s", step->ranks);
 	cli_table_cell(t, 3, "%s", hosts ?: strbuf_str(&list));
+	if (has_refusals)
+		cli_table_cell(t, 4, "%s", step->refusal.id ?: "-");
 }
 
 int
 dmg_maintenance_plan(struct cli_call *call, void *args, struct cli_error *e)
 {
-	static const char *const titles[]              = {"Step", "Fault Domain", "Ranks", "Hosts"};
-	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+	static const char *const titles[] = {"Step", "Fault Domain", "Ranks", "Hosts", "Refused"};
+	_cleanup_(cli_table_freep) struct cli_table       *t    = NULL;
 	_cleanup_(ctl_step_plan_fini) struct ctl_step_plan plan = {0};
 	const struct dmg_plan_args                        *a    = args;
 	struct daosctl_error                               error;
+	bool                                               has_refusals;
 	int                                                r = cli_refuse_extra(call, e);
 
 	if (r == 0 && a->degrade && a->drain)
@@ -437,8 +490,10 @@ dmg_maintenance_plan(struct cli_call *call, void *args, struct cli_error *e)
 				 a->max_hosts ?: 1, &plan, &error);
 	if (r != 0)
 		return failed(call, r, &error, e);
+	has_refusals = warn_of_refusals(&plan);
+	t            = cli_table_new(titles, ARRAY_SIZE(titles) - !has_refusals);
 	for (size_t i = 0; t != NULL && i < plan.n_steps; i++)
-		add_step_row(t, i + 1, &plan.steps[i]);
+		add_step_row(t, i + 1, &plan.steps[i], has_refusals);
 	r = dmg_print_table(call, t, "", e);
 	cli_print_envelope(call, write_steps, &plan, NULL);
 	return r;
@@ -506,6 +561,13 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 		r = dmg_incompatible(e, "degrade", "drain");
 	if (r != 0)
 		return r;
+	if (!req->dry_run && !req->abort)
+		dmg_say_at_interrupt(
+		    "if the rolling restart has begun, the leader goes on with all its "
+		    "steps; " MARK_FIX "to follow it: " CMD(
+			"dmg system status") "; " MARK_OR
+					     "or to end it after the present step: " CMD(
+						 "dmg system rolling-restart --abort"));
 	req->on_step = print_line;
 	req->arg     = call;
 	ctl_on_work_warning(dmg_control(call), print_warning, call);

@@ -1,6 +1,7 @@
 /* Connects the option to the wait of the control library, and that to the progress line. */
 #include "pool_wait.h"
 
+#include "interrupt.h"
 #include "pool.h"
 #include "wait.h"
 
@@ -19,6 +20,11 @@ dmg_await_rebuild(struct cli_call *call, const struct dmg_wait *wait, struct ctl
 
 	if (!wait->is_wanted)
 		return 0;
+	dmg_say_at_interrupt(
+	    "only the wait has ended, and the pools go on moving their data; " MARK_FIX
+	    "to follow that: " CMD("dmg pool list") ". " MARK_FIX
+						    "To stop it for a pool, see " CMD_NAME(
+							"dmg pool rebuild stop"));
 	req.timeout_ms  = wait->timeout_ms;
 	req.on_progress = dmg_show_activity;
 	r               = ctl_rebuild_wait(dmg_control(call), &req, &error);

@@ -10,6 +10,7 @@
 #include "common/foreign_phrases.h"
 #include "common/name_list.h"
 #include "control/system/reintegration.h"
+#include "interrupt.h"
 #include "pool.h"
 #include "pool_values.h"
 #include "pool_wait.h"
@@ -93,6 +94,9 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	if (r != 0)
 		return failed(e, r, NULL, what);
 	dmg_fold_pool_warnings(call, &warnings);
+	dmg_say_at_interrupt("pools that have got the request go on moving their data, and others "
+			     "may not get it; " MARK_FIX "to reach all pools, repeat the command. " MARK_FIX
+			     "To stop them, see " CMD_NAME("dmg system rebuild stop"));
 	r = ctl_system_drain(
 	    dmg_control(call),
 	    &(struct daosctl_system_drain_req){.filter = filter, .reintegrate = reintegrate},

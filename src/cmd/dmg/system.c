@@ -2,6 +2,7 @@
  * dmg system: query, leader-query, stop, start.
  */
 #include <daos_control/health.h>
+#include <daos_control/maintenance.h>
 #include <daos_control/system.h>
 #include <ctype.h>
 #include <string.h>
@@ -552,6 +553,39 @@ dmg_system_stop(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
+static bool
+has_started_any(const struct daosctl_rank_results *resp, const char *text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	int                                      r     = rank_set_parse(&ranks, text, NULL);
+
+	for (size_t i = 0; r == 0 && i < resp->n; i++)
+		if (!resp->v[i].errored && rank_set_has(&ranks, resp->v[i].rank))
+			return true;
+	return false;
+}
+
+/* Whoever has reserved a host was told that it may be shut down. */
+static void
+note_reserved_hosts(struct daosctl *c, const struct daosctl_rank_results *resp)
+{
+	_cleanup_(daosctl_reservations_fini) struct daosctl_reservations list = {0};
+	struct daosctl_error                                             error;
+
+	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
+	if (daosctl_maintenance_list(c, &list, &error) != 0)
+		return;
+	for (size_t i = 0; i < list.n; i++) {
+		const struct daosctl_reservation *r = &list.v[i];
+
+		if ((str_eq(r->kind, "maintenance") || str_eq(r->kind, "removal")) &&
+		    !str_eq(r->state, "ending") && has_started_any(resp, r->ranks))
+			cli_notice("%s is still reserved by %s (%s), who may shut it down while its "
+				   "ranks run; see " CMD_NAME("dmg system maintenance list"),
+				   r->host, r->owner, str_empty(r->reason) ? "no reason" : r->reason);
+	}
+}
+
 int
 dmg_system_start(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -570,6 +604,8 @@ dmg_system_start(struct cli_call *call, void *args, struct cli_error *e)
 		} else {
 			int late = 0;
 
+			if (!str_empty(a->ranks) || !str_empty(a->rank_hosts))
+				note_reserved_hosts(dmg_control(call), &resp);
 			daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
 			if (a->wait.is_wanted && str_empty(resp.failed_ranks))
 				late = daosctl_system_start_wait(dmg_control(call), &req, &resp,

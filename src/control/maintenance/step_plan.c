@@ -61,6 +61,9 @@ ctl_maintenance_plan(struct daosctl *c, const char *hosts, unsigned flags, uint3
 
 		steps[i] = (struct ctl_step){step->fault_domain, step->ranks, step->addresses,
 					     step->n_addresses};
+		if (step->refusal != NULL)
+			steps[i].refusal = (struct ctl_step_refusal){
+			    step->refusal->id, step->refusal->pool, step->refusal->summary};
 	}
 	*ret = (struct ctl_step_plan){steps, resp->n_steps, TAKE_PTR(w.memory)};
 	return 0;

@@ -3,11 +3,17 @@
 
 #include <daos_control/maintenance.h>
 
+struct ctl_step_refusal {
+	const char *id, *pool, *summary; /* as in a problem of health */
+};
+
 struct ctl_step {
 	const char  *fault_domain; /* the smallest that has all the hosts */
 	const char  *ranks;
 	char *const *hosts; /* ip:port */
 	size_t       n_hosts;
+
+	struct ctl_step_refusal refusal; /* the first reason against it; id is NULL for none */
 };
 
 struct ctl_step_plan {

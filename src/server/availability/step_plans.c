@@ -32,15 +32,28 @@ op_fail(struct op *op, int err, const struct fault *f)
 	op_free(op);
 }
 
+static Admin__StopReason *
+describe_refusal(const struct health_problem *p, Admin__StopReason *row)
+{
+	if (p == NULL)
+		return NULL;
+	admin__stop_reason__init(row);
+	row->id      = TEXT(p->id);
+	row->summary = p->summary;
+	row->pool    = p->pool;
+	return row;
+}
+
 static int
 reply(const struct op *op)
 {
 	size_t                                n = op->steps.list.n, n_hosts = 0;
 	_cleanup_(freep) Admin__PlannedStep  *rows = calloc(n + 1, sizeof(*rows));
 	_cleanup_(freep) Admin__PlannedStep **list = calloc(n + 1, sizeof(Admin__PlannedStep *));
-	_cleanup_(freep) char **hosts              = calloc(op->facts->n_hosts + 1, sizeof(*hosts));
-	Admin__PlanStepsResp    resp               = ADMIN__PLAN_STEPS_RESP__INIT;
-	int                     r = rows != NULL && list != NULL && hosts != NULL ? 0 : -ENOMEM;
+	_cleanup_(freep) char             **hosts  = calloc(op->facts->n_hosts + 1, sizeof(*hosts));
+	_cleanup_(freep) Admin__StopReason *refusals = calloc(n + 1, sizeof(*refusals));
+	Admin__PlanStepsResp                resp     = ADMIN__PLAN_STEPS_RESP__INIT;
+	int r = rows != NULL && list != NULL && hosts != NULL && refusals != NULL ? 0 : -ENOMEM;
 
 	resp.steps = list;
 	for (size_t i = 0; r == 0 && i < n; i++) {
@@ -53,6 +66,7 @@ reply(const struct op *op)
 			hosts[n_hosts++] = op->facts->hosts[*index]->address;
 		rows[i].fault_domain = step->fault_domain;
 		rows[i].ranks        = rank_set_wire_text(&step->ranks);
+		rows[i].refusal      = describe_refusal(step->refusal, &refusals[i]);
 		list[resp.n_steps++] = &rows[i];
 		r                    = rows[i].ranks != NULL ? 0 : -ENOMEM;
 	}
@@ -116,7 +130,8 @@ srv_plan_steps(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	op->rules = (struct health_step_rules){req->drain     ? HEALTH_FOR_DRAIN
 					       : req->degrade ? HEALTH_FOR_DEGRADE
 							      : HEALTH_FOR_HOLD,
-					       req->allow_unavailable, req->max_hosts};
+					       req->allow_unavailable, req->max_hosts,
+					       .judges_single_hosts = true};
 	if (req->max_hosts == 0 || req->max_hosts > HEALTH_STEP_HOSTS_MAX)
 		r = fault_plain(&f, -EINVAL, "a step has 1 to %d hosts", HEALTH_STEP_HOSTS_MAX);
 	else

@@ -68,6 +68,8 @@ check_step(const struct site *s, const struct health_planned_step *step,
 		o->violation = "a step has too many hosts";
 	if (step->hosts.n > 1 && !passes)
 		o->violation = "health_may_stop() refuses a step of several hosts";
+	if (rules.judges_single_hosts && passes != (step->refusal == NULL))
+		o->violation = "the mark of a step differs from the verdict of health_may_stop()";
 	if (rank_set_empty(&step->ranks) || !health_ranks_within(&step->ranks, left))
 		o->violation = "a step has a rank that is not due";
 	rank_set_foreach(&step->ranks, rank)
@@ -119,19 +121,20 @@ run_seed(uint64_t seed, unsigned hosts, unsigned pools)
 	struct shape             shape = {.varies = true};
 	struct health_step_rules rules = {0};
 
-	shape.hosts             = hosts ?: 2 + draw(&r, 60);
-	shape.pools             = pools ?: draw(&r, 12);
-	shape.racks             = 1 + draw(&r, MIN(shape.hosts, 8 + shape.hosts / 32));
-	shape.ranks_per_host    = 1 + draw(&r, 2);
-	shape.voters            = 1 + 2 * draw(&r, 3);
-	shape.racks_are_domains = draw(&r, 5) == 0;
-	shape.rd_fac            = 1 + draw(&r, 4);
-	shape.full_percent      = 20 + draw(&r, 70);
-	shape.placement         = draw(&r, 3);
-	shape.has_faults        = draw(&r, 3) == 0;
-	rules.purpose           = draw(&r, 3);
-	rules.allow_unavailable = rules.purpose == HEALTH_FOR_HOLD && draw(&r, 3) == 0;
-	rules.max_hosts         = 1 + draw(&r, 24);
+	shape.hosts               = hosts ?: 2 + draw(&r, 60);
+	shape.pools               = pools ?: draw(&r, 12);
+	shape.racks               = 1 + draw(&r, MIN(shape.hosts, 8 + shape.hosts / 32));
+	shape.ranks_per_host      = 1 + draw(&r, 2);
+	shape.voters              = 1 + 2 * draw(&r, 3);
+	shape.racks_are_domains   = draw(&r, 5) == 0;
+	shape.rd_fac              = 1 + draw(&r, 4);
+	shape.full_percent        = 20 + draw(&r, 70);
+	shape.placement           = draw(&r, 3);
+	shape.has_faults          = draw(&r, 3) == 0;
+	rules.purpose             = draw(&r, 3);
+	rules.allow_unavailable   = rules.purpose == HEALTH_FOR_HOLD && draw(&r, 3) == 0;
+	rules.max_hosts           = 1 + draw(&r, 24);
+	rules.judges_single_hosts = true;
 	return run(shape, rules, r, draw(&r, 2) * 8);
 }
 
