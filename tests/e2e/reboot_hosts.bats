@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # packaging/reboot-hosts: what it takes for a reboot, what it leaves behind, and its treatments.
+# shellcheck disable=SC2030,SC2031 # each case has its own variables
 bats_require_minimum_version 1.5.0
 # shellcheck source=reservations.bash
 . "$BATS_TEST_DIRNAME/reservations.bash"
@@ -193,4 +194,69 @@ retire() { dmg system exclude --ranks "$(member "$1" rank)"; }
 	script_ends 1 # the command fails for the second host
 	grep '^\[2/3\] Rebooting' "$H/out"
 	[ "$(grep -cF -- " -o $H/now/control.yml " "$H/out")" = 2 ]
+}
+
+@test "the command gets a name only if it leads back to the host" {
+	install -D /dev/stdin "$H/names/getent" <<-END
+		#!/bin/bash
+		case \$1.\$2 in
+		hosts.$NET.1) echo "$NET.1 node1.site node1" ;;
+		hosts.$NET.3) echo "$NET.3 node1.site" ;;
+		ahosts.node1.site) echo "$NET.1 STREAM" ;;
+		ahosts.host2) echo "$NET.2 STREAM" ;;
+		esac
+	END
+	PATH=$H/names:$PATH
+	REQUEST=(sh -c "echo {name} {} >>'$H/requests'")
+	run -1 "${SCRIPT[@]}" "${REQUEST[@]}"
+	[[ $output == *"no name leads to $NET.3"* ]]
+	unreserved
+	run -0 "${SCRIPT[@]}" --dry-run --hosts "$NET.[1-2]:$PORT" "${REQUEST[@]}"
+	[[ $output == *"The name of $NET.2 is host2"* ]]
+	run -1 "${SCRIPT[@]}" --timeout 1 --hosts "$NET.1:$PORT" "${REQUEST[@]}"
+	[ "$(<"$H/requests")" = "node1.site $NET.1" ]
+}
+
+@test "a run names what it skips, and does not count the reboots of a run that has rested for long" {
+	printf '%s\n' "begun $NET.1:$PORT" "started $NET.1:$PORT" "done $NET.1:$PORT" >"$H/my state"
+	touch -d '2020-02-03 04:05' "$H/my state"
+	start_script --max-hosts 1 --hosts "$NET.[1-2]:$PORT"
+	serve_reboots 1
+	script_ends 0
+	grep "Continuing the run that stopped on 2020-02-03 04:05.*: $NET.1$" "$H/out"
+	[ "$(tail -n 1 "$H/out")" = "  $NET.1: an earlier run rebooted it, by 2020-02-03 04:05" ]
+	run -1 grep '^All' "$H/out"
+}
+
+@test "a run goes on without a drained host that stays down, and leaves it in maintenance" {
+	add_host
+	dmg storage format -l "$NET.4" --wait
+	wait_until 30 dmg system health
+	start_script --drain --timeout 1 --hosts "$NET.4:$PORT"
+	script_ends 1
+	on 4 stop_server
+	run -0 "${SCRIPT[@]}" --drain --timeout 1 --hosts "$NET.4:$PORT" "${REQUEST[@]}"
+	[[ $output == *"Going on without $NET.4"*"  $NET.4: it is drained, and stays in maintenance"* ]]
+	reservations_are state drained
+
+	dmg system maintenance enter "$NET.4" --drain --reason mainboard
+	echo "begun /host4" >"$H/my state"
+	start_script --drain --hosts "$NET.[3-4]:$PORT"
+	serve_reboots 2
+	script_ends 0
+	[ "$(tail -n 1 "$H/out")" = "  $NET.4: it is drained, and stays in maintenance (mainboard)" ]
+	reservations_are reason mainboard
+}
+
+@test "control characters in a fault domain stay text" {
+	install -D /dev/stdin "$H/old/dmg" <<-END
+		#!/bin/bash
+		[[ \$* = *' -j system query' || \$* = *' plan '* ]] || exec '$BIN/dmg' "\$@"
+		'$BIN/dmg' "\$@" | jq '(.. | objects | select(.fault_domain == "/host3")).fault_domain = "/a\u001b[2j\nb"'
+	END
+	for option in --dry-run '--dry-run --max-hosts 1'; do
+		# shellcheck disable=SC2086 # words
+		PATH=$H/old:$PATH run -0 "${SCRIPT[@]}" $option "${REQUEST[@]}"
+		[[ $output == *"/3] Would reboot $NET.3 in "'/a\x1b[2j\x0ab'* ]]
+	done
 }
