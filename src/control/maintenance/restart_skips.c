@@ -73,8 +73,8 @@ ctl_work_find_skips(struct ctl_work *w, const struct rank_set *ranks,
 	for (size_t i = 0; i < SKIP_NONE; i++) {
 		r = r ?: rank_set_merge(&all, &found[i]) ?: health_ranks_remove(&found[i], skipped);
 		if (r == 0 && !rank_set_empty(&found[i]))
-			ctl_work_say(w, "Skipping ranks %s: %s", ctl_work_ranks_text(w, &found[i]),
-				     reasons[i]);
+			ctl_work_warn(w, "Skipping ranks %s: %s", ctl_work_ranks_text(w, &found[i]),
+				      reasons[i]);
 		rank_set_fini(&found[i]);
 	}
 	rank_set_fini(skipped);
