@@ -5,11 +5,12 @@
 #include <stdio.h>
 
 #include "health/health_private.h"
+#include "health/pool_space.h"
 #include "health/steps.h"
 
 #define REFUSED "STOP_POOL_DRAIN"
-/* Of the remaining targets; engines refuse writes before they are full. */
-#define USABLE_SHARE 0.9
+/* For the fullest target. It is below POOL_FULL, because the data that moves spreads unevenly too. */
+#define DRAINED_PERCENT_MAX 90
 
 int
 health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_set *ret)
@@ -85,10 +86,13 @@ static bool
 fits(const Health__PoolStatus *status, size_t before, size_t after)
 {
 	for (size_t i = 0; i < status->n_tiers; i++) {
-		double total = (double)status->tiers[i]->total_bytes;
-		double used  = total - (double)status->tiers[i]->free_bytes;
+		const Health__PoolTier *tier = status->tiers[i];
 
-		if (used > total * USABLE_SHARE * (double)after / (double)before)
+		if (tier->total_bytes == 0)
+			continue;
+		if (after == 0 ||
+		    health_tier_future_percent(status, tier, (double)before / (double)after) >
+			DRAINED_PERCENT_MAX)
 			return false;
 	}
 	return true;

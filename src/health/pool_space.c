@@ -40,17 +40,29 @@ unusable_bytes(const Health__PoolStatus *status, bool nvme, double target_bytes)
 }
 
 unsigned
-health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier)
+health_tier_future_percent(const Health__PoolStatus *status, const Health__PoolTier *tier,
+			   double growth)
 {
 	double total = (double)tier->total_bytes;
 	double share = (double)MIN(tier->free_bytes, tier->total_bytes) / total;
+	double fixed = 0, unusable = 0; /* shares too */
 
 	if (tier->min_target_free_bytes < tier->mean_target_free_bytes)
 		share *= (double)tier->min_target_free_bytes / (double)tier->mean_target_free_bytes;
 	if (!status->single_copy && status->total_targets > status->disabled_targets) {
 		double target_bytes = total / (status->total_targets - status->disabled_targets);
 
-		share -= unusable_bytes(status, tier->nvme, target_bytes) / target_bytes;
+		unusable = unusable_bytes(status, tier->nvme, target_bytes) / target_bytes;
+		fixed    = health_reserved_bytes(tier->nvme, target_bytes) / target_bytes;
 	}
+	if (fixed > 1 - share) /* this engine keeps back less */
+		fixed = 0;
+	share -= (1 - share - fixed) * (growth - 1) + unusable;
 	return (unsigned)((1 - MAX(share, 0.0)) * 100 + 1e-9);
+}
+
+unsigned
+health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier)
+{
+	return health_tier_future_percent(status, tier, 1);
 }

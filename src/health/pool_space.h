@@ -9,3 +9,6 @@
 double health_reserved_bytes(bool nvme, double target_bytes);
 /* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
 unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier);
+/* The same once the data on each target has grown by this factor. The engine's reserves do not grow. */
+unsigned health_tier_future_percent(const Health__PoolStatus *status, const Health__PoolTier *tier,
+				    double growth);

@@ -440,6 +440,28 @@ a_drain_needs_domains_space_and_its_data(void **state)
 	assert_string_equal(drain_reasons(HOST(7), true), "");
 }
 
+/* Host 7 has a fifth of the 40 targets, so the data on the others grows by a quarter. */
+static void
+a_drain_counts_the_fullest_target_and_the_reserves(void **state)
+{
+	s.tier.total_bytes           = 40 * 1000ULL * MIB;
+	s.tier.free_bytes            = 40 * 350ULL * MIB;
+	s.tier.min_target_free_bytes = s.tier.mean_target_free_bytes = 350ULL * MIB;
+	assert_string_equal(drain_reasons(HOST(7), false), "");
+	s.status.space_rb = 20;
+	assert_string_equal(drain_reasons(HOST(7), false), "STOP_POOL_DRAIN");
+	s.status.space_rb            = 0;
+	s.tier.min_target_free_bytes = 250ULL * MIB;
+	assert_string_equal(drain_reasons(HOST(7), false), "STOP_POOL_DRAIN");
+
+	/* An empty target of this size reports 600 MiB as used, and those do not move. */
+	s.tier.nvme                  = false;
+	s.tier.total_bytes           = 40 * 1400ULL * MIB;
+	s.tier.free_bytes            = 40 * 700ULL * MIB;
+	s.tier.min_target_free_bytes = s.tier.mean_target_free_bytes = 700ULL * MIB;
+	assert_string_equal(drain_reasons(HOST(5) | HOST(6) | HOST(7), false), "");
+}
+
 /* The ids, each with what passes it: "(u)" --allow-unavailable, "(f)" --force, "(-)" nothing. */
 static const char *
 verdict(uint64_t hosts, enum health_purpose purpose)
@@ -2655,6 +2677,7 @@ main(void)
 	    CASE(a_hold_is_no_error_unless_data_is_at_risk),
 	    CASE(a_system_whose_ranks_are_all_held_is_not_called_stopped),
 	    CASE(a_drain_needs_domains_space_and_its_data),
+	    CASE(a_drain_counts_the_fullest_target_and_the_reserves),
 	    CASE(each_purpose_has_its_own_reasons),
 	    CASE(a_degraded_stop_needs_a_whole_pool_that_excludes),
 	    CASE(a_repeated_stop_passes),

@@ -642,7 +642,7 @@ a_step_shrinks_with_what_the_pool_can_spare(void **state)
 	assert_next_step("1-5", "1");
 	plan->drain = true;
 	assert_next_step("1-5", "1,4-5");
-	s.tier.free_bytes = 500;
+	s.tier.free_bytes = 650; /* and the allocator of SCM leaves a quarter unused */
 	assert_next_step("1-5", "1,4");
 	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
 	assert_next_step("1-5", "1");
