@@ -26,7 +26,7 @@ is_replaced(const char *argument)
 int
 rte_eal_init(int argc, char **argv)
 {
-	static char  added[][16] = {"--no-huge", "--no-pci", "--iova-mode=va", "-m", "1024"};
+	static char  added[][16] = {"--no-huge", "--no-pci", "--iova-mode=va", "-m", "2048"};
 	static char *all[ARGUMENTS_MAX];
 	int (*real)(int, char **) = dlsym(RTLD_NEXT, "rte_eal_init");
 	int n                     = 0;
