@@ -96,9 +96,9 @@ find_warnings(struct upgrade *u)
 		    u->pool);
 	if (u->plan.copies_data)
 		escape_addf(&u->warnings,
-			    "erasure-coded files of pool %s get wrong parity unless it has "
-			    "reclaim:disabled from before the upgrade until its engines have "
-			    "restarted; see " MANUAL "\n",
+			    "erasure-coded files of pool %s get wrong parity from the end of "
+			    "the upgrade until its engines have restarted, unless it has "
+			    "reclaim:disabled; see " MANUAL "\n",
 			    u->pool);
 	/* The engine then declares every container converted, and the servers cannot see which is not. */
 	if (u->is_examined && !plan->copies_data)

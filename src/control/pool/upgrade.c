@@ -23,7 +23,6 @@
 /* The engine answers for this property, although no dmg has a name for it. */
 #define PROP_OBJECT_LAYOUT   20
 #define NEWEST_OBJECT_LAYOUT 2
-#define RECLAIM_DISABLED     0
 
 /* The latest answers of a pool. */
 struct reader {
@@ -35,7 +34,7 @@ struct reader {
 	struct ctl_arena        *memory;
 	struct daosctl_pool      pool;
 	enum pool_upgrade_status upgrade;
-	bool                     has_old_objects, keeps_garbage;
+	bool                     has_old_objects;
 };
 
 static void
@@ -119,8 +118,6 @@ take_properties(const ProtobufCMessage *message, void *arg)
 			continue;
 		if (p->number == PROP_OBJECT_LAYOUT)
 			x->has_old_objects = p->numval < NEWEST_OBJECT_LAYOUT;
-		else if (p->number == pool_prop_find("reclaim")->number)
-			x->keeps_garbage = p->numval == RECLAIM_DISABLED;
 		else if (p->number == pool_prop_find("upgrade_status")->number &&
 			 p->numval <= POOL_UPGRADE_FAILED)
 			x->upgrade = (enum pool_upgrade_status)p->numval;
@@ -131,9 +128,8 @@ take_properties(const ProtobufCMessage *message, void *arg)
 static int
 read_properties(struct reader *x, struct daosctl_error *e)
 {
-	const uint32_t       numbers[] = {pool_prop_find("upgrade_status")->number,
-					  pool_prop_find("reclaim")->number, PROP_OBJECT_LAYOUT};
-	Mgmt__PoolGetPropReq m         = MGMT__POOL_GET_PROP_REQ__INIT;
+	const uint32_t numbers[] = {pool_prop_find("upgrade_status")->number, PROP_OBJECT_LAYOUT};
+	Mgmt__PoolGetPropReq m   = MGMT__POOL_GET_PROP_REQ__INIT;
 	Mgmt__PoolProperty   properties[ARRAY_SIZE(numbers)], *list[ARRAY_SIZE(numbers)];
 
 	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++) {
@@ -172,8 +168,9 @@ plan_space(struct reader *x, struct ctl_upgrade_plan *plan)
 		(void)ctl_error_set(&plan->space_error, 0, "the pool reports none");
 		return;
 	}
-	/* A rebuild frees what it has moved only at its end. */
-	plan->space     = ctl_upgrade_judge_space(&x->pool, x->keeps_garbage || is_rebuilding(x));
+	/* A rebuild frees what it has moved only at its end. That of a failed upgrade has shown the lack. */
+	plan->space     = ctl_upgrade_judge_space(&x->pool, is_rebuilding(x) &&
+								x->upgrade != POOL_UPGRADE_FAILED);
 	plan->tier_name = names[x->pool.md_on_ssd][plan->space.tier > 0];
 	plan->has_space = true;
 }
