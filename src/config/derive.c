@@ -340,8 +340,10 @@ size_ramdisk(struct cfg_server *cfg, struct cfg_engine *e, uint64_t max_bytes,
 			"scm_size of engine %u is %" PRIu64 " GiB, memory allows %s", e->index,
 			scm->scm_size, size_format_iec(max_bytes, max));
 	fault_resolve(&f,
-		      "remove scm_size from the engines' storage, or set it from %llu to %" PRIu64,
-		      CFG_RAMDISK_MIN_GIB, (uint64_t)(max_bytes / GIB));
+		      "lower system_ram_reserved (now %" PRId64 "; the default of DAOS 2.6 was 16). "
+		      "If the pools fit a smaller ramdisk, you can instead remove scm_size from the "
+		      "engines' storage, or set it from %llu to %" PRIu64,
+		      cfg->system_ram_reserved, CFG_RAMDISK_MIN_GIB, (uint64_t)(max_bytes / GIB));
 	(void)snprintf(key, sizeof(key), "engines[%u].storage[0].scm_size", e->index);
 	return add_problem(cfg, problems, CFG_ERROR, key, &f);
 }

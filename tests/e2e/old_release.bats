@@ -172,6 +172,7 @@ previews() {
 @test "a size that memory no longer allows needs the old reserve, and one that it allows does not" {
 	config_set 's/class: ram/&\n    scm_size: 40/'
 	previews 1 'has 40 GiB, but memory will allow only 4 GiB*system_ram_reserved: 16'
+	[[ $output == *'Fix: lower system_ram_reserved (now 64'* ]]
 	memory 131072
 	previews 1 'keeps its 40 GiB'
 	[[ $output != *system_ram_reserved:* ]]
@@ -207,4 +208,10 @@ previews() {
 	previews 1 'shrinks from 56 GiB to 7 GiB*Do not unmount it*system_ram_reserved: 15*ramdisks will be too small'
 	config_line 'system_ram_reserved: 15'
 	previews 1 'keeps its 56 GiB. Its pools take 1.0 MiB and fit'
+}
+
+@test "a size that was lowered in the file does not hide that the mounted ramdisk shrinks" {
+	config_set 's/class: ram/&\n    scm_size: 4/'
+	ramdisk 52g 1M
+	previews 1 'shrinks from 52 GiB to 4 GiB'
 }

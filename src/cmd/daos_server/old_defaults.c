@@ -68,7 +68,7 @@ limit_gib(const struct comparison *c, int64_t reserved_gib)
 static uint64_t
 old_size_gib(const struct comparison *c, const struct cfg_tier *ram, const struct mounted *now)
 {
-	return ram->scm_size ?: MAX(limit_gib(c, c->old_reserved_gib), now->size_bytes / GIB);
+	return MAX(ram->scm_size ?: limit_gib(c, c->old_reserved_gib), now->size_bytes / GIB);
 }
 
 /* Continues the line about a ramdisk. Returns whether the engine cannot start with it. */
