@@ -48,7 +48,8 @@ report(struct health_run *run, const Health__Pool *pool, const struct rank_set *
 	if (has_start_error(pool, -DER_CSUM))
 		fix.steps[0].text =
 		    "keep the storage as it is. If the pool comes from DAOS 2.6, the engines need "
-		    "their corrections; see docs/from-2.6.md. Otherwise the engine logs on "
+		    "their corrections; follow \"Pools of DAOS 2.6\" in docs/engine-faults.md, and "
+		    "then run " RUN_REEXEC " on each host. Otherwise the engine logs on "
 		    "{rank_hosts} name the cause before \"failed to start pool\"";
 	health_add(run, HEALTH_POOL_UNAVAILABLE,
 		   (struct health_finding){.summary = summary,

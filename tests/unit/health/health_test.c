@@ -2205,7 +2205,8 @@ a_pool_that_no_engine_has_started_is_an_error(void **state)
 	assert_string_equal(report.problems.v[0].ranks, "6-15");
 	assert_non_null(strstr(report.problems.v[0].summary, "DER_CSUM"));
 	assert_non_null(strstr(report.problems.v[0].summary, "-9999"));
-	assert_true(advises("docs/migration.md"));
+	assert_true(advises("docs/engine-faults.md"));
+	assert_true(advises("daos_server reexec"));
 	s.pool.not_asked = true;
 	assert_string_equal(problems(), "POOL_UNAVAILABLE");
 	/* One replica, or a rank that the pool may have excluded, does not account for a silence. */
