@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The wrong parity after an upgrade that copies data, and the precaution of docs/pools.md. One engine is enough for it.
+# The wrong parity after an upgrade that copies data, and the precaution of docs/pools.md.
 # shellcheck disable=SC2034,SC2154 # mount_box and the manual's blocks read variables, and bats sets output
 bats_require_minimum_version 1.5.0
 # shellcheck source=from_2_6.bash
@@ -8,25 +8,25 @@ bats_require_minimum_version 1.5.0
 POOL=early
 
 answers() { dmg_json pool query early | jq -e '.response.total_targets > 0' >/dev/null; }
-await_aggregation() { wait_until 300 has_passed "$1" "$(epoch)" "$N_TARGETS"; }
+await_aggregation() { wait_until 300 has_passed "$1" "$(epoch)" 3; }
 
 # A pool of 2.6 with the first object layout, whose engine has aggregated since the move.
 moved_pool() {
-	TARGETS=3 new_site_2_6 1
+	TARGETS=1 new_site_2_6 3
 	export NO_FORMAT=1
 	DMG=$OLD_BIN/dmg
 	with_2_6 start_servers upstream
 	dmg storage format
-	wait_until 90 all_joined 1
+	wait_until 90 all_joined 3
 	AGENT=$BUILD_DIR/bin/daos_agent start_agent
-	dmg pool create --scm-size 450M --nvme-size 4G -P reclaim:time early
+	dmg pool create --scm-size 256M --nvme-size 2G -P reclaim:time early
 	EARLY_CLIENT=1 with_2_6 fill early box EC_2P1G1 --dir-oclass S1
 	dmg system stop
-	cut_power 1
+	cut_power 1 2 3
 
 	install_upstream 2.8
 	DMG=$BUILD_DIR/bin/dmg
-	on 1 config_set 's/env_vars: \[/&DD_MASK=epc, D_LOG_FLUSH=DEBUG, /; s/log_mask: INFO/log_mask: "INFO,container=DEBUG"/'
+	each_host config_set 's/env_vars: \[/&DD_MASK=epc, D_LOG_FLUSH=DEBUG, /; s/log_mask: INFO/log_mask: "INFO,container=DEBUG"/'
 	start_servers ours
 	wait_until 120 answers
 	await_aggregation ec
