@@ -120,6 +120,7 @@
 #define HARM_ROLLING_RESTART_RANKS                                                                 \
 	CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart --ranks {ranks}")
 #define HARM_ROLLING_RESTART_FORCE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart --force")
+#define HARM_ROLLING_RESTART_DRAIN CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart --drain")
 #define HARM_ROLLING_RESTART       CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart")
 #define HARM_SET_PROP_SELF_HEAL                                                                    \
 	CMD_HARM(EXCLUDE_RANKS, "dmg system set-prop "                                             \

@@ -135,7 +135,7 @@ teardown() { end_host; }
 @test "commits in batches are reported until the site sets the variable, to any value and anywhere" {
 	start
 	IDS=COMMITS reports ENGINE_ASYNC_COMMITS
-	[[ $(IDS=COMMITS findings) == *DAOS_DTX_BATCHED_ULT_MAX=0*costs* ]]
+	[[ $(IDS=COMMITS findings) == *DAOS_DTX_BATCHED_ULT_MAX=0*costs*'rolling-restart --drain'*'pause the writers'* ]]
 	run dmg system status
 	[[ $output == *DAOS_DTX_BATCHED_ULT_MAX=0* ]]
 	run -0 config_check

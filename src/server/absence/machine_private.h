@@ -37,8 +37,10 @@ struct avail_progress {
 	uint64_t running_ms;     /* when its restarted ranks last ran; 0: never */
 	uint64_t excluded_ms;    /* since when all its pools lack the ranks */
 	uint64_t uncommitted_ms; /* when its ranks last had uncommitted writes */
+	uint64_t sampled_ms;     /* when the first poll of their writes ended */
 	uint64_t map_poll;       /* the latest AVAIL_POLL_MAP that was counted */
 	unsigned quiet_polls;    /* see avail_count_quiet_poll() */
+	bool     awaited_pool;   /* its ranks were among avail_input.creating */
 
 	enum avail_restart restart; /* see pool_leaders.c */
 	unsigned           restarts;

@@ -117,6 +117,15 @@ find_exposure(struct avail_step *s, const struct avail_item *x, struct rank_set 
 	return e;
 }
 
+/* One poll can fall between two bursts of writes, so the polls must span a lull. */
+static bool
+has_watched_a_lull(const struct avail_step *s, const struct avail_item *x)
+{
+	if (x->progress->sampled_ms == 0)
+		x->progress->sampled_ms = s->a->hosts.ended_ms;
+	return s->a->hosts.ended_ms - x->progress->sampled_ms >= LULL_MS;
+}
+
 enum avail_writes
 avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strbuf *why)
 {
@@ -136,6 +145,8 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 		x->progress->uncommitted_ms = now;
 	uncommitted = e.needs_commits && x->progress->uncommitted_ms != 0 &&
 		      now - x->progress->uncommitted_ms < LULL_MS;
+	if (e.needs_commits && !has_watched_a_lull(s, x))
+		return AVAIL_WRITES_WAIT;
 	if (e.written != NULL && e.written->updated_ms <= since + CEASE_MS + SILENCE_MS)
 		return AVAIL_WRITES_WAIT;
 	if (e.written != NULL) {

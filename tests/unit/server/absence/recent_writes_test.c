@@ -19,6 +19,7 @@ static const struct uuid pool_ids[] = {{"shared"}, {"other"}};
 struct load {
 	unsigned shared_pool_s, other_pool_s; /* partial updates */
 	unsigned uncommitted_s;
+	unsigned burst_gap_s; /* if not 0, writes are uncommitted only once in so many seconds */
 	bool     no_metrics, force, degrade, held, drain;
 	uint32_t absent_faults[RANKS];
 };
@@ -50,6 +51,8 @@ answer_poll(struct fixture *f)
 						      .has_writes = !f->load.no_metrics,
 						      .uncommitted = f->now_s < f->load.uncommitted_s};
 
+		if (f->load.burst_gap_s != 0 && f->now_s % f->load.burst_gap_s != 0)
+			engine.uncommitted = 0;
 		engine.absent_faults = f->load.absent_faults[rank];
 		if (rank > 0 && until_s > 0)
 			assert_int_equal(vec_push(&engine.partial_updates, updates), 0);
@@ -171,18 +174,27 @@ assert_refused(const struct fixture *f, const char *reason)
 }
 
 static void
-test_no_writes_need_no_wait(void **state)
+test_no_writes_need_only_a_lull(void **state)
 {
 	const struct fixture *f = flush(state, (struct load){0});
 
-	assert_stops(f, 1, 3);
+	assert_stops(f, 6, 8);
 	assert_string_equal(f->msg->note, "");
 }
 
 static void
 test_writes_to_another_pool_need_no_wait(void **state)
 {
-	assert_stops(flush(state, (struct load){.other_pool_s = FOR_EVER}), 1, 3);
+	assert_stops(flush(state, (struct load){.other_pool_s  = FOR_EVER,
+						.absent_faults = {ENGINE_FAULT_STALE_READS}}),
+		     1, 3);
+}
+
+static void
+test_refuses_under_bursts_that_the_first_poll_misses(void **state)
+{
+	assert_refused(flush(state, (struct load){.uncommitted_s = FOR_EVER, .burst_gap_s = 4}),
+		       "ranks 0 keep having uncommitted writes");
 }
 
 static void
@@ -373,12 +385,14 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_teardown(test_no_writes_need_no_wait, teardown),
+	    cmocka_unit_test_teardown(test_no_writes_need_only_a_lull, teardown),
 	    cmocka_unit_test_teardown(test_writes_to_another_pool_need_no_wait, teardown),
 	    cmocka_unit_test_teardown(test_waits_for_aggregation_after_the_last_update, teardown),
 	    cmocka_unit_test_teardown(test_waits_for_commits_and_a_lull, teardown),
 	    cmocka_unit_test_teardown(test_refuses_under_steady_updates, teardown),
 	    cmocka_unit_test_teardown(test_refuses_under_steady_uncommitted_writes, teardown),
+	    cmocka_unit_test_teardown(test_refuses_under_bursts_that_the_first_poll_misses,
+				      teardown),
 	    cmocka_unit_test_teardown(test_degrade_waits_for_aggregation, teardown),
 	    cmocka_unit_test_teardown(test_degrade_refuses_under_steady_updates, teardown),
 	    cmocka_unit_test_teardown(test_a_refused_degrade_leaves_the_hold, teardown),
