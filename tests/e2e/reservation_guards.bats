@@ -3,7 +3,10 @@
 load lib
 load pools
 
-teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+teardown() {
+	[ -z "${PROXY:-}" ] || { kill "$PROXY" && wait "$PROXY"; } || true
+	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
+}
 
 member() { dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .$2"; }
 # refused PATTERN ARGUMENT...
@@ -45,6 +48,27 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	refused "$advice" pool create --scm-size 32M --ranks "$rank" other
 	dmg pool create --scm-size 32M other
 	[ "$(ranks_of other)" = "$first" ]
+}
+
+@test "a drain waits for an extension to its host, and then drains that pool" {
+	new_hosts_system 2 1
+	first=$(member 1 rank) && rank=$(member 2 rank)
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks "$first" tank
+	mkdir "$H/slow"
+	echo 5000 >"$H/slow/delay_ms"
+	touch "$H/slow/pools_only"
+	"$TOP/tests/lib/slow_engines" "$H/slow" "$H/1/run" 3>&- &
+	PROXY=$!
+	wait_until 20 test -e "$H/slow/ready"
+	dmg pool extend tank --ranks "$rank" 3>&- &
+	extension=$!
+	wait_until 20 grep ' 229 ' "$H/slow/calls"
+	echo 0 >"$H/slow/delay_ms"
+
+	dmg system maintenance enter "$NET.2" --drain
+	wait "$extension"
+	grep ' 231 ' "$H/slow/calls"
+	[ "$(ranks_of tank)" = "$first" ]
 }
 
 @test "replica commands count a reserved host as down" {

@@ -31,8 +31,8 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 }
 
 /*
- * Whether a pool is being created on the ranks. The reservation keeps further creations off them, and
- * each has a time limit, so this wait ends.
+ * Whether a pool is being created on the ranks, or is about to add them to its map. The reservation
+ * keeps further such requests off them, and each has a time limit, so this wait ends.
  */
 static bool
 awaits_creation(const struct avail_step *s, struct avail_item *x)
@@ -41,11 +41,12 @@ awaits_creation(const struct avail_step *s, struct avail_item *x)
 		return false;
 	if (x->msg->force && avail_elapsed_ms(s, x) >= FORCED_CREATION_MS)
 		return false;
-	x->progress->moved_ms = s->in->now_ms;
+	x->progress->moved_ms     = s->in->now_ms;
+	x->progress->awaited_pool = true;
 	return true;
 }
 
-/* Whether a pool may have the ranks that was still in progress when the request was admitted. */
+/* Whether a pool may have got the ranks after the facts by which the request was admitted. */
 static bool
 has_unjudged_pool(const struct avail_step *s, const struct avail_item *x)
 {
@@ -56,7 +57,7 @@ has_unjudged_pool(const struct avail_step *s, const struct avail_item *x)
 		    (p->extent == NULL || avail_overlap(&x->ranks, p->extent)))
 			return true;
 	}
-	return avail_overlap(&x->ranks, &s->in->unfinished);
+	return x->progress->awaited_pool || avail_overlap(&x->ranks, &s->in->unfinished);
 }
 
 static bool
@@ -202,6 +203,14 @@ complete_drain(const struct avail_step *s, struct avail_item *x)
 			   "all pools have answered, and none has data on its ranks");
 }
 
+/* A pool refuses to drain a rank that it is still filling, so only a refusal at rest counts. */
+static bool
+refuses_drain(const struct avail_item *x, const struct avail_pool *p)
+{
+	return p->change_failures >= DRAIN_TRIES && p->changed_ms >= x->progress->since_ms &&
+	       !p->map.busy && p->changed_ms >= p->progress_ms;
+}
+
 void
 avail_in_draining(struct avail_step *s, struct avail_item *x)
 {
@@ -213,15 +222,14 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 		if (drain_obstacle(s, x, p) == NULL)
 			continue;
 		slowest = avail_slower(slowest, p);
-		if (pending == NULL || pending->change_failures < DRAIN_TRIES)
+		if (pending == NULL || !refuses_drain(x, pending))
 			pending = p;
 		if (avail_pool_is_current(s->a, p) && p->map.busy && p->query_failures == 0)
 			progress->moved_ms = s->in->now_ms;
 	}
 	if (pending == NULL) {
 		complete_drain(s, x);
-	} else if (pending->change_failures >= DRAIN_TRIES &&
-		   pending->changed_ms >= progress->since_ms) {
+	} else if (refuses_drain(x, pending)) {
 		avail_append(s, x, &x->msg->error, "the drain has failed: pool %s refuses it: %s",
 			     pending->stored->name, pending->error ?: "no reason is known");
 		avail_move(x, AVAIL_STATE(RESERVED));

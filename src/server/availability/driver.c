@@ -111,7 +111,7 @@ take_snapshot(struct snapshot *x)
 			r = add_pool(x, pools.v[i]);
 		else if (pools.v[i]->state == SYS_POOL_CREATING && !sys_pool_is_held(pools.v[i]))
 			r = add_creation(x, pools.v[i]);
-	return r;
+	return r ?: srv_pools_expected_ranks(x->module, &x->creating);
 }
 
 /* ---- storing ---- */

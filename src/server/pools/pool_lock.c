@@ -55,6 +55,25 @@ srv_pool_unlock(struct srv_pools *s, const struct uuid *pool)
 }
 
 void
+srv_pool_expect_ranks(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks, size_t n)
+{
+	struct srv_pool_lock *own = find(s, pool);
+
+	assert(own != NULL);
+	own->added   = ranks;
+	own->n_added = n;
+}
+
+int
+srv_pools_expected_ranks(const struct srv_pools *s, struct rank_set *out)
+{
+	vec_foreach (&s->locks, lock)
+		if (lock->n_added > 0 && rank_set_add_array(out, lock->added, lock->n_added) < 0)
+			return -ENOMEM;
+	return 0;
+}
+
+void
 srv_pools_on_label_released(struct srv_pools *s, srv_label_released_fn fn, void *arg)
 {
 	s->on_label_released     = fn;

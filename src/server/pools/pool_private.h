@@ -29,6 +29,9 @@ struct srv_pool_lock {
 	struct uuid id;
 	uint64_t    taken_ms;                      /* wall clock */
 	char        label[SYS_POOL_LABEL_MAX + 1]; /* reserved; "": none */
+	/* The ranks that the request gives to the pool. They are the request's. */
+	const uint32_t *added;
+	size_t          n_added;
 };
 
 struct srv_pool_extent {

@@ -147,6 +147,11 @@ int srv_pools_each_creation(const struct srv_pools *s, srv_creation_fn fn, void 
 int  srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f);
 void srv_pool_unlock(struct srv_pools *s, const struct uuid *pool);
 bool srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool);
+/* Notes the ranks that the locked pool is about to get. They must stay valid until it is unlocked. */
+void srv_pool_expect_ranks(struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
+			   size_t n);
+/* Adds those ranks of all pools to *out. No map shows them yet. -ENOMEM. */
+int srv_pools_expected_ranks(const struct srv_pools *s, struct rank_set *out);
 /*
  * Keeps the label from other pools until this one, which must be locked, is unlocked. Fault 609 if
  * another pool has reserved it, or if it spells the UUID of another pool. Call it before an engine or

@@ -22,6 +22,8 @@ static struct world {
 	Admin__Reservation      *msg;
 	enum avail_verdict       verdict;
 	unsigned                 n_questions, n_drains;
+	bool                     is_filling; /* the pool copies data to rank 0 */
+	const char              *drain_error;
 } w;
 
 static struct rank_range     ranges[]      = {{0, 0}, {1, 1}};
@@ -62,7 +64,7 @@ teardown(void **state)
 static void
 answer_query(const struct uuid *pool)
 {
-	struct avail_pool_map map = {0};
+	struct avail_pool_map map = {.busy = w.is_filling, .version = w.is_filling ? 1 : 2};
 
 	assert_int_equal(rank_set_add_range(&map.used, 0, 1), 0);
 	avail_pool_queried(w.machine, pool, &map, w.in.now_ms);
@@ -84,6 +86,9 @@ moves_within(uint64_t ms)
 			w.n_drains += request->kind == AVAIL_POOL_DRAIN;
 			if (request->kind == AVAIL_POOL_QUERY)
 				answer_query(&request->pool);
+			else if (request->kind == AVAIL_POOL_DRAIN)
+				avail_pool_changed(w.machine, &request->pool, w.drain_error,
+						   w.in.now_ms);
 			else if (request->kind == AVAIL_JUDGE)
 				avail_judged(w.machine, request->id, w.verdict, "a reason",
 					     w.in.now_ms);
@@ -160,6 +165,32 @@ a_drain_after_a_hold_is_judged_when_the_pool_has_its_own_policy(void **state)
 	assert_int_equal(w.msg->state, AVAIL_STATE(DRAINING_POOLS));
 }
 
+static void
+a_drain_waits_for_an_extension_and_its_rebuild(void **state)
+{
+	w.msg->state  = AVAIL_STATE(RESERVED);
+	w.msg->phase  = ADMIN__RESERVATION__PHASE__DRAINING;
+	w.pool        = (struct avail_stored_pool){.uuid = {"11111111-1111-4111-8111-111111111111"},
+						   .name = "old",
+						   .service_ranks   = &other_rank.v->lo,
+						   .n_service_ranks = 1};
+	w.in.n_pools  = 1;
+	w.in.creating = reserved_rank;
+	assert_false(moves_within(60000));
+	w.in.creating = other_rank;
+	w.is_filling  = true;
+	w.drain_error = "DER_BUSY";
+	assert_true(moves_within(10000));
+	assert_int_equal(w.n_questions, 1);
+	assert_int_equal(w.msg->state, AVAIL_STATE(DRAINING_POOLS));
+	assert_false(moves_within(600000));
+	assert_true(w.n_drains > 3);
+
+	w.is_filling = false;
+	assert_true(moves_within(60000));
+	assert_string_equal(w.msg->error, "the drain has failed: pool old refuses it: DER_BUSY");
+}
+
 /* Not a creation, but the same race: the admission has seen an older map. */
 static void
 a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain(void **state)
@@ -195,6 +226,8 @@ main(void)
 					    setup, teardown),
 	    cmocka_unit_test_setup_teardown(
 		a_drain_after_a_hold_is_judged_when_the_pool_has_its_own_policy, setup, teardown),
+	    cmocka_unit_test_setup_teardown(a_drain_waits_for_an_extension_and_its_rebuild, setup,
+					    teardown),
 	    cmocka_unit_test_setup_teardown(
 		a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain, setup, teardown),
 	};
