@@ -26,6 +26,7 @@ const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT] = {
     {"moved-shards", ENGINE_FAULT_MOVED_SHARDS, .has_case = true},
     {"faulty-targets", ENGINE_FAULT_FAULTY_TARGETS},
     {"old-headers", .has_wrappers = true, .has_case = true},
+    {"draining-targets", ENGINE_FAULT_STUCK_DRAINS},
 };
 
 uint32_t

@@ -27,9 +27,10 @@ enum engine_defect {
 	DEFECT_MOVED_SHARDS           = 1 << 19,
 	DEFECT_FAULTY_TARGETS         = 1 << 20,
 	DEFECT_OLD_HEADERS            = 1 << 21,
+	DEFECT_DRAINING_TARGETS       = 1 << 22,
 };
 
-#define ENGINE_DEFECT_COUNT 22
+#define ENGINE_DEFECT_COUNT 23
 
 struct engine_defect_info {
 	const char       *id;

@@ -49,6 +49,8 @@ engine_fault_name(enum engine_fault fault)
 		return "racing opens";
 	case ENGINE_FAULT_STALE_SHARDS:
 		return "stale shards";
+	case ENGINE_FAULT_STUCK_DRAINS:
+		return "stuck drains";
 	}
 	return "unknown fault";
 }

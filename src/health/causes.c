@@ -157,6 +157,8 @@ candidates_init(struct candidates *c, struct health_run *run, unsigned check, bo
 	if (c->of_ranks == NULL)
 		return -ENOMEM;
 	vec_foreach (&run->items, item) {
+		if (item->causes_only_rebuilds && check != HEALTH_POOL_REBUILDING)
+			continue;
 		if (is_cause[item->check] && (!only_muted || item->muted_until_ms != 0)) {
 			add_candidate(run, c, item);
 			any = true;

@@ -97,7 +97,7 @@ report_default_commits(struct health_run *run, const Health__Host *host,
 			     "Then restart their engines, whose writes are at risk until then. While "
 				 "jobs run, stop and start them after a drain: " HARM_ROLLING_RESTART_DRAIN
 			     "; " MARK_OR "or pause the writers from 30 s before, and stop and start "
-			     "them in holds: " HARM_ROLLING_RESTART))});
+				 "them in holds: " HARM_ROLLING_RESTART))});
 }
 
 /* Why corrections that were due are off, unless a restart is the remedy; else NULL. */

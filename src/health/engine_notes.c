@@ -145,5 +145,8 @@ health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reserva
 	if ((faults & ENGINE_FAULT_STALE_SHARDS) != 0)
 		strbuf_add(out, ". The return of a rank can bring back what was truncated or "
 				"removed while it was out");
+	if ((faults & ENGINE_FAULT_STUCK_DRAINS) != 0)
+		strbuf_add(out, ". If a host fails during its drain, clients can block until it "
+				"returns");
 	strbuf_add(out, "; see docs/engine-faults.md");
 }

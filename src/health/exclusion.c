@@ -8,7 +8,14 @@
 #include "common/name_list.h"
 #include "health/health_private.h"
 
-enum loss_kind { LOSS_REDUNDANCY, LOSS_ONLY_COPY, LOSS_SERVICE, LOSS_UNKNOWN, _LOSS_MAX };
+enum loss_kind {
+	LOSS_REDUNDANCY,
+	LOSS_ONLY_COPY,
+	LOSS_SERVICE,
+	LOSS_STUCK,
+	LOSS_UNKNOWN,
+	_LOSS_MAX
+};
 
 static const char *const texts[_LOSS_MAX] = {
     [LOSS_REDUNDANCY] = "the exclusion exceeds the redundancy of these pools, so their containers "
@@ -17,6 +24,8 @@ static const char *const texts[_LOSS_MAX] = {
 			"these ranks unavailable in these pools",
     [LOSS_SERVICE]    = "the exclusion leaves these pools without a majority of their service "
 			"replicas, so they cannot be used",
+    [LOSS_STUCK]      = "these pools are draining the ranks, and their engines lack the correction "
+			"of stuck drains, so they do not exclude the ranks and their clients block",
     [LOSS_UNKNOWN]    = "the exclusion may harm these pools, whose redundancy could not be checked",
 };
 
@@ -59,6 +68,8 @@ judge_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	harm = harm_to_data(run, pool, &loss, ranks);
 	if (harm != _LOSS_MAX)
 		name_list_add(&pools[harm], health_pool_name(pool));
+	if (health_drain_blocks_exclusion(run, pool, ranks))
+		name_list_add(&pools[LOSS_STUCK], health_pool_name(pool));
 	if (has_service_on(pool, ranks) && !loss.service_has_quorum)
 		name_list_add(&pools[LOSS_SERVICE], health_pool_name(pool));
 }

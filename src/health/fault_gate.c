@@ -45,6 +45,8 @@ health_unseen_faults(bool degrades, bool drains)
 	if (degrades || drains)
 		faults |= ENGINE_FAULT_FAILING_REBUILDS | ENGINE_FAULT_UNDONE_TRUNCATIONS |
 			  ENGINE_FAULT_STALE_SHARDS;
+	if (drains)
+		faults |= ENGINE_FAULT_STUCK_DRAINS;
 	return faults;
 }
 

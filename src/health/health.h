@@ -152,9 +152,10 @@ struct health_item {
 	enum health_kind          kind;
 	char                     *object; /* may be NULL; see struct health_finding */
 	enum health_effect        effect;
-	uint64_t                  muted_until_ms; /* 0: not muted */
-	const struct health_item *cause;          /* NULL: none is known */
-	size_t                    problem;        /* its index in the report */
+	bool                      causes_only_rebuilds; /* whatever else its check usually causes */
+	uint64_t                  muted_until_ms;       /* 0: not muted */
+	const struct health_item *cause;                /* NULL: none is known */
+	size_t                    problem;              /* its index in the report */
 };
 
 #define HEALTH_NO_PROBLEM SIZE_MAX

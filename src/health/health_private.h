@@ -20,8 +20,9 @@ struct health_run {
 	int                        error;       /* the first failure; checks do not test for it */
 	/* The ranks of hosts in maintenance, and those of them that are there with --degrade. */
 	struct rank_set maintained_ranks, degraded_ranks;
-	struct rank_set held_ranks;   /* those of them in a hold that has not failed */
-	struct rank_set moving_ranks; /* a reservation drains or reintegrates them now */
+	struct rank_set held_ranks;     /* those of them in a hold that has not failed */
+	struct rank_set moving_ranks;   /* a reservation drains or reintegrates them now */
+	struct rank_set draining_ranks; /* those of them that it drains */
 	/* These count as down even if they run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
@@ -67,6 +68,7 @@ struct health_finding {
 	const char        *object; /* what it is about, exactly as in the summary: a drive's UUID */
 	uint32_t           level;  /* above 0 for a problem that can get worse, and higher then */
 	enum health_effect effect;
+	bool               causes_only_rebuilds;
 };
 
 /* Room for a summary or a fix. Longer texts are cut. */
@@ -277,6 +279,13 @@ enum health_exclusion_cause {
 };
 enum health_exclusion_cause health_exclusion_cause(struct health_run        *run,
 						   const Health__PoolStatus *status, uint32_t rank);
+
+/* ---- pool_drain.c ---- */
+
+void health_check_failed_drain(struct health_run *run, const Health__Pool *pool);
+/* Whether the pool is draining any of the ranks, with engines that then skip their exclusion. */
+bool health_drain_blocks_exclusion(struct health_run *run, const Health__Pool *pool,
+				   const struct rank_set *ranks);
 
 /* ---- pool_rebuild.c ---- */
 

@@ -1,4 +1,4 @@
-/* The fixes that several checks of a pool share. For pools.c. */
+/* The fixes that several checks of a pool share. */
 #pragma once
 
 #include "health/health_private.h"

@@ -743,6 +743,7 @@ check_pool(struct pool_check *c)
 	if (!check_service(c))
 		return;
 	check_leader(c);
+	health_check_failed_drain(c->run, c->pool);
 	if (status == NULL) {
 		health_check_missing_answers(c->run, c->pool, &c->loss);
 		return;

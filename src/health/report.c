@@ -109,6 +109,8 @@ add(struct health_run *run, struct health_item item, const struct health_finding
 	item.kind      = finding->kind;
 	item.variant   = health_variant(finding->kind, finding->object);
 	item.effect    = finding->effect;
+
+	item.causes_only_rebuilds = finding->causes_only_rebuilds;
 	if (finding->rank != NULL)
 		health_note_error(run, rank_set_add(&item.ranks, *finding->rank));
 	if (finding->ranks != NULL)
@@ -402,6 +404,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	rank_set_fini(&run->degraded_ranks);
 	rank_set_fini(&run->held_ranks);
 	rank_set_fini(&run->moving_ranks);
+	rank_set_fini(&run->draining_ranks);
 	if (r < 0)
 		health_report_fini(&report);
 	else

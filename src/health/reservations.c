@@ -164,6 +164,8 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 
 	if (finding.host == NULL)
 		return;
+	/* Nothing is stopped before the end of a drain, so a host that is down has failed. */
+	finding.causes_only_rebuilds = reservation_is_draining(r) && !r->degrade;
 	if (reservation_is_removal(r))
 		finding.fix =
 		    FIX(REMOVE_RANKS, "if the command has ended, finish the removal, which stops "

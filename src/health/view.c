@@ -32,6 +32,8 @@ note_reservation(struct health_run *run, const Admin__Reservation *r)
 	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 	if (reservation_moves_data(r))
 		health_note_error(run, rank_set_merge(&run->moving_ranks, &ranks));
+	if (reservation_moves_data(r) && !reservation_is_reintegrating(r))
+		health_note_error(run, rank_set_merge(&run->draining_ranks, &ranks));
 	if (!reservation_is_in_force(r))
 		return;
 	health_note_error(run, rank_set_merge(&run->maintained_ranks, &ranks));

@@ -50,6 +50,19 @@ warns() {
 	if [ -n "$1" ]; then grep -q "$1" "$H/err"; else [[ $(<"$H/err") != *warning:* ]]; fi
 }
 
+@test "the exclusion of a rank that is being drained succeeds only if the map shows it" {
+	use_uncorrected_engine
+	start_system
+	answer PoolQuery '{"_same_uuid": 1, "total_targets": 4, "total_engines": 2, "enabled_ranks": "0-1", "rebuild": {"state": "BUSY"}}'
+	dmg pool drain tank --ranks 0
+	for targets in '' --target-idx=1 ''; do
+		run -1 dmg pool exclude tank --ranks 0 --force $targets
+		[[ $output == *'nothing was excluded, because the pool is draining the rank'* ]]
+	done
+	leader_is 1
+	dmg pool exclude tank --ranks 0 --force
+}
+
 @test "a pool's leader takes no drive" {
 	use_uncorrected_engine
 	start_system

@@ -196,6 +196,13 @@ avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_m
 	}
 	if (p->known && (p->map.version != map->version || p->map.rebuilt != map->rebuilt))
 		p->progress_ms = now_ms;
+	/* A pool can give up its drains when a rank or a drive fails, so they are requested again. */
+	p->had_failure |=
+	    map->degraded || rank_set_count(&map->used) < rank_set_count(&p->map.used);
+	if (p->had_failure && !map->busy && !map->degraded) {
+		p->had_failure   = false;
+		p->drained_epoch = 0;
+	}
 	if (map->only_map) {
 		map->rd_fac    = p->map.rd_fac;
 		map->self_heal = p->map.self_heal;

@@ -211,17 +211,42 @@ refuses_drain(const struct avail_item *x, const struct avail_pool *p)
 	       !p->map.busy && p->changed_ms >= p->progress_ms;
 }
 
+/* Its rebuild stays busy without progress, perhaps until the ranks return. */
+static bool
+waits_for_failed_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	AVAIL_RANKS(used);
+
+	if (!p->known || !p->map.busy || p->map.single_copy)
+		return false;
+	avail_intersect(s, &x->ranks, &p->map.used, &used);
+	return !health_ranks_within(&used, &s->joined) || avail_overlap(&used, &s->a->hosts.dead);
+}
+
+static void
+note_blocked(struct avail_step *s, struct avail_item *x, const struct avail_pool *p)
+{
+	if (!str_empty(x->msg->note))
+		return;
+	avail_append(s, x, &x->msg->note,
+		     "its ranks have failed during the drain, and the clients of pool %s block",
+		     p->stored->name);
+	x->has_stalled = true;
+}
+
 void
 avail_in_draining(struct avail_step *s, struct avail_item *x)
 {
 	struct avail_progress   *progress = x->progress;
-	const struct avail_pool *pending = NULL, *slowest = NULL;
+	const struct avail_pool *pending = NULL, *slowest = NULL, *blocked = NULL;
 
 	update_disabled_before(s, x);
 	vec_foreach (&s->a->pools, p) {
 		if (drain_obstacle(s, x, p) == NULL)
 			continue;
 		slowest = avail_slower(slowest, p);
+		if (waits_for_failed_ranks(s, x, p))
+			blocked = p;
 		if (pending == NULL || !refuses_drain(x, pending))
 			pending = p;
 		if (avail_pool_is_current(s->a, p) && p->map.busy && p->query_failures == 0)
@@ -240,6 +265,8 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 			     "see " CMD_NAME("dmg system health"),
 			     pending->stored->name, drain_obstacle(s, x, pending));
 		avail_move(x, AVAIL_STATE(RESERVED));
+	} else if (blocked != NULL) {
+		note_blocked(s, x, blocked);
 	} else {
 		avail_note_stall(s, x, slowest);
 	}

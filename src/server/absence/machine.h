@@ -57,8 +57,9 @@ struct avail_input {
 	struct sys_reservations        *table; /* a copy: the step edits its messages */
 	const struct avail_stored_pool *pools; /* those that are ready, by UUID */
 	size_t                          n_pools;
-	struct rank_set creating;   /* a creation, extension or reintegration is making their shards */
-	struct rank_set unfinished; /* the ranks of creations, also of abandoned ones */
+	struct rank_set
+	    creating; /* a creation, extension or reintegration is making their shards */
+	struct rank_set         unfinished; /* the ranks of creations, also of abandoned ones */
 	enum sys_pool_exclusion exclusion;
 	bool                    pools_may_exclude; /* by the system's self_heal */
 	bool                    checker_enabled;

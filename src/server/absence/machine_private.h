@@ -81,6 +81,7 @@ struct avail_pool {
 	bool     resumed;       /* it has accepted AVAIL_POOL_RESUME */
 	bool     rebuilding;    /* it has accepted AVAIL_POOL_REBUILD */
 	uint64_t drained_epoch; /* in which it accepted a drain */
+	bool     had_failure;   /* since it was last whole and at rest */
 	uint32_t
 	    excluded_version; /* of its map after a degraded stop's exclusion, before the eviction */
 	bool had_queued_death; /* those ranks were already dead when it excluded them */

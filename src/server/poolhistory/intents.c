@@ -31,6 +31,7 @@ begin_intent(struct srv_pool_intent *intent, sys_done_cb cb, void *cb_arg, void 
 {
 	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
 	struct srv_poolhistory                              *s       = arg;
+	_cleanup_(rank_set_fini) struct rank_set             drained = RANK_SET_INIT;
 
 	if (!may_record(s, &intent->pool))
 		return 0;
@@ -38,6 +39,8 @@ begin_intent(struct srv_pool_intent *intent, sys_done_cb cb, void *cb_arg, void 
 	intent->undo_state = srv_poolhistory_read(s, &intent->pool);
 	if (history == NULL || intent->undo_state == NULL)
 		return -ENOMEM;
+	intent->was_drained = rank_set_parse(&drained, history->drained_ranks, NULL) == 0 &&
+			      rank_set_has(&drained, intent->rank);
 	return add_intent(history, intent)
 		   ?: srv_poolhistory_commit(s, &intent->pool, history, cb, cb_arg);
 }

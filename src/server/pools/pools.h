@@ -50,11 +50,12 @@ int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uui
 /* What a request is about to do to a pool, as far as the pool's history has to know it. */
 struct srv_pool_intent {
 	struct uuid pool;
-	uint32_t    rank;       /* DAOS_RANK_NIL unless it drains, excludes or reintegrates one */
-	bool        is_drain;   /* otherwise the rank is no longer drained on purpose */
-	uint32_t    faults;     /* enum engine_fault: those that it may trigger */
-	uint64_t    time_ms;    /* wall clock */
-	void       *undo_state; /* the recorder's, from begin() to end() */
+	uint32_t    rank;        /* DAOS_RANK_NIL unless it drains, excludes or reintegrates one */
+	bool        is_drain;    /* otherwise the rank is no longer drained on purpose */
+	bool        was_drained; /* begin() sets it if an earlier request has drained the rank */
+	uint32_t    faults;      /* enum engine_fault: those that it may trigger */
+	uint64_t    time_ms;     /* wall clock */
+	void       *undo_state;  /* the recorder's, from begin() to end() */
 };
 struct srv_pool_recorder {
 	/* 0: nothing has to be stored; 1: cb, if any, runs after the commit; or a negative errno. */

@@ -365,7 +365,7 @@ is_endangered(const struct world *w, const struct pool *p)
 static bool
 must_exclude(struct world *w, const struct pool *pool)
 {
-	unsigned dead = pool->enabled & ~w->up;
+	unsigned dead = pool->enabled & ~w->up & ~pool_stuck_ranks(w, pool);
 
 	if (dead == 0 || pool->leader == 0 || w->leader.host == 0 ||
 	    (pool->own_self_heal & AVAIL_HEAL_EXCLUDE) == 0 ||

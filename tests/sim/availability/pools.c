@@ -78,10 +78,19 @@ take_second_out(struct world *w, struct pool *p, unsigned ranks)
 	p->second_out |= ranks;
 }
 
+unsigned
+pool_stuck_ranks(const struct world *w, const struct pool *p)
+{
+	for (EACH(rank, p->leader))
+		if ((w->hosts[rank].faults & ENGINE_FAULT_STUCK_DRAINS) != 0)
+			return p->draining;
+	return 0;
+}
+
 void
 pool_exclude_target(struct world *w, struct pool *p, unsigned rank)
 {
-	if ((p->enabled & ~p->second_out & BIT(rank)) == 0)
+	if ((p->enabled & ~p->second_out & ~pool_stuck_ranks(w, p) & BIT(rank)) == 0)
 		return;
 	take_second_out(w, p, BIT(rank));
 	p->second_down |= BIT(rank);
@@ -173,7 +182,7 @@ exceeds_engine_limit(const struct world *w, const struct pool *p, unsigned ranks
 static void
 ask_leader(struct world *w, struct pool *p)
 {
-	unsigned ranks = p->taken.dead & p->group;
+	unsigned ranks = p->taken.dead & p->group & ~pool_stuck_ranks(w, p);
 
 	p->may_exclude = leader_allows_exclusion(w) && (p->self_heal & EXCLUDE) != 0;
 	if (p->may_exclude && ranks != 0 && !exceeds_engine_limit(w, p, ranks))
@@ -184,7 +193,7 @@ ask_leader(struct world *w, struct pool *p)
 static bool
 exclude_dead(struct world *w, struct pool *p, unsigned dead)
 {
-	unsigned ranks = dead & p->group;
+	unsigned ranks = dead & p->group & ~pool_stuck_ranks(w, p);
 
 	if (!p->may_exclude)
 		return false;
@@ -194,6 +203,9 @@ exclude_dead(struct world *w, struct pool *p, unsigned dead)
 		return false;
 	note(w, "pool %u evicts %#x: enabled=%#x unrebuilt=%#x", number(w, p), ranks, p->enabled,
 	     p->unrebuilt);
+	/* A drain that was copying from or to a dead rank fails, and its targets stay in use. */
+	if ((ranks & p->enabled) != 0 && p->version % 2 == 0)
+		p->draining = 0;
 	exclude(w, p, ranks);
 	p->group &= ~ranks;
 	return true;
@@ -362,10 +374,14 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 	} else if (kind == AVAIL_POOL_REBUILD && p->unrebuilt != 0) {
 		start_rebuild(w, p);
 	} else if (kind == AVAIL_POOL_EXCLUDE && (ranks & p->enabled) != 0) {
+		if ((ranks & pool_stuck_ranks(w, p)) != 0)
+			return "the pool is draining the rank";
 		if (exceeds_engine_limit(w, p, ranks))
 			return "too many ranks have failed";
 		exclude(w, p, ranks);
 	} else if (kind == AVAIL_POOL_DRAIN && (ranks & p->enabled & ~p->draining) != 0) {
+		if ((ranks & p->returning) != 0)
+			return "the rank is being reintegrated";
 		if (COUNT(p->enabled & ~p->draining & ~ranks) < 2)
 			return "too few ranks would remain";
 		p->draining |= ranks & p->enabled;

@@ -287,7 +287,9 @@ bool pools_are_about_to_exclude(struct world *w);
 void pool_query(const struct world *w, const struct pool *p, bool lists_targets,
 		struct avail_pool_map *ret);
 /* The engine takes the second target of the rank out. */
-void pool_exclude_target(struct world *w, struct pool *p, unsigned rank);
+/* The ranks whose exclusion the engine that leads the pool skips. */
+unsigned pool_stuck_ranks(const struct world *w, const struct pool *p);
+void     pool_exclude_target(struct world *w, struct pool *p, unsigned rank);
 /* The server leaves out a target on a faulty drive. Returns an error, POOL_DECLINES, or NULL. */
 const char       *pool_reintegrate(struct world *w, struct pool *p, unsigned ranks,
 				   bool first_target_only);

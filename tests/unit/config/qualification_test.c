@@ -44,8 +44,8 @@ faults_left(const struct engine_verdicts *verdicts, uint32_t active)
 static void
 stored_result_is_read(void **state)
 {
-	const uint32_t left =
-	    ENGINE_FAULT_STALE_READS | ENGINE_FAULT_FAULTY_TARGETS | ENGINE_FAULT_RACING_OPENS;
+	const uint32_t left = ENGINE_FAULT_STALE_READS | ENGINE_FAULT_FAULTY_TARGETS |
+			      ENGINE_FAULT_RACING_OPENS | ENGINE_FAULT_STUCK_DRAINS;
 	struct cfg_qualification q;
 
 	assert_int_equal(parse_edited("{\n", "\xef\xbb\xbf{\r\n\t", &q, NULL), 0);
@@ -64,7 +64,8 @@ defect_without_a_case_needs_its_wrappers(void **state)
 	const struct engine_verdicts verdicts = {.not_found = UINT32_MAX};
 
 	assert_int_equal(engine_verdicts_left(&verdicts, DEFECT_REMOVED_PARITY),
-			 DEFECT_OVERWRITTEN_SNAPSHOT | DEFECT_FAULTY_TARGETS);
+			 DEFECT_OVERWRITTEN_SNAPSHOT | DEFECT_FAULTY_TARGETS |
+			     DEFECT_DRAINING_TARGETS);
 }
 
 static void

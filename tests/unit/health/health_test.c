@@ -9,6 +9,7 @@
 
 #include "alloc_fault.h"
 #include "common/der.h"
+#include "common/engine_faults.h"
 #include "common/str.h"
 #include "health/closed_containers.h"
 #include "health/conditions.h"
@@ -750,6 +751,59 @@ a_drain_needs_its_server(void **state)
 	vec_foreach (&report.problems, p)
 		n += strstr(p->fix, "the drain needs") != NULL;
 	assert_int_equal(n, 1);
+}
+
+/* NULL if health does not say that the clients of the pool block. */
+static const struct health_problem *
+failed_drain(void)
+{
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		if (strstr(p->summary, "during their drain; clients block") != NULL)
+			return p;
+	return NULL;
+}
+
+static void
+a_rank_that_fails_during_its_drain_is_an_error(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+	Admin__Reservation *r       = reserve(7, "14-15");
+
+	r->phase         = ADMIN__RESERVATION__PHASE__DRAINING;
+	r->state         = ADMIN__RESERVATION__STATE__DRAINING_POOLS;
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_null(failed_drain());
+	kill_host(7);
+	s.hosts[7].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+	assert_non_null(strstr(failed_drain()->fix, "no exclusion frees it"));
+	assert_string_equal(failed_drain()->ranks, "14-15");
+	assert_int_equal(report.status, HEALTH_ERROR);
+	vec_foreach (&report.items, item)
+		if (item->check == HEALTH_SERVER_UNREACHABLE ||
+		    item->check == HEALTH_POOL_UNAVAILABLE)
+			assert_null(item->cause);
+	for (size_t i = 0; i < ARRAY_SIZE(s.engines); i++)
+		s.engines[i].absent_faults = ENGINE_FAULT_STUCK_DRAINS;
+	assert_true(str_starts(failed_drain()->fix, "wait"));
+
+	/* After dmg pool drain, only the history knows. A new client keeps the pool from answering. */
+	s.facts.n_reservations = 0;
+	assert_null(failed_drain());
+	history.drained_ranks = TEXT("14");
+	s.pool.history        = &history;
+	assert_string_equal(failed_drain()->ranks, "14");
+	s.pool.status = NULL;
+	assert_non_null(failed_drain());
+	history.excluded_ranks = TEXT("14");
+	assert_null(failed_drain());
+
+	s.pool.status    = &s.status;
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__FAILED; /* the drain was undone */
+	assert_null(failed_drain());
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	exclude_last_host();
+	assert_null(failed_drain());
 }
 
 static void
@@ -2690,6 +2744,7 @@ main(void)
 	    CASE(a_stopped_ramdisk_is_a_condition_of_a_stop),
 	    CASE(a_drain_needs_its_server),
 	    CASE(a_ramdisk_is_a_reason_where_no_other_copy_suffices),
+	    CASE(a_rank_that_fails_during_its_drain_is_an_error),
 	    CASE(a_drain_needs_pools_that_evict),
 	    CASE(a_host_with_an_unlisted_pool_is_not_given_up),
 	    CASE(a_held_pool_does_not_concern_other_hosts),

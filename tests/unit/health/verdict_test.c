@@ -220,6 +220,8 @@ a_treatment_warns_of_the_faults_that_it_provokes(void **state)
 	assert_non_null(strstr(warning_for(drain, ENGINE_FAULT_UNDONE_TRUNCATIONS), "snapshot"));
 	assert_non_null(strstr(warning_for(drain, ENGINE_FAULT_STALE_SHARDS), "bring back"));
 	assert_null(strstr(warning_for(degrade, ENGINE_FAULT_STALE_SHARDS), "snapshot"));
+	assert_non_null(strstr(warning_for(drain, ENGINE_FAULT_STUCK_DRAINS), "clients can block"));
+	assert_string_equal(warning_for(degrade, ENGINE_FAULT_STUCK_DRAINS), "");
 }
 
 static bool
@@ -712,6 +714,18 @@ an_exclusion_names_the_pools_that_it_harms(void **state)
 	assert_string_equal(harms_of_excluding("0"), "");
 }
 
+static void
+an_exclusion_names_the_pools_that_skip_it(void **state)
+{
+	reserve(5)->state = ADMIN__RESERVATION__STATE__DRAINING_POOLS;
+	s.status.rebuild  = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_non_null(strstr(harms_of_excluding("5"), "their clients block: tank\n"));
+	assert_string_equal(harms_of_excluding("4"), "");
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.engines[i].absent_faults = ENGINE_FAULT_STUCK_DRAINS;
+	assert_string_equal(harms_of_excluding("5"), "");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -743,6 +757,7 @@ main(void)
 	    CASE(a_late_host_beside_a_degraded_one_is_an_error),
 	    CASE(a_stalled_reintegration_is_reported),
 	    CASE(an_exclusion_names_the_pools_that_it_harms),
+	    CASE(an_exclusion_names_the_pools_that_skip_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,8 +22,9 @@ static struct world {
 	Admin__Reservation      *msg;
 	enum avail_verdict       verdict;
 	unsigned                 n_questions, n_drains;
-	bool                     is_filling; /* the pool copies data to rank 0 */
+	bool                     is_busy; /* the pool is rebuilding */
 	const char              *drain_error;
+	bool                     has_lost_rank_1;
 } w;
 
 static struct rank_range     ranges[]      = {{0, 0}, {1, 1}};
@@ -64,9 +65,9 @@ teardown(void **state)
 static void
 answer_query(const struct uuid *pool)
 {
-	struct avail_pool_map map = {.busy = w.is_filling, .version = w.is_filling ? 1 : 2};
+	struct avail_pool_map map = {.busy = w.is_busy, .version = w.is_busy ? 1 : 2};
 
-	assert_int_equal(rank_set_add_range(&map.used, 0, 1), 0);
+	assert_int_equal(rank_set_add_range(&map.used, 0, w.has_lost_rank_1 ? 0 : 1), 0);
 	avail_pool_queried(w.machine, pool, &map, w.in.now_ms);
 }
 
@@ -178,7 +179,7 @@ a_drain_waits_for_an_extension_and_its_rebuild(void **state)
 	w.in.creating = reserved_rank;
 	assert_false(moves_within(60000));
 	w.in.creating = other_rank;
-	w.is_filling  = true;
+	w.is_busy     = true;
 	w.drain_error = "DER_BUSY";
 	assert_true(moves_within(10000));
 	assert_int_equal(w.n_questions, 1);
@@ -186,9 +187,46 @@ a_drain_waits_for_an_extension_and_its_rebuild(void **state)
 	assert_false(moves_within(600000));
 	assert_true(w.n_drains > 3);
 
-	w.is_filling = false;
+	w.is_busy = false;
 	assert_true(moves_within(60000));
 	assert_string_equal(w.msg->error, "the drain has failed: pool old refuses it: DER_BUSY");
+}
+
+static void
+begin_draining(void)
+{
+	w.msg->state = AVAIL_STATE(DRAINING_POOLS);
+	w.msg->phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	w.pool       = (struct avail_stored_pool){.uuid = {"11111111-1111-4111-8111-111111111111"},
+						  .name = "tank",
+						  .service_ranks   = &other_rank.v->lo,
+						  .n_service_ranks = 1};
+	w.in.n_pools = 1;
+	w.is_busy    = true;
+	assert_false(moves_within(10000));
+	assert_int_equal(w.n_drains, 1);
+}
+
+static void
+a_drain_says_at_once_that_its_rank_has_failed(void **state)
+{
+	begin_draining();
+	assert_string_equal(w.msg->note, "");
+	w.members[0].state = SYS_MEMBER_EXCLUDED;
+	assert_false(moves_within(3000));
+	assert_non_null(strstr(w.msg->note, "the clients of pool tank block"));
+}
+
+static void
+a_drain_is_repeated_once_after_the_loss_of_another_rank(void **state)
+{
+	begin_draining();
+	w.has_lost_rank_1 = true;
+	assert_false(moves_within(10000));
+	assert_int_equal(w.n_drains, 1);
+	w.is_busy = false;
+	assert_false(moves_within(30000));
+	assert_int_equal(w.n_drains, 2);
 }
 
 /* Not a creation, but the same race: the admission has seen an older map. */
@@ -228,6 +266,10 @@ main(void)
 		a_drain_after_a_hold_is_judged_when_the_pool_has_its_own_policy, setup, teardown),
 	    cmocka_unit_test_setup_teardown(a_drain_waits_for_an_extension_and_its_rebuild, setup,
 					    teardown),
+	    cmocka_unit_test_setup_teardown(a_drain_says_at_once_that_its_rank_has_failed, setup,
+					    teardown),
+	    cmocka_unit_test_setup_teardown(a_drain_is_repeated_once_after_the_loss_of_another_rank,
+					    setup, teardown),
 	    cmocka_unit_test_setup_teardown(
 		a_rank_that_was_reintegrated_meanwhile_returns_after_its_drain, setup, teardown),
 	};
