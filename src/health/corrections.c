@@ -4,6 +4,10 @@
 #include "health/health_private.h"
 
 #define CHECK_CONTAINERS "check each container on a client: " RUN_CONTAINER_CHECK
+#define RESTART_WITHOUT_COMMITS                                                                    \
+	"Then restart their engines, whose writes are at risk until then. While jobs run, stop "   \
+	"and start them after a drain: " HARM_ROLLING_RESTART_DRAIN "; " MARK_OR "or pause the "   \
+	"writers from 30 s before, and stop and start them in holds: " HARM_ROLLING_RESTART
 
 static void
 report_uncorrected(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
@@ -93,11 +97,7 @@ report_default_commits(struct health_run *run, const Health__Host *host,
 			     " to env_vars of each engine, which costs " ENGINE_SYNC_COMMITS_COST
 			     ". To accept the risk instead, set the variable to its default, 32"),
                     STEP(REEXEC_SERVER, "Then load the edit on these hosts: " RUN_REEXEC_ON_HOSTS),
-                    STEP(ROLLING_RESTART,
-			     "Then restart their engines, whose writes are at risk until then. While "
-				 "jobs run, stop and start them after a drain: " HARM_ROLLING_RESTART_DRAIN
-			     "; " MARK_OR "or pause the writers from 30 s before, and stop and start "
-				 "them in holds: " HARM_ROLLING_RESTART))});
+                    STEP(ROLLING_RESTART, RESTART_WITHOUT_COMMITS))});
 }
 
 /* Why corrections that were due are off, unless a restart is the remedy; else NULL. */

@@ -57,14 +57,13 @@ struct avail_input {
 	struct sys_reservations        *table; /* a copy: the step edits its messages */
 	const struct avail_stored_pool *pools; /* those that are ready, by UUID */
 	size_t                          n_pools;
-	struct rank_set
-	    creating; /* a creation, extension or reintegration is making their shards */
-	struct rank_set         unfinished; /* the ranks of creations, also of abandoned ones */
-	enum sys_pool_exclusion exclusion;
-	bool                    pools_may_exclude; /* by the system's self_heal */
-	bool                    checker_enabled;
-	uint64_t                power_on_wait_ms;
-	struct avail_times      times;
+	struct rank_set                 creating;   /* a pool is about to get them */
+	struct rank_set                 unfinished; /* of creations, also of abandoned ones */
+	enum sys_pool_exclusion         exclusion;
+	bool                            pools_may_exclude; /* by the system's self_heal */
+	bool                            checker_enabled;
+	uint64_t                        power_on_wait_ms;
+	struct avail_times              times;
 
 	const struct sys_former_domains *former_domains; /* may be NULL */
 };
