@@ -32,7 +32,7 @@ create_box() {
 
 # fio_writes ROUND DIR: a whole file in round 1, and parts of it later.
 fio_writes() {
-	fio --name=fio --directory="$2" --size=4M --fallocate=none --randseed="$1" --verify=pattern \
+	fio --name=fio --directory="$2" --size=4M --fallocate=none --randrepeat=0 --randseed="$1" --verify=pattern \
 		--verify_pattern="\"round $1\"%o" --verify_state_save=0 --output=/dev/null \
 		--rw=randwrite --bs="$([ "$1" = 1 ] && echo 256k || echo 12k)" --io_size="$([ "$1" = 1 ] && echo 4M || echo 480k)"
 }
@@ -174,14 +174,10 @@ steps_4_to_9() {
 	for pool in "${POOLS[@]}"; do
 		run -0 follow upgrade-the-pools.1
 		note <<<"$output"
-		if [[ $output == *'copy no data'* ]]; then
-			[ "$pool" = tank ]
-			follow upgrade-the-pools.2
-		else
-			reclaim=time block pools upgrade-a-pool-that-copies-data.1
-		fi
+		reclaim=time block pools upgrade-a-pool.2
+		await_system
 		container=$pool-EC_2P1GX file=fio.0.0 copy=$H/read-$pool
-		[[ $(follow upgrade-the-pools.3) == *"$(sha256sum <"$H/copies/copy/$container/$file" | cut -d' ' -f1)"* ]]
+		[[ $(follow upgrade-the-pools.2) == *"$(sha256sum <"$H/copies/copy/$container/$file" | cut -d' ' -f1)"* ]]
 		run ! with_2_6 daos pool query "$pool"
 		[[ $output == *DER_NOTSUPPORTED* ]]
 	done

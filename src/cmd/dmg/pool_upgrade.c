@@ -78,6 +78,11 @@ find_warnings(struct upgrade *u)
 		    "and cannot be undone; afterwards, clients of %s cannot connect\n",
 		    u->pool,
 		    plan->newest_layout == LAYOUT_OF_2_6 ? "earlier releases" : "DAOS 2.6");
+	escape_addf(&u->warnings,
+		    "erasure-coded files of pool %s can get wrong parity unless its clients stay "
+		    "stopped and it has reclaim:disabled until its engines have restarted after "
+		    "the upgrade; see " MANUAL "\n",
+		    u->pool);
 	if (!u->is_examined) {
 		add_unchecked(u, &u->error);
 	} else if (!str_empty(plan->space_error.text)) {
@@ -94,12 +99,6 @@ find_warnings(struct upgrade *u)
 		    "stop no rank of pool %s until the upgrade has ended, or the engines can "
 		    "crash at each start; see " MANUAL "\n",
 		    u->pool);
-	if (u->plan.copies_data)
-		escape_addf(&u->warnings,
-			    "erasure-coded files of pool %s get wrong parity from the end of "
-			    "the upgrade until its engines have restarted, unless it has "
-			    "reclaim:disabled; see " MANUAL "\n",
-			    u->pool);
 	/* The engine then declares every container converted, and the servers cannot see which is not. */
 	if (u->is_examined && !plan->copies_data)
 		escape_addf(

@@ -5,7 +5,7 @@ printed '^tank .*Ready'
 
 block upgrade-a-pool
 printed 'has the newest layout'
-block upgrade-a-pool 2
+pool=tank reclaim=lazy block upgrade-a-pool 2
 printed 'Pool-upgrade command succeeded'
 
 block access-control
