@@ -172,6 +172,19 @@ reintegrate_rank(void)
 	srv_pool_forward(&world.call, &req.base, &cluster.pools);
 }
 
+/* The engine reports success, but its map keeps the rank. */
+static void
+exclude_draining_rank(void)
+{
+	Mgmt__PoolExcludeReq req = MGMT__POOL_EXCLUDE_REQ__INIT;
+
+	cluster_begin();
+	cluster.excludes_drained_rank = true;
+	req.id                        = TEXT("tank");
+	req.rank                      = 1;
+	srv_pool_forward(&world.call, &req.base, &cluster.pools);
+}
+
 static void
 request_properties(void)
 {
@@ -406,6 +419,8 @@ static struct scenario scenarios[] = {
     {CASE(create_left_over_pool), .effects = "Destroying destroy attrs unlist",
      .error = "DER_AGAIN"},
     {CASE(create_existing_pool_between_others), .effects = ""},
+    {CASE(exclude_draining_rank), .effects = "history", .error = "nothing was excluded",
+     .leader_error = "DER_AGAIN"},
     {CASE(reintegrate_rank), .effects = "history reintegrate", .leader_error = "DER_AGAIN"},
     {CASE(set_pool_properties), .effects = "set-prop label set-prop"},
     {CASE(rename_pool_again), .effects = "label set-prop label set-prop"},
