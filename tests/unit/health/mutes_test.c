@@ -368,7 +368,10 @@ a_replica_on_a_failed_file_system_does_not_count(void **state)
 		stop[i] = true;
 		health_report_fini(&report);
 		assert_int_equal(health_ok_to_stop(&s.facts, stop, &report), 0);
-		assert_int_equal(report.status, i == 0 ? HEALTH_OK : HEALTH_ERROR);
+		/* The quorum can spare only that replica, which could not start again. */
+		assert_int_equal(report.problems.n, 1);
+		assert_string_equal(report.problems.v[0].id,
+				    i == 0 ? "STOP_CANNOT_START" : "STOP_MS_QUORUM");
 	}
 }
 
