@@ -32,8 +32,8 @@ const char *ctl_client_candidate(const struct ctl_client *c, size_t i);
 /* Changes whenever the candidates may have changed. */
 unsigned ctl_client_candidates_version(const struct ctl_client *c);
 /* How many of the candidates a request starts with. */
-size_t                  ctl_client_candidates_max(const struct ctl_client *c);
-struct ctl_kept_list   *ctl_client_kept(struct ctl_client *c);
+size_t                ctl_client_candidates_max(const struct ctl_client *c);
+struct ctl_kept_list *ctl_client_kept(struct ctl_client *c);
 /* How long connections to the management service stay open. */
 uint64_t ctl_client_keep_ms(const struct ctl_client *c);
 /* The host that answered the last request to the service, or NULL; with keep_open alone. */
@@ -76,4 +76,3 @@ void ctl_error_advise(struct daosctl_error *e, struct advice_step step);
 void ctl_error_advise_all(struct daosctl_error *e, const char *list);
 /* A plain error; returns err. */
 int ctl_error_set(struct daosctl_error *e, int err, const char *fmt, ...) _printf_(3, 4);
-

@@ -93,6 +93,7 @@ daos_server() {
 }
 /opt/daos-control-plane/bin/daos_server() { daos_server "$@"; }
 
+# shellcheck disable=SC2032 # find is to run the program
 cp() {
 	local host
 	[[ $* == */etc/daos/* ]] || { command cp "$@" && return; }

@@ -411,10 +411,12 @@ reserve_one(struct editor *e, const Admin__ReserveReq *req, const struct named_h
 	if (!str_empty(req->reason))
 		msg.reason = req->reason;
 	/* A plan that is continued keeps its ranks. */
-	if (!renews || host->address != NULL)
+	if (!renews || host->address != NULL) {
 		msg.ranks = ranks;
-	else
-		msg.restarted = restarted = restarted_without_excluded(e, old);
+	} else {
+		restarted     = restarted_without_excluded(e, old);
+		msg.restarted = restarted;
+	}
 	if (msg.restarted == NULL)
 		return -ENOMEM;
 	msg.name  = TEXT(name);
