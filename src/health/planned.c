@@ -91,7 +91,7 @@ fits(const Health__PoolStatus *status, size_t before, size_t after)
 		if (tier->total_bytes == 0)
 			continue;
 		if (after == 0 ||
-		    health_tier_future_percent(status, tier, (double)before / (double)after) >
+		    health_tier_future_percent(status, tier, (double)before / (double)after) >=
 			DRAINED_PERCENT_MAX)
 			return false;
 	}

@@ -154,6 +154,7 @@ new_status(struct site *s, const uint32_t *hosts, unsigned n, unsigned rd_fac)
 	status->tiers         = new_list(s, 1);
 	status->tiers[0]      = tier;
 	status->n_tiers       = 1;
+	tier->nvme            = true; /* a pool on SCM alone is full much sooner */
 	tier->total_bytes     = TIER_BYTES;
 	tier->free_bytes      = (uint64_t)TIER_BYTES / 100 * (100 - full);
 	return status;
