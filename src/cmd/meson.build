@@ -4,7 +4,7 @@ bin_dir = meson.project_build_root() / 'bin'
 bin_targets = []
 programs = {} # by name: the executable and its dependencies, for tests that link its objects
 foreach p : [
-  ['dmg', ['common', 'config', 'bundle', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
+  ['dmg', ['proto', 'common', 'config', 'bundle', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
   ['daos_server', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',

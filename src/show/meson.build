@@ -2,6 +2,7 @@ room_sources = files(
   'check.c',
   'firmware.c',
   'hosts.c',
+  'message_json.c',
   'metrics.c',
   'network.c',
   'plan.c',

@@ -1,0 +1,141 @@
+/* The one writer of JSON that needs no code for a new field: it walks the message's descriptor. */
+#include "show/message_json.h"
+
+/* The distance between the elements of a repeated field. */
+static size_t
+element_size(ProtobufCType type)
+{
+	switch (type) {
+	case PROTOBUF_C_TYPE_INT64:
+	case PROTOBUF_C_TYPE_SINT64:
+	case PROTOBUF_C_TYPE_SFIXED64:
+	case PROTOBUF_C_TYPE_UINT64:
+	case PROTOBUF_C_TYPE_FIXED64:
+	case PROTOBUF_C_TYPE_DOUBLE:
+		return sizeof(uint64_t);
+	case PROTOBUF_C_TYPE_STRING:
+	case PROTOBUF_C_TYPE_MESSAGE:
+		return sizeof(void *);
+	case PROTOBUF_C_TYPE_BYTES:
+		return sizeof(ProtobufCBinaryData);
+	default:
+		return sizeof(uint32_t);
+	}
+}
+
+static void
+write_enum(struct cli_json *j, const ProtobufCEnumDescriptor *type, int number)
+{
+	const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(type, number);
+
+	if (value != NULL)
+		cli_json_string(j, value->name);
+	else
+		cli_json_i64(j, number);
+}
+
+static void
+write_bytes(struct cli_json *j, const ProtobufCBinaryData *bytes)
+{
+	_cleanup_(strbuf_fini) struct strbuf digits = STRBUF_INIT;
+
+	for (size_t i = 0; i < bytes->len; i++)
+		strbuf_addf(&digits, "%02x", bytes->data[i]);
+	j->out->error = j->out->error ?: digits.error;
+	cli_json_string(j, strbuf_str(&digits));
+}
+
+static void
+write_value(struct cli_json *j, const ProtobufCFieldDescriptor *field, const void *value)
+{
+	switch (field->type) {
+	case PROTOBUF_C_TYPE_INT32:
+	case PROTOBUF_C_TYPE_SINT32:
+	case PROTOBUF_C_TYPE_SFIXED32:
+		cli_json_i64(j, *(const int32_t *)value);
+		break;
+	case PROTOBUF_C_TYPE_INT64:
+	case PROTOBUF_C_TYPE_SINT64:
+	case PROTOBUF_C_TYPE_SFIXED64:
+		cli_json_i64(j, *(const int64_t *)value);
+		break;
+	case PROTOBUF_C_TYPE_UINT32:
+	case PROTOBUF_C_TYPE_FIXED32:
+		cli_json_u64(j, *(const uint32_t *)value);
+		break;
+	case PROTOBUF_C_TYPE_UINT64:
+	case PROTOBUF_C_TYPE_FIXED64:
+		cli_json_u64(j, *(const uint64_t *)value);
+		break;
+	case PROTOBUF_C_TYPE_FLOAT:
+		cli_json_float(j, *(const float *)value);
+		break;
+	case PROTOBUF_C_TYPE_DOUBLE:
+		cli_json_double(j, *(const double *)value);
+		break;
+	case PROTOBUF_C_TYPE_BOOL:
+		cli_json_bool(j, *(const protobuf_c_boolean *)value != 0);
+		break;
+	case PROTOBUF_C_TYPE_ENUM:
+		write_enum(j, field->descriptor, *(const int *)value);
+		break;
+	case PROTOBUF_C_TYPE_STRING:
+		cli_json_string(j, *(const char *const *)value ?: "");
+		break;
+	case PROTOBUF_C_TYPE_BYTES:
+		write_bytes(j, value);
+		break;
+	case PROTOBUF_C_TYPE_MESSAGE:
+		show_message_json(j, *(const void *const *)value);
+		break;
+	}
+}
+
+static void
+write_field(struct cli_json *j, const ProtobufCMessage *m, const ProtobufCFieldDescriptor *field)
+{
+	const void *value      = (const char *)m + field->offset;
+	const void *quantifier = (const char *)m + field->quantifier_offset;
+
+	if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 &&
+	    *(const uint32_t *)quantifier != field->id)
+		return;
+	cli_json_key(j, field->name);
+	if (field->label != PROTOBUF_C_LABEL_REPEATED) {
+		write_value(j, field, value);
+		return;
+	}
+	cli_json_array(j);
+	for (size_t i = 0; i < *(const size_t *)quantifier; i++)
+		write_value(j, field, *(const char *const *)value + i * element_size(field->type));
+	cli_json_array_end(j);
+}
+
+static bool
+is_omitted(const char *name, const char *const *omit)
+{
+	for (; omit != NULL && *omit != NULL; omit++)
+		if (str_eq(*omit, name))
+			return true;
+	return false;
+}
+
+void
+show_message_fields(struct cli_json *j, const ProtobufCMessage *m, const char *const *omit)
+{
+	for (unsigned i = 0; i < m->descriptor->n_fields; i++)
+		if (!is_omitted(m->descriptor->fields[i].name, omit))
+			write_field(j, m, &m->descriptor->fields[i]);
+}
+
+void
+show_message_json(struct cli_json *j, const void *message)
+{
+	if (message == NULL) {
+		cli_json_null(j);
+		return;
+	}
+	cli_json_object(j);
+	show_message_fields(j, message, NULL);
+	cli_json_object_end(j);
+}
