@@ -61,3 +61,30 @@ dev_ipmctl_goal(const struct dev_env *env, const struct pbin_opt_int *socket, bo
 				   out ? str_trim(out) : strerror(-r));
 	return 0;
 }
+
+static int
+shows(const struct dev_env *env, char *const *argv, const char *text, struct fault *f)
+{
+	_cleanup_(freep) char *out = NULL;
+	int                    r   = dev_run(env, argv, &out);
+
+	if (r < 0)
+		return fault_plain(f, r, "ipmctl show failed: %s",
+				   out ? str_trim(out) : strerror(-r));
+	return out != NULL ? strstr(out, text) != NULL : -ENOMEM;
+}
+
+/* Some releases list only the regions that the firmware has mapped, so the modules are asked too. */
+int
+dev_ipmctl_has_region(const struct dev_env *env, int socket, struct fault *f)
+{
+	char  id[16], element[48];
+	char *regions[] = {TEXT("ipmctl"), TEXT("show"),    TEXT("-o"),
+			   TEXT("nvmxml"), TEXT("-region"), NULL};
+	char *modules[] = {TEXT("ipmctl"), TEXT("show"),    TEXT("-d"), TEXT("ConfigurationStatus"),
+			   TEXT("-dimm"),  TEXT("-socket"), id,         NULL};
+
+	(void)snprintf(id, sizeof(id), "%d", socket); /* both fit */
+	(void)snprintf(element, sizeof(element), "<SocketID>0x%04x<", (unsigned)socket);
+	return shows(env, regions, element, f) ?: shows(env, modules, "Broken interleave", f);
+}

@@ -13,3 +13,8 @@ int dev_ipmctl_check(const struct dev_env *env, struct fault *f);
  */
 int dev_ipmctl_goal(const struct dev_env *env, const struct pbin_opt_int *socket, bool create,
 		    struct fault *f);
+/*
+ * Whether the modules of a socket hold a region, or a part of one, whatever the kernel sees. Returns 1, 0 or a
+ * negative errno.
+ */
+int dev_ipmctl_has_region(const struct dev_env *env, int socket, struct fault *f);

@@ -81,6 +81,12 @@ module_health(struct ndctl_dimm *d)
 	return (health & ND_SMART_NON_CRITICAL_HEALTH) != 0 ? "Noncritical" : "Healthy";
 }
 
+bool
+dev_pmem_is_unhealthy(struct ndctl_dimm *d)
+{
+	return str_eq(module_health(d), "Unhealthy");
+}
+
 void
 dev_pmem_region_describe(struct ndctl_region *r, struct pmem_region *ret)
 {
@@ -101,7 +107,7 @@ dev_pmem_region_describe(struct ndctl_region *r, struct pmem_region *ret)
 	ret->interleaved = ways != 1 || count_modules_on(r) <= 1;
 	ndctl_dimm_foreach_in_region(r, d)
 	{
-		ret->healthy = ret->healthy && !str_eq(module_health(d), "Unhealthy");
+		ret->healthy = ret->healthy && !dev_pmem_is_unhealthy(d);
 		if (!dev_pmem_is_managed(d))
 			ret->interleaved = true;
 	}

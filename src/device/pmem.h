@@ -11,6 +11,8 @@
 
 /* Whether regions of a module are made with ipmctl: Intel's modules. */
 bool dev_pmem_is_managed(struct ndctl_dimm *d);
+/* Whether a module reports critical or fatal health. */
+bool dev_pmem_is_unhealthy(struct ndctl_dimm *d);
 /* The running firmware as text; "" when the module does not tell, NULL without memory. */
 char *dev_pmem_firmware_revision(struct ndctl_dimm *d);
 /* Whether a region is persistent memory on the chosen socket (none set: any). */

@@ -308,9 +308,9 @@ lacks_region(const struct work *w, int socket)
 	return !w->req->socket_id.set || w->req->socket_id.value == socket;
 }
 
-/* A module on a selected socket that has no region, or NULL. `socket` -1: on any such socket. */
+/* A module of a socket that is selected and has no region, or NULL. `filter` may be NULL. */
 static struct ndctl_dimm *
-find_without_region(const struct work *w, int socket, bool failed_to_map)
+find_without_region(const struct work *w, int socket, bool (*filter)(struct ndctl_dimm *))
 {
 	struct ndctl_bus  *bus;
 	struct ndctl_dimm *d;
@@ -319,20 +319,59 @@ find_without_region(const struct work *w, int socket, bool failed_to_map)
 	{
 		ndctl_dimm_foreach(bus, d)
 		{
-			int own = dev_pmem_module_socket(d);
-
-			if ((socket < 0 || socket == own) && lacks_region(w, own) &&
-			    (!failed_to_map || ndctl_dimm_failed_map(d)))
+			if (socket == dev_pmem_module_socket(d) && lacks_region(w, socket) &&
+			    (filter == NULL || filter(d)))
 				return d;
 		}
 	}
 	return NULL;
 }
 
-static struct ndctl_dimm *
-find_unmapped(const struct work *w)
+static bool
+is_unmapped(struct ndctl_dimm *d)
 {
-	return find_without_region(w, -1, true);
+	return ndctl_dimm_failed_map(d) != 0;
+}
+
+/*
+ * Finds a module of a socket whose region the firmware has failed to map; *ret is NULL if there is none.
+ * The flag alone does not tell, because modules that never had a region have it too. Before regions are
+ * requested, modules without the flag are checked as well.
+ */
+static int
+find_lost_region(const struct work *w, struct ndctl_dimm **ret, struct fault *f)
+{
+	*ret = NULL;
+	for (int socket = 0; *ret == NULL && socket < SOCKETS_MAX; socket++) {
+		struct ndctl_dimm *d = find_without_region(w, socket, is_unmapped);
+		int                r;
+
+		if (d != NULL)
+			*ret = dev_pmem_is_managed(d)
+				   ? find_without_region(w, socket, dev_pmem_is_unhealthy)
+				   : d;
+		else if (w->regions.n == 0)
+			d = find_without_region(w, socket, dev_pmem_is_managed);
+		if (d == NULL || *ret != NULL)
+			continue;
+		r = dev_ipmctl_has_region(w->env, socket, f);
+		if (r < 0)
+			return r;
+		*ret = r > 0 ? d : NULL;
+	}
+	return 0;
+}
+
+/* A reset is the way out of a lost region, so it also goes on if ipmctl cannot tell. */
+static bool
+may_have_lost_region(const struct work *w)
+{
+	struct ndctl_dimm *d;
+
+	for (int socket = 0; socket < SOCKETS_MAX; socket++)
+		if (find_without_region(w, socket, is_unmapped) != NULL)
+			return true;
+	return find_lost_region(w, &d, NULL) < 0 || d != NULL;
 }
 
 static int
@@ -341,7 +380,7 @@ list_bare_sockets(const struct work *w)
 	int r = 0;
 
 	for (int socket = 0; r == 0 && socket < SOCKETS_MAX; socket++)
-		if (find_without_region(w, socket, false) != NULL)
+		if (find_without_region(w, socket, NULL) != NULL)
 			r = vec_push(&w->resp->bare_sockets, socket);
 	return r;
 }
@@ -404,7 +443,7 @@ reset(struct work *w, struct fault *f)
 	int                     r      = each_active_namespace(w, claim_namespace, f);
 
 	/* The modules have a region that the kernel cannot see. Only a new goal removes it. */
-	if (socket->state == PBIN_SCM_NO_REGIONS && find_unmapped(w) != NULL)
+	if (socket->state == PBIN_SCM_NO_REGIONS && may_have_lost_region(w))
 		socket->state = PBIN_SCM_NOT_HEALTHY;
 	if (r < 0)
 		fault_wrap(f, "nothing was changed");
@@ -455,9 +494,11 @@ static int
 prepare(struct work *w, struct fault *f)
 {
 	struct pbin_scm_scan_resp found = {0};
-	struct ndctl_dimm        *unmapped = find_unmapped(w);
-	int r = unmapped ? refuse_unmapped(unmapped, f) : dev_pmem_state_check(w->resp->socket, f);
+	struct ndctl_dimm        *lost;
+	int                       r = find_lost_region(w, &lost, f);
 
+	if (r == 0)
+		r = lost ? refuse_unmapped(lost, f) : dev_pmem_state_check(w->resp->socket, f);
 	if (r == 0 && w->managed)
 		r = dev_ipmctl_goal(w->env, &w->req->socket_id, false, f);
 	if (r == 0 && w->resp->socket->state == PBIN_SCM_NO_REGIONS) {

@@ -8,8 +8,15 @@ setup() {
 	H=$BATS_TEST_TMPDIR
 	SYS=$H/sys
 	mkdir -p "$SYS"/{class/nd,dev/char,bus/nd/devices} "$H/sbin"
-	printf '#!/bin/sh\necho "$*" >>%s/ipmctl.log\n' "$H" >"$H/sbin/ipmctl"
-	chmod 755 "$H/sbin/ipmctl"
+	install /dev/stdin "$H/sbin/ipmctl" <<-END
+		#!/bin/sh
+		echo "\$*" >>$H/ipmctl.log
+		case \$* in
+		'show -o nvmxml -region') cat $H/regions ;;
+		'show -d ConfigurationStatus -dimm -socket '*) cat $H/status\$6 2>/dev/null || echo 'ConfigurationStatus=Not configured' ;;
+		esac
+	END
+	echo 'There are no Regions defined in the system.' >"$H/regions"
 	bus 0 ACPI.NFIT
 }
 
@@ -58,6 +65,46 @@ region() {
 	ln -s /sys "$dir/namespace$1.0/driver"
 }
 
+ipmctl_lists_region() { echo "<RegionList><Region><SocketID>0x000$1</SocketID></Region></RegionList>" >"$H/regions"; }
+
+@test "new modules get their regions, although the firmware has not mapped them" {
+	module 0 'map_fail '
+	module 1 'map_fail '
+	run -0 scm prepare --force
+	[[ $output == *reboot* ]]
+	grep -x 'create -f -goal PersistentMemoryType=AppDirect' "$H/ipmctl.log"
+}
+
+@test "new modules beside a prepared socket get their region by its number" {
+	module 0
+	module 1 'map_fail '
+	region 0 0
+	ipmctl_lists_region 0
+	run -0 scm prepare --force
+	[[ $output == *'socket 1 has PMem modules but no region'* ]]
+	run -1 grep create "$H/ipmctl.log"
+	run -0 scm prepare --force --socket 1
+	grep 'create .*-socket 1' "$H/ipmctl.log"
+}
+
+@test "a prepare does not replace a region that only ipmctl sees, or may see" {
+	module 0
+	ipmctl_lists_region 0
+	run -1 scm prepare --force
+	[[ $output == *'socket 0 is unhealthy'* ]]
+	module 1 'map_fail '
+	echo 'ConfigurationStatus=Failed - Broken interleave' >"$H/status1"
+	run -1 scm prepare --force --socket 1
+	[[ $output == *'socket 1 is unhealthy'* ]]
+	rm "$H/regions"
+	run -1 scm prepare --force
+	[[ $output == *'ipmctl show failed'* ]]
+	run -1 grep create "$H/ipmctl.log"
+	ipmctl_lists_region 0
+	run -0 scm reset --force --socket 0
+	grep 'create .*-socket 0' "$H/ipmctl.log"
+}
+
 @test "a module without a region has the firmware's size, or an unknown one" {
 	local record=$SYS/firmware/dmi/entries/17-0
 	module 0
@@ -76,6 +123,7 @@ region() {
 	run -0 scm prepare --force
 	[[ $output == *'socket 1 has PMem modules but no region'* ]]
 	module 2 'map_fail ' # the kernel ends each flag with a space
+	ipmctl_lists_region 2
 	run -1 scm prepare --force
 	[[ $output == *'socket 2 is unhealthy'*8089-a2-2*'scm reset --socket 2'* ]]
 	run -0 scm prepare --force --socket 0
