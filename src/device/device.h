@@ -65,7 +65,10 @@ int dev_pmem_scan(const struct dev_env *env, const struct pbin_scm_scan_req *req
 int dev_pmem_prepare(const struct dev_env *env, const struct pbin_scm_prepare_req *req,
 		     struct pbin_scm_prepare_resp *resp, struct fault *f);
 
-/* Selection by UID, part number and revision: faults 209, 210. Errors of a module are in its row. */
+/*
+ * Selection by UID, part number and revision: fault 209, and for an update 210. Errors of a module are in
+ * its row.
+ */
 int dev_pmem_firmware_query(const struct dev_env *env, const struct pbin_firmware_req *req,
 			    struct pbin_scm_firmware_resp *resp, struct fault *f);
 int dev_pmem_firmware_update(const struct dev_env *env, const struct pbin_firmware_req *req,

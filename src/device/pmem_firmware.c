@@ -199,9 +199,16 @@ run(const struct dev_env *env, const struct pbin_firmware_req *req, module_fn fn
 	int                       r      = dev_pmem_scan(env, &all, &scan, f);
 
 	if (r == 0 && scan.modules.n > 0) {
+		struct fault why = FAULT_INIT;
+
 		chosen = calloc(scan.modules.n, sizeof(*chosen));
-		r      = chosen ? dev_pmem_select(scan.modules.v, scan.modules.n, req, chosen, f)
+		r      = chosen ? dev_pmem_select(scan.modules.v, scan.modules.n, req, chosen, &why)
 				: -ENOMEM;
+		/* A query of many hosts may name the modules of other hosts. */
+		if (image == NULL && why.code == FAULT_SCM_NO_DEVICES_MATCH_FILTER)
+			r = 0;
+		else if (why.set && f != NULL)
+			*f = why;
 		if (r == 0)
 			r = ndctl_new(&ctx);
 		if (r == 0)

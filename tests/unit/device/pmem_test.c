@@ -89,6 +89,27 @@ a_revision_matches_with_and_without_dots(void **state)
 }
 
 static void
+only_an_update_needs_a_matching_module(void **state)
+{
+	struct pbin_firmware_req      req  = {.revision = TEXT("09.09.09.0009")};
+	struct pbin_scm_firmware_resp resp = {0};
+	struct fault                  f    = FAULT_INIT;
+	struct machine                m;
+
+	mac_init(&m);
+	assert_int_equal(dev_pmem_firmware_query(&m.env, &req, &resp, &f), 0);
+	assert_int_equal(resp.results.n, 0);
+	assert_false(f.set);
+	mac_write(&m, "/fw/new", "a new image");
+	req.path = mac_path(&m, "/fw/new");
+	assert_true(dev_pmem_firmware_update(&m.env, &req, &resp, &f) < 0);
+	assert_int_equal(f.code, FAULT_SCM_NO_DEVICES_MATCH_FILTER);
+	free(req.path);
+	pbin_fini(&PBIN_SCM_FIRMWARE_RESP, &resp);
+	mac_fini(&m);
+}
+
+static void
 a_region_is_on_the_socket_of_its_modules(void **state)
 {
 	assert_int_equal(dev_pmem_region_socket((void *)&object), 1);
@@ -128,6 +149,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(an_update_waits_for_the_verification),
 	    cmocka_unit_test(a_revision_matches_with_and_without_dots),
+	    cmocka_unit_test(only_an_update_needs_a_matching_module),
 	    cmocka_unit_test(only_a_module_without_a_warning_is_healthy),
 	    cmocka_unit_test(a_region_is_on_the_socket_of_its_modules),
 	};
