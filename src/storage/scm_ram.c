@@ -83,7 +83,7 @@ stor_ram_options(const struct stor_engine *e, bool with_mpol)
 {
 	struct strbuf b = STRBUF_INIT;
 
-	strbuf_add(&b, "noatime");
+	strbuf_addf(&b, "noatime,mode=%o", STOR_DIR_MODE); /* by default, any user may write */
 	if (with_mpol)
 		strbuf_addf(&b, ",mpol=prefer:%u", e->numa_node);
 	if (e->scm_size_bytes > 0)

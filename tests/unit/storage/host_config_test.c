@@ -117,8 +117,8 @@ a_ramdisk_is_mounted_with_these_options(void **state)
 	h->engines[1].scm_huge  = false;
 	a                       = stor_ram_options(&h->engines[0], true);
 	b                       = stor_ram_options(&h->engines[1], true);
-	assert_string_equal(a, "noatime,mpol=prefer:0,size=6g,huge=always");
-	assert_string_equal(b, "noatime,mpol=prefer:1,size=6g");
+	assert_string_equal(a, "noatime,mode=775,mpol=prefer:0,size=6g,huge=always");
+	assert_string_equal(b, "noatime,mode=775,mpol=prefer:1,size=6g");
 	(void)stor_host_free(h); /* always NULL */
 }
 

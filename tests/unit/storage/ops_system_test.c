@@ -146,6 +146,11 @@ a_tmpfs_has_the_configured_options(void **state)
 	assert_int_equal(stor_engine_check(&x.host, 0, &need, NULL), 0);
 	assert_true(!need.scm && need.superblock);
 	assert_int_equal(stor_engine_check_memory(&x.host, 0, NULL), 0);
+	/* a restore of the system database mounts it without a format */
+	assert_int_equal(stor_engine_unmount(&x.host, 0, NULL), 0);
+	assert_int_equal(stor_engine_mount(&x.host, 0, NULL), 0);
+	assert_int_equal(stat(e->scm_mount, &st), 0);
+	assert_int_equal(st.st_mode & 07777, 0775);
 	real_fini(&x);
 }
 
