@@ -13,6 +13,8 @@
 #include "server/daemon/stop_signals.h"
 #include "server/host/preflight.h"
 
+#define BOOT_WAIT_S 60
+
 static bool
 fabric_lacks_address(const struct srv_host *host)
 {
@@ -64,15 +66,21 @@ must_wait(const struct srv_host *host, struct fault *why)
 						  : is_control_addr_late(host, why);
 }
 
-/* Keeps systemd from ending the start. The rest of the start still gets systemd's default time. */
+/*
+ * At first this keeps systemd from ending the start, whose rest still gets the default time. But the
+ * boot waits for this unit, and so may a unit that brings the link up. So the start is declared done
+ * after a while, and only the status shows the wait.
+ */
 static void
-extend_start(const char *reason)
+report_wait(const char *reason, uint64_t waited_s)
 {
-	_cleanup_(freep) char *state =
-	    str_format("STATUS=%s\nEXTEND_TIMEOUT_USEC=90000000", reason);
+	_cleanup_(freep) char *state = str_format(
+	    "STATUS=%s%s", reason, waited_s < BOOT_WAIT_S ? "\nEXTEND_TIMEOUT_USEC=90000000" : "");
 
 	if (state != NULL)
 		service_notify(marks_strip(state));
+	if (waited_s == BOOT_WAIT_S)
+		service_notify("READY=1");
 }
 
 static int
@@ -81,7 +89,7 @@ poll_interfaces(struct srv_host *host, const sigset_t *stop, struct fault *f)
 	const struct timespec step   = {.tv_sec = 1};
 	struct fault          logged = FAULT_INIT;
 
-	for (;;) {
+	for (uint64_t waited_s = 0;; waited_s++) {
 		struct fault why = FAULT_INIT;
 		int          r   = hw_netifs_read(NULL, &host->ifs);
 
@@ -93,7 +101,7 @@ poll_interfaces(struct srv_host *host, const sigset_t *stop, struct fault *f)
 		if (!str_eq(logged.description, why.description))
 			log_error("%s: the start waits for it", why.description);
 		logged = why;
-		extend_start(why.description);
+		report_wait(why.description, waited_s);
 		hw_netifs_fini(&host->ifs);
 		if (sigtimedwait(stop, NULL, &step) > 0)
 			return -ECANCELED;
