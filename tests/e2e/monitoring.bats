@@ -43,6 +43,22 @@ start_prometheus() {
 
 check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 
+panel_query() { jq -r --arg title "$1" '.panels[] | select(.title == $title) | .targets[0].expr' "$SHIPPED/daos-dashboard.json" | sed 's/[$]job/daos/g'; }
+
+@test "the panel of the leader has a name to show, also without a leader" {
+	cat >"$BATS_TEST_TMPDIR/test.yml" <<-YML
+		tests:
+		- interval: 1m
+		  input_series:
+		  - {series: 'daos_mgmt_is_leader{job="daos", instance="a"}', values: 1 0 stale}
+		  promql_expr_test:
+		  - {expr: &leader '$(panel_query Leader)', eval_time: 0m, exp_samples: [{labels: 'daos_mgmt_is_leader{job="daos", instance="a"}', value: 1}]}
+		  - {expr: *leader, eval_time: 1m, exp_samples: [{labels: '{instance="No leader"}', value: 0}]}
+		  - {expr: *leader, eval_time: 2m, exp_samples: [{labels: '{instance="No leader"}', value: 0}]}
+	YML
+	promtool test rules "$BATS_TEST_TMPDIR/test.yml"
+}
+
 @test "the rules are valid, and each alert fires on its cause" {
 	promtool check rules "$SHIPPED/daos-alerts.yml"
 	promtool test rules "$TOP/tests/monitoring/alerts_test.yml"
