@@ -429,6 +429,7 @@ bool health_check_orphan(struct health_run *run, const Health__Host *host);
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
+void health_check_shared_drives(struct health_run *run);
 void health_check_fault_domains(struct health_run *run);
 /* Like health_refusal_fix(), for a host that could not be asked because of TLS. */
 bool health_tls_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret);

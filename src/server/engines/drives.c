@@ -531,6 +531,29 @@ srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_dri
 	}
 }
 
+void
+srv_drives_each_open(const struct srv_engines *s, unsigned idx, srv_drive_fn fn, void *arg)
+{
+	const struct har_instance *engine = har_harness_get(s->harness, idx);
+	const Ctl__SmdDevResp     *list   = s->drives[idx].list;
+
+	if (list == NULL || har_instance_state(engine) != HAR_STATE_READY)
+		return;
+	for (size_t i = 0; i < list->n_devices; i++) {
+		const Ctl__NvmeController *ctrlr = list->devices[i]->ctrlr;
+		Health__Drive              fact  = HEALTH__DRIVE__INIT;
+
+		if (ctrlr == NULL || str_empty(ctrlr->serial) ||
+		    ctrlr->dev_state == STATE(UNPLUGGED))
+			continue;
+		fact.rank   = har_instance_rank(engine);
+		fact.slot   = ctrlr->pci_addr;
+		fact.model  = ctrlr->model;
+		fact.serial = ctrlr->serial;
+		fn(&fact, arg);
+	}
+}
+
 char *
 srv_drives_unopened_targets(const struct srv_engines *s, unsigned idx)
 {

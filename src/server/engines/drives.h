@@ -37,6 +37,10 @@ bool srv_drive_aborts_replacement(const struct srv_engines *s, unsigned idx,
  */
 bool srv_drive_is_unopened(const struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device);
 
+/* The NVMe drives in the latest list of a ready engine, if plugged in. Each message is valid during its call. */
+typedef void (*srv_drive_fn)(const Health__Drive *drive, void *arg);
+void srv_drives_each_open(const struct srv_engines *s, unsigned idx, srv_drive_fn fn, void *arg);
+
 /* The drives that are faulty or gone. Each message is valid during its call. */
 typedef void (*srv_faulty_drive_fn)(const Health__FaultyDevice *device, void *arg);
 void srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_drive_fn fn,

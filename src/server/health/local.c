@@ -28,6 +28,7 @@
 #define CRASH_WARN_MS  (24ULL * 60 * 60 * 1000)
 #define WAITERS_MAX    256
 #define PEERS_MAX      32
+#define DRIVES_MAX     256
 #define BUILD_PREFIX   "build:"
 
 struct engine_query {
@@ -65,6 +66,7 @@ struct host_message {
 	Health__EngineError errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
 	Health__EngineError storage[HAR_INSTANCES_MAX], *storage_list[HAR_INSTANCES_MAX];
 	Health__FaultyDevice *device_list[64];
+	Health__Drive        *drive_list[DRIVES_MAX];
 	Admin__RankTargets    unopened[HAR_INSTANCES_MAX], *unopened_list[HAR_INSTANCES_MAX];
 	Health__ServerFailure failures[_SRV_FAILURE_MAX], *failure_list[_SRV_FAILURE_MAX];
 	uint32_t              volatile_ranks[HAR_INSTANCES_MAX], md_on_ssd_ranks[HAR_INSTANCES_MAX];
@@ -221,14 +223,27 @@ add_faulty_drive(const Health__FaultyDevice *device, void *arg)
 }
 
 static void
+add_open_drive(const Health__Drive *drive, void *arg)
+{
+	struct host_message *m = arg;
+	ProtobufCMessage    *copy =
+            m->facts.n_drives < DRIVES_MAX ? rpc_message_copy(&drive->base) : NULL;
+
+	if (copy != NULL)
+		m->drive_list[m->facts.n_drives++] = (Health__Drive *)copy;
+}
+
+static void
 add_drives(const struct srv_health *s, struct host_message *m)
 {
+	m->facts.drives           = m->drive_list;
 	m->facts.faulty_devices   = m->device_list;
 	m->facts.unopened_targets = m->unopened_list;
 	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
 		Admin__RankTargets *row = &m->unopened[i];
 
 		srv_drives_each_faulty(s->deps.engines, i, add_faulty_drive, m);
+		srv_drives_each_open(s->deps.engines, i, add_open_drive, m);
 		admin__rank_targets__init(row);
 		row->rank    = har_instance_rank(har_harness_get(s->deps.harness, i));
 		row->targets = srv_drives_unopened_targets(s->deps.engines, i);
@@ -240,6 +255,8 @@ add_drives(const struct srv_health *s, struct host_message *m)
 static void
 free_drives(struct host_message *m)
 {
+	for (size_t i = 0; i < m->facts.n_drives; i++)
+		health__drive__free_unpacked(m->drive_list[i], NULL);
 	for (size_t i = 0; i < m->facts.n_faulty_devices; i++)
 		health__faulty_device__free_unpacked(m->device_list[i], NULL);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)

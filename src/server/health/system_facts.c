@@ -3,6 +3,7 @@
 
 #include "common/str.h"
 #include "health/planned.h"
+#include "server/health/drive_facts.h"
 #include "server/health/former_domains.h"
 #include "server/health/health_private.h"
 #include "server/pools/pools.h"
@@ -149,8 +150,11 @@ with_attributes(const struct sys_db *db, Health__SystemFacts facts, srv_facts_fn
 	_cleanup_(sys_reservations_fini) struct sys_reservations table   = {0};
 	_cleanup_(freep) Admin__Reservation                    **rows    = NULL;
 	_cleanup_(srv_domain_facts_fini) struct srv_domain_facts domains = {0};
+	_cleanup_(srv_drive_facts_fini) struct srv_drive_facts   drives  = {0};
 	char                                                     digest[SYS_DIGEST_SIZE];
 
+	if (srv_drive_facts_condense(&drives, &facts) < 0)
+		return -ENOMEM;
 	if (db != NULL && (sys_reservations_read(db, &table) < 0 ||
 			   srv_domain_facts_add(&domains, db, &facts) < 0))
 		return -ENOMEM;
