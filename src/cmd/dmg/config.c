@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "common/str.h"
 #include "config.h"
 
 static void
@@ -11,14 +12,14 @@ write_json(struct cli_json *j, const void *data)
 	cli_json_raw(j, data);
 }
 
-/* What was left out goes to standard error, a line each: standard output is the file. */
+/* Notes go to standard error, because standard output is the file. JSON gets only those that concern data. */
 static void
-print_notes(const char *notes)
+print_notes(const char *notes, bool only_shared)
 {
 	_cleanup_(freep) char *copy = strdup(notes);
 
 	for (char *save = copy, *line; copy != NULL && (line = strsep(&save, "\n")) != NULL;)
-		if (line[0] != '\0')
+		if (line[0] != '\0' && (!only_shared || str_starts(line, "shared drive")))
 			cli_print_notice(line);
 }
 
@@ -38,9 +39,10 @@ dmg_config_generate(struct cli_call *call, void *args, struct cli_error *e)
 		if (!call->json)
 			dmg_print_host_errors(&errors, e);
 	} else if (call->json) {
+		print_notes(g.notes, true);
 		cli_print_envelope(call, write_json, g.json, NULL);
 	} else {
-		print_notes(g.notes);
+		print_notes(g.notes, false);
 		cli_print(call, g.yaml);
 	}
 	daosctl_generated_fini(&g);

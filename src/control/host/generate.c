@@ -9,6 +9,7 @@
 #include "config/generate.h"
 #include "control/control_private.h"
 #include "control/host/network_private.h"
+#include "control/storage/inventory.h"
 
 void
 daosctl_generated_fini(struct daosctl_generated *g)
@@ -85,7 +86,8 @@ take_pieces(struct ctl_arena *a, const struct daosctl_host_fabric *fabric,
 
 static int
 decide(struct ctl_arena *a, const struct cfg_gen_host *host, const struct daosctl_generate_req *req,
-       bool numa_imbalance, struct daosctl_generated *ret, struct daosctl_error *e)
+       bool numa_imbalance, const char *warnings, struct daosctl_generated *ret,
+       struct daosctl_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
 	_cleanup_(freep) char               *yaml  = NULL;
@@ -95,14 +97,14 @@ decide(struct ctl_arena *a, const struct cfg_gen_host *host, const struct daosct
 	int                                  r;
 
 	r = cfg_generate(host,
-			 &(struct cfg_gen_opts){.replicas      = req->replicas,
-						.engines       = req->engines,
-						.scm_only      = req->scm_only,
-						.net_class     = req->net_class,
-						.provider      = req->provider,
-						.tmpfs         = req->tmpfs_scm,
-						.metadata_path = req->metadata_path,
-						.ports         = req->fabric_ports,
+			 &(struct cfg_gen_opts){.replicas       = req->replicas,
+						.engines        = req->engines,
+						.scm_only       = req->scm_only,
+						.net_class      = req->net_class,
+						.provider       = req->provider,
+						.tmpfs          = req->tmpfs_scm,
+						.metadata_path  = req->metadata_path,
+						.ports          = req->fabric_ports,
 						.numa_imbalance = numa_imbalance},
 			 &cfg, &notes, &f);
 	if (r < 0) {
@@ -115,6 +117,8 @@ decide(struct ctl_arena *a, const struct cfg_gen_host *host, const struct daosct
 	if (r == 0)
 		r = cfg_server_json(cfg, &json);
 	(void)cfg_server_free(cfg);
+	strbuf_add(&notes, warnings);
+	r          = r ?: strbuf_error(&notes);
 	ret->yaml  = ctl_arena_text(a, yaml);
 	ret->json  = ctl_arena_text(a, json);
 	ret->notes = ctl_arena_text(a, strbuf_str(&notes));
@@ -190,6 +194,7 @@ daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_r
 	struct daosctl_storage_resp storage = {0};
 	struct ctl_arena           *a       = NULL;
 	struct numa_layout          layout  = {0};
+	struct strbuf               shared  = STRBUF_INIT;
 	struct cfg_gen_host         host;
 	int                         r = ctl_arena_new(&a);
 
@@ -205,8 +210,7 @@ daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_r
 		r = network.errors.n > 0 ? keep_errors(a, &network.errors, ret_errors, e)
 					 : check_network(&network, e);
 	if (r == 0)
-		r = daosctl_storage_scan(c, &(struct daosctl_storage_scan_req){.basic = true},
-					 &storage, e);
+		r = ctl_storage_inventory(c, network.hosts[0].n_hosts > 1, &storage, &shared, e);
 	if (r == 0)
 		r = storage.errors.n > 0 ? keep_errors(a, &storage.errors, ret_errors, e)
 					 : check_storage(&storage, e);
@@ -214,8 +218,9 @@ daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_r
 		r = take_pieces(a, &network.hosts[0], &storage.hosts[0].storage, &layout, &host);
 		r = r != 0 ? ctl_error_set(e, r, "out of memory")
 			   : decide(a, &host, req, (flags & DAOSCTL_GENERATE_NUMA_IMBALANCE) != 0,
-				    ret, e);
+				    strbuf_str(&shared), ret, e);
 	}
+	strbuf_fini(&shared);
 	daosctl_network_resp_fini(&network);
 	daosctl_storage_resp_fini(&storage);
 	return r;

@@ -4,6 +4,7 @@
 #include <daos_control/storage.h>
 
 #include "control/control_private.h"
+#include "control/storage/inventory.h"
 #include "ctl/ctl.pb-c.h"
 
 /* Target number that stands for an engine's system work, not for a real target. */
@@ -271,18 +272,17 @@ ctl_part_is_good(struct ctl_fold *fold, const char *host, const Ctl__ResponseSta
 	return false;
 }
 
-static void
-take_scan(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
-	  void *arg)
+bool
+ctl_take_scan(struct ctl_fold *fold, const char *host, const struct rpc_status *status,
+	      const ProtobufCMessage *message, struct daosctl_storage *ret)
 {
-	const Ctl__StorageScanResp *m    = (const Ctl__StorageScanResp *)message;
-	struct ctl_fold            *fold = arg;
-	struct ctl_arena           *a    = ctl_fold_memory(fold);
-	struct daosctl_storage      s    = {0};
+	const Ctl__StorageScanResp *m = (const Ctl__StorageScanResp *)message;
+	struct ctl_arena           *a = ctl_fold_memory(fold);
+	struct daosctl_storage      s = {0};
 
 	if (status->code != RPC_OK) {
 		ctl_fold_status(fold, host, status);
-		return;
+		return false;
 	}
 	/* one broken drive does not hide the others */
 	if (m->nvme != NULL &&
@@ -291,12 +291,24 @@ take_scan(const char *host, const struct rpc_status *status, const ProtobufCMess
 	if (m->scm != NULL && ctl_part_is_good(fold, host, m->scm->state))
 		take_scm(a, m->scm, &s);
 	s.mem_info = take_mem_info(a, m->sys_mem_info);
-	ctl_fold_storage(fold, host, &s);
+	*ret       = s;
+	return true;
+}
+
+static void
+take_scan(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
+	  void *arg)
+{
+	struct daosctl_storage s;
+
+	if (ctl_take_scan(arg, host, status, message, &s))
+		ctl_fold_storage(arg, host, &s);
 }
 
 int
 ctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *req,
-		 const char *const *hosts, size_t n_hosts, struct daosctl_storage_resp *ret, struct daosctl_error *e)
+		 const char *const *hosts, size_t n_hosts, struct daosctl_storage_resp *ret,
+		 struct daosctl_error *e)
 {
 	Ctl__StorageScanReq m    = CTL__STORAGE_SCAN_REQ__INIT;
 	Ctl__ScanNvmeReq    nvme = CTL__SCAN_NVME_REQ__INIT;
@@ -315,8 +327,8 @@ ctl_storage_scan(struct daosctl *c, const struct daosctl_storage_scan_req *req,
 	r              = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	r = ctl_hosts_sync(c, "StorageScan", &ctl__ctl_svc__descriptor, &m.base, hosts, n_hosts, take_scan,
-			   fold, e);
+	r = ctl_hosts_sync(c, "StorageScan", &ctl__ctl_svc__descriptor, &m.base, hosts, n_hosts,
+			   take_scan, fold, e);
 	if (r == 0) {
 		r = ctl_fold_finish(fold, ret);
 		if (r != 0)
