@@ -8,6 +8,7 @@
 
 #include "common/vec.h"
 #include "control/control_private.h"
+#include "ctl/drive_health.h"
 
 /* Hosts with the same value, or the same error. */
 struct group {
@@ -224,16 +225,32 @@ add_smd_device(struct strbuf *out, const void *element)
 }
 
 static void
+add_message(struct strbuf *out, const ProtobufCMessage *m)
+{
+	size_t                    size   = protobuf_c_message_get_packed_size(m);
+	_cleanup_(freep) uint8_t *packed = malloc(size + 1);
+
+	if (packed == NULL) {
+		out->error = -ENOMEM;
+		return;
+	}
+	(void)protobuf_c_message_pack(m, packed); /* returns the size */
+	strbuf_add_char(out, '{');
+	for (size_t i = 0; i < size; i++)
+		strbuf_addf(out, "%02x", packed[i]);
+	strbuf_add_char(out, '}');
+}
+
+static void
 add_nvme_device(struct strbuf *out, const void *element)
 {
-	const struct daosctl_nvme_device *d = element;
+	const struct daosctl_nvme_device *d      = element;
+	const Ctl__BioHealthResp         *health = drive_health_message(d->health);
 
 	strbuf_addf(out, "%s|%s|%s|%s|%s|%s|%d|%s|%s", d->info, d->model, d->pci_addr, d->fw_rev,
 		    d->vendor_id, d->pci_type, d->socket, d->dev_state, d->led_state);
-	if (d->health !=
-	    NULL) /* plain numbers without holes that matter: memory is zeroed before filling */
-		for (size_t i = 0; i < sizeof(*d->health); i++)
-			strbuf_addf(out, "%02x", ((const unsigned char *)d->health)[i]);
+	if (health != NULL)
+		add_message(out, &health->base);
 	add_set(out, "ns", d->namespaces, d->n_namespaces, sizeof(*d->namespaces),
 		add_nvme_namespace);
 	add_set(out, "smd", d->smd_devices, d->n_smd_devices, sizeof(*d->smd_devices),

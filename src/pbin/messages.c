@@ -248,7 +248,8 @@ static const struct pbin_field health_fields[] = {
     FIELD(PBIN_REAL, pbin_nvme_health, link_neg_speed, "link_neg_speed"),
     FIELD(PBIN_INT, pbin_nvme_health, link_neg_width, "link_neg_width"),
 };
-static const struct pbin_message health = MESSAGE(pbin_nvme_health, "health_stats", health_fields);
+const struct pbin_message PBIN_NVME_HEALTH =
+    MESSAGE(pbin_nvme_health, "health_stats", health_fields);
 
 static const struct pbin_field nvme_ns_fields[] = {
     FIELD(PBIN_INT, pbin_nvme_namespace, id, "id"),
@@ -266,7 +267,7 @@ static const struct pbin_field ctrlr_fields[] = {
     FIELD(PBIN_TEXT, pbin_nvme_ctrlr, vendor_id, "vendor_id"),
     FIELD(PBIN_TEXT, pbin_nvme_ctrlr, pci_type, "pci_type"),
     FIELD(PBIN_INT, pbin_nvme_ctrlr, socket_id, "socket_id"),
-    NESTED(PBIN_PTR, pbin_nvme_ctrlr, health, "health_stats", health),
+    NESTED(PBIN_PTR, pbin_nvme_ctrlr, health, "health_stats", PBIN_NVME_HEALTH),
     NESTED(PBIN_LIST, pbin_nvme_ctrlr, namespaces, "namespaces", nvme_ns),
     FIELD(PBIN_TEXT, pbin_nvme_ctrlr, dev_state, "dev_state"),
     FIELD(PBIN_TEXT, pbin_nvme_ctrlr, led_state, "led_state"),

@@ -405,6 +405,8 @@ extern const struct pbin_message PBIN_NOTHING, PBIN_NVME_CTRLR, PBIN_PING_RESP, 
     PBIN_BDEV_SCAN_REQ, PBIN_BDEV_SCAN_RESP, PBIN_BDEV_FORMAT_REQ, PBIN_BDEV_FORMAT_RESP,
     PBIN_BDEV_WRITE_CONFIG_REQ, PBIN_BDEV_READ_CONFIG_REQ, PBIN_NVME_FIRMWARE_REQ,
     PBIN_NVME_FIRMWARE_RESP, PBIN_SCM_FIRMWARE_REQ, PBIN_SCM_FIRMWARE_RESP;
+/* Each of its fields has the name of a field of ctl.BioHealthResp. */
+extern const struct pbin_message PBIN_NVME_HEALTH;
 /* The one answer that is no object: MetadataNeedsFormat, struct pbin_bool. */
 struct pbin_bool {
 	bool value;

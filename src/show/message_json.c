@@ -1,6 +1,8 @@
 /* The one writer of JSON that needs no code for a new field: it walks the message's descriptor. */
 #include "show/message_json.h"
 
+#include <string.h>
+
 /* The distance between the elements of a repeated field. */
 static size_t
 element_size(ProtobufCType type)
@@ -120,12 +122,40 @@ is_omitted(const char *name, const char *const *omit)
 	return false;
 }
 
+static bool
+has_default(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *field)
+{
+	static const uint64_t zero;
+	const void           *value = (const char *)m + field->offset;
+
+	if (field->label == PROTOBUF_C_LABEL_REPEATED)
+		return *(const size_t *)((const char *)m + field->quantifier_offset) == 0;
+	if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
+		return false;
+	if (field->type == PROTOBUF_C_TYPE_STRING)
+		return str_empty(*(const char *const *)value);
+	if (field->type == PROTOBUF_C_TYPE_BYTES)
+		return ((const ProtobufCBinaryData *)value)->len == 0;
+	return memcmp(value, &zero, element_size(field->type)) == 0;
+}
+
+void
+show_message_fields_since(struct cli_json *j, const ProtobufCMessage *m, const char *const *omit,
+			  uint32_t first_new)
+{
+	for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &m->descriptor->fields[i];
+
+		if (!is_omitted(field->name, omit) &&
+		    (field->id < first_new || !has_default(m, field)))
+			write_field(j, m, field);
+	}
+}
+
 void
 show_message_fields(struct cli_json *j, const ProtobufCMessage *m, const char *const *omit)
 {
-	for (unsigned i = 0; i < m->descriptor->n_fields; i++)
-		if (!is_omitted(m->descriptor->fields[i].name, omit))
-			write_field(j, m, &m->descriptor->fields[i]);
+	show_message_fields_since(j, m, omit, UINT32_MAX);
 }
 
 void

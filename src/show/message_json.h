@@ -19,3 +19,9 @@ void show_message_json(struct cli_json *j, const void *message);
  * not of the messages in it. It ends with NULL, and may be NULL.
  */
 void show_message_fields(struct cli_json *j, const ProtobufCMessage *m, const char *const *omit);
+/*
+ * The same for JSON that must stay that of DAOS 2.8. A field whose number is at least `first_new` is
+ * written only if it differs from its default, so only if the sender knows it.
+ */
+void show_message_fields_since(struct cli_json *j, const ProtobufCMessage *m,
+			       const char *const *omit, uint32_t first_new);

@@ -23,7 +23,7 @@ void show_map_json(struct cli_json *j, const void *v, size_t n, size_t size, siz
 
 /* ---- devices ---- */
 /* Behind two blanks, without an empty line. */
-void show_health_stats(const struct daosctl_nvme_health *h, struct strbuf *out);
+void show_health_stats(const struct daosctl_nvme_health *health, struct strbuf *out);
 void show_nvme_device_json(struct cli_json *j, const struct daosctl_nvme_device *d);
 void show_scm_module_json(struct cli_json *j, const struct daosctl_scm_module *m);
 void show_smd_device_json(struct cli_json *j, const struct daosctl_smd_device *d);

@@ -4,7 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/drive_health.h"
+#include "show/message_json.h"
 #include "show/show_private.h"
+
+#define FIRST_NEW_HEALTH_FIELD 54 /* the number after the last one of DAOS 2.8 */
 
 /* Opens an array, or writes null for an empty list and returns false. */
 static bool
@@ -21,66 +25,10 @@ open_list(struct cli_json *j, const char *key, size_t n)
 static void
 write_health(struct cli_json *j, const struct daosctl_nvme_health *h)
 {
-	const struct {
-		const char *key;
-		uint64_t    v;
-	} first[] =
-	    {
-		{"timestamp", h->timestamp},
-		{"warn_temp_time", h->warn_temp_minutes},
-		{"crit_temp_time", h->crit_temp_minutes},
-		{"ctrl_busy_time", h->ctrl_busy_minutes},
-		{"power_cycles", h->power_cycles},
-		{"power_on_hours", h->power_on_hours},
-		{"unsafe_shutdowns", h->unsafe_shutdowns},
-		{"media_errs", h->media_errs},
-		{"err_log_entries", h->err_log_entries},
-		{"bio_read_errs", h->bio_read_errs},
-		{"bio_write_errs", h->bio_write_errs},
-		{"bio_unmap_errs", h->bio_unmap_errs},
-		{"checksum_errs", h->checksum_errs},
-		{"temperature", h->temperature_k},
-	    },
-	  second[] = {
-	      {"program_fail_cnt_norm", h->program_fail_norm},
-	      {"program_fail_cnt_raw", h->program_fail_raw},
-	      {"erase_fail_cnt_norm", h->erase_fail_norm},
-	      {"erase_fail_cnt_raw", h->erase_fail_raw},
-	      {"wear_leveling_cnt_norm", h->wear_norm},
-	      {"wear_leveling_cnt_min", h->wear_min},
-	      {"wear_leveling_cnt_max", h->wear_max},
-	      {"wear_leveling_cnt_avg", h->wear_avg},
-	      {"endtoend_err_cnt_raw", h->endtoend_err_raw},
-	      {"crc_err_cnt_raw", h->crc_err_raw},
-	      {"media_wear_raw", h->media_wear_raw},
-	      {"host_reads_raw", h->host_reads_raw},
-	      {"workload_timer_raw", h->workload_timer_raw},
-	      {"thermal_throttle_status", h->thermal_throttle_status},
-	      {"thermal_throttle_event_cnt", h->thermal_throttle_events},
-	      {"retry_buffer_overflow_cnt", h->retry_buffer_overflows},
-	      {"pll_lock_loss_cnt", h->pll_lock_losses},
-	      {"nand_bytes_written", h->nand_bytes_written},
-	      {"host_bytes_written", h->host_bytes_written},
-	      {"cluster_size", h->cluster_size},
-	      {"meta_wal_size", h->meta_wal_size},
-	      {"rdb_wal_size", h->rdb_wal_size},
-	      {"link_port_id", h->link_port},
-	  };
+	static const char *const omit[] = {"status", "dev_uuid", "total_bytes", "avail_bytes", NULL};
 
 	cli_json_object(j);
-	for (size_t i = 0; i < ARRAY_SIZE(first); i++)
-		cli_json_set_u64(j, first[i].key, first[i].v);
-	cli_json_set_bool(j, "temp_warn", h->temp_warn);
-	cli_json_set_bool(j, "avail_spare_warn", h->avail_spare_warn);
-	cli_json_set_bool(j, "dev_reliability_warn", h->dev_reliability_warn);
-	cli_json_set_bool(j, "read_only_warn", h->read_only_warn);
-	cli_json_set_bool(j, "volatile_mem_warn", h->volatile_mem_warn);
-	for (size_t i = 0; i < ARRAY_SIZE(second); i++)
-		cli_json_set_u64(j, second[i].key, second[i].v);
-	cli_json_set_float(j, "link_max_speed", h->link_max_speed);
-	cli_json_set_u64(j, "link_max_width", h->link_max_width);
-	cli_json_set_float(j, "link_neg_speed", h->link_neg_speed);
-	cli_json_set_u64(j, "link_neg_width", h->link_neg_width);
+	show_message_fields_since(j, &drive_health_message(h)->base, omit, FIRST_NEW_HEALTH_FIELD);
 	cli_json_object_end(j);
 }
 

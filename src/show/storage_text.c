@@ -10,6 +10,7 @@
 #include "common/escape.h"
 #include "common/size.h"
 #include "common/version.h"
+#include "ctl/drive_health.h"
 #include "show/show_private.h"
 
 #define NIL_DEVICE "<nil>" /* address of a skipped step in format results */
@@ -295,36 +296,37 @@ add_warning(struct strbuf *out, const char *label, bool on)
 }
 
 static void
-add_vendor_figures(const struct daosctl_nvme_health *h, struct strbuf *out)
+add_vendor_figures(const Ctl__BioHealthResp *h, struct strbuf *out)
 {
 	strbuf_add(out, "  Intel Vendor SMART Attributes:\n    Program Fail Count:\n");
-	add_figure(out, "   Normalized", h->program_fail_norm, "%");
-	add_figure(out, "   Raw", h->program_fail_raw, "");
+	add_figure(out, "   Normalized", h->program_fail_cnt_norm, "%");
+	add_figure(out, "   Raw", h->program_fail_cnt_raw, "");
 	strbuf_add(out, "    Erase Fail Count:\n");
-	add_figure(out, "   Normalized", h->erase_fail_norm, "%");
-	add_figure(out, "   Raw", h->erase_fail_raw, "");
+	add_figure(out, "   Normalized", h->erase_fail_cnt_norm, "%");
+	add_figure(out, "   Raw", h->erase_fail_cnt_raw, "");
 	strbuf_add(out, "    Wear Leveling Count:\n");
-	add_figure(out, "   Normalized", h->wear_norm, "%");
-	add_figure(out, "   Min", h->wear_min, "");
-	add_figure(out, "   Max", h->wear_max, "");
-	add_figure(out, "   Avg", h->wear_avg, "");
-	add_figure(out, "End-to-End Error Detection Count", h->endtoend_err_raw, "");
-	add_figure(out, "CRC Error Count", h->crc_err_raw, "");
+	add_figure(out, "   Normalized", h->wear_leveling_cnt_norm, "%");
+	add_figure(out, "   Min", h->wear_leveling_cnt_min, "");
+	add_figure(out, "   Max", h->wear_leveling_cnt_max, "");
+	add_figure(out, "   Avg", h->wear_leveling_cnt_avg, "");
+	add_figure(out, "End-to-End Error Detection Count", h->endtoend_err_cnt_raw, "");
+	add_figure(out, "CRC Error Count", h->crc_err_cnt_raw, "");
 	add_figure(out, "Timed Workload, Media Wear", h->media_wear_raw, "");
 	add_figure(out, "Timed Workload, Host Read/Write Ratio", h->host_reads_raw, "");
 	add_figure(out, "Timed Workload, Timer", h->workload_timer_raw, "");
 	add_figure(out, "Thermal Throttle Status", h->thermal_throttle_status, "%");
-	add_figure(out, "Thermal Throttle Event Count", h->thermal_throttle_events, "");
-	add_figure(out, "Retry Buffer Overflow Counter", h->retry_buffer_overflows, "");
-	add_figure(out, "PLL Lock Loss Count", h->pll_lock_losses, "");
+	add_figure(out, "Thermal Throttle Event Count", h->thermal_throttle_event_cnt, "");
+	add_figure(out, "Retry Buffer Overflow Counter", h->retry_buffer_overflow_cnt, "");
+	add_figure(out, "PLL Lock Loss Count", h->pll_lock_loss_cnt, "");
 	add_figure(out, "NAND Bytes Written", h->nand_bytes_written, "");
 	add_figure(out, "Host Bytes Written", h->host_bytes_written, "");
 }
 
 void
-show_health_stats(const struct daosctl_nvme_health *h, struct strbuf *out)
+show_health_stats(const struct daosctl_nvme_health *health, struct strbuf *out)
 {
-	char speed[SIZE_TEXT_MAX];
+	const Ctl__BioHealthResp *h = drive_health_message(health);
+	char                      speed[SIZE_TEXT_MAX];
 
 	if (h == NULL) {
 		strbuf_add(out, "  Health Stats Unavailable\n");
@@ -336,13 +338,13 @@ show_health_stats(const struct daosctl_nvme_health *h, struct strbuf *out)
 		show_time(out, h->timestamp);
 		strbuf_add_char(out, '\n');
 	}
-	strbuf_addf(out, "    Temperature:%uK(%.02fC)\n", h->temperature_k,
-		    (double)h->temperature_k - 273.15);
-	if (h->warn_temp_minutes > 0)
-		add_minutes(out, "Temperature Warning Duration", h->warn_temp_minutes);
-	if (h->crit_temp_minutes > 0)
-		add_minutes(out, "Temperature Critical Duration", h->crit_temp_minutes);
-	add_minutes(out, "Controller Busy Time", h->ctrl_busy_minutes);
+	strbuf_addf(out, "    Temperature:%uK(%.02fC)\n", h->temperature,
+		    (double)h->temperature - 273.15);
+	if (h->warn_temp_time > 0)
+		add_minutes(out, "Temperature Warning Duration", h->warn_temp_time);
+	if (h->crit_temp_time > 0)
+		add_minutes(out, "Temperature Critical Duration", h->crit_temp_time);
+	add_minutes(out, "Controller Busy Time", h->ctrl_busy_time);
 	add_figure(out, "Power Cycles", h->power_cycles, "");
 	add_minutes(out, "Power On Duration", h->power_on_hours * 60);
 	add_figure(out, "Unsafe Shutdowns", h->unsafe_shutdowns, "");
@@ -360,9 +362,9 @@ show_health_stats(const struct daosctl_nvme_health *h, struct strbuf *out)
 	add_warning(out, "Device Reliability", h->dev_reliability_warn);
 	add_warning(out, "Read Only", h->read_only_warn);
 	add_warning(out, "Volatile Memory Backup", h->volatile_mem_warn);
-	if (h->program_fail_norm > 0)
+	if (h->program_fail_cnt_norm > 0)
 		add_vendor_figures(h, out);
-	strbuf_addf(out, "  PCIe Link Info:\n    Port: #%u\n", h->link_port);
+	strbuf_addf(out, "  PCIe Link Info:\n    Port: #%u\n", h->link_port_id);
 	escape_addf(out, "    Max Speed: %s\n",
 		    size_format_link_speed((double)h->link_max_speed, speed));
 	escape_addf(out, "    Negotiated Speed: %s\n",

@@ -8,6 +8,8 @@
 
 #include "common/str.h"
 #include "common/user_file.h"
+#include "ctl/drive_health.h"
+#include "server/host/helper_health.h"
 #include "server/host/preflight.h"
 #include "show/show.h"
 #include "storage/checked_call.h"
@@ -145,51 +147,18 @@ ds_print_modules(struct cli_call *call, const struct pbin_scm_module *v, size_t 
 	return print(call, &o, "");
 }
 
-static void
-fill_health(const struct pbin_nvme_health *h, struct daosctl_nvme_health *ret)
-{
-	*ret = (struct daosctl_nvme_health){
-	    .timestamp            = (uint64_t)h->timestamp,
-	    .warn_temp_minutes    = (uint32_t)h->warn_temp_time,
-	    .crit_temp_minutes    = (uint32_t)h->crit_temp_time,
-	    .ctrl_busy_minutes    = (uint64_t)h->ctrl_busy_time,
-	    .power_cycles         = (uint64_t)h->power_cycles,
-	    .power_on_hours       = (uint64_t)h->power_on_hours,
-	    .unsafe_shutdowns     = (uint64_t)h->unsafe_shutdowns,
-	    .media_errs           = (uint64_t)h->media_errs,
-	    .err_log_entries      = (uint64_t)h->err_log_entries,
-	    .temperature_k        = (uint32_t)h->temperature,
-	    .temp_warn            = h->temp_warn,
-	    .avail_spare_warn     = h->avail_spare_warn,
-	    .dev_reliability_warn = h->dev_reliability_warn,
-	    .read_only_warn       = h->read_only_warn,
-	    .volatile_mem_warn    = h->volatile_mem_warn,
-	    .link_port            = (uint32_t)h->link_port_id,
-	    .link_max_speed       = (float)h->link_max_speed,
-	    .link_max_width       = (uint32_t)h->link_max_width,
-	    .link_neg_speed       = (float)h->link_neg_speed,
-	    .link_neg_width       = (uint32_t)h->link_neg_width,
+struct scanned_health {
+	struct drive_health view;
+	Ctl__BioHealthResp  message;
+};
 
-	    .program_fail_norm       = (uint32_t)h->program_fail_cnt_norm,
-	    .program_fail_raw        = (uint64_t)h->program_fail_cnt_raw,
-	    .erase_fail_norm         = (uint32_t)h->erase_fail_cnt_norm,
-	    .erase_fail_raw          = (uint64_t)h->erase_fail_cnt_raw,
-	    .wear_norm               = (uint32_t)h->wear_leveling_cnt_norm,
-	    .wear_min                = (uint32_t)h->wear_leveling_cnt_min,
-	    .wear_max                = (uint32_t)h->wear_leveling_cnt_max,
-	    .wear_avg                = (uint32_t)h->wear_leveling_cnt_avg,
-	    .endtoend_err_raw        = (uint64_t)h->endtoend_err_cnt_raw,
-	    .crc_err_raw             = (uint64_t)h->crc_err_cnt_raw,
-	    .media_wear_raw          = (uint64_t)h->media_wear_raw,
-	    .host_reads_raw          = (uint64_t)h->host_reads_raw,
-	    .workload_timer_raw      = (uint64_t)h->workload_timer_raw,
-	    .thermal_throttle_status = (uint32_t)h->thermal_throttle_status,
-	    .thermal_throttle_events = (uint64_t)h->thermal_throttle_event_cnt,
-	    .retry_buffer_overflows  = (uint64_t)h->retry_buffer_overflow_cnt,
-	    .pll_lock_losses         = (uint64_t)h->pll_lock_loss_cnt,
-	    .nand_bytes_written      = (uint64_t)h->nand_bytes_written,
-	    .host_bytes_written      = (uint64_t)h->host_bytes_written,
-	};
+static const struct daosctl_nvme_health *
+fill_health(const struct pbin_nvme_health *from, struct scanned_health *health)
+{
+	ctl__bio_health_resp__init(&health->message);
+	srv_put_helper_health(from, &health->message);
+	health->view.message = &health->message;
+	return &health->view.exported;
 }
 
 int
@@ -197,7 +166,7 @@ ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n
 		const struct cli_error *e)
 {
 	_cleanup_(freep) struct daosctl_nvme_device    *d      = calloc(n + 1, sizeof(*d));
-	_cleanup_(freep) struct daosctl_nvme_health    *health = calloc(n + 1, sizeof(*health));
+	_cleanup_(freep) struct scanned_health         *health = calloc(n + 1, sizeof(*health));
 	_cleanup_(freep) struct daosctl_nvme_namespace *ns     = NULL;
 	size_t                                          total = 1, at = 0;
 	struct output                                   o = {.text = show_nvme_devices,
@@ -227,10 +196,8 @@ ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n
 		    .dev_state    = text_of(c->dev_state),
 		    .led_state    = text_of(c->led_state),
 		};
-		if (c->health != NULL) {
-			fill_health(c->health, &health[i]);
-			d[i].health = &health[i];
-		}
+		if (c->health != NULL)
+			d[i].health = fill_health(c->health, &health[i]);
 		vec_foreach (&c->namespaces, p)
 			ns[at++] = (struct daosctl_nvme_namespace){.id         = (uint32_t)p->id,
 								   .size_bytes = (uint64_t)p->size};

@@ -6,6 +6,8 @@
 #include "control/control_private.h"
 #include "control/storage/inventory.h"
 #include "ctl/ctl.pb-c.h"
+#include "ctl/drive_health.h"
+#include "transport/message.h"
 
 /* Target number that stands for an engine's system work, not for a real target. */
 #define SYS_TARGET 1024
@@ -18,13 +20,28 @@ enum_text(const ProtobufCEnumDescriptor *d, int value)
 	return v ? v->name : "UNKNOWN";
 }
 
+/* Without what dmg does not show, because that must not keep equal hosts apart. */
+static const Ctl__BioHealthResp *
+copy_health(struct ctl_arena *a, Ctl__BioHealthResp m)
+{
+	m.base.n_unknown_fields = 0;
+	m.dev_uuid              = NULL;
+	m.total_bytes           = 0;
+	m.avail_bytes           = 0;
+	return ctl_message_copy_to(a, &m.base);
+}
+
 static const struct daosctl_nvme_health *
 take_health(struct ctl_arena *a, const Ctl__BioHealthResp *m)
 {
-	struct daosctl_nvme_health *h = m ? ctl_arena_alloc(a, 1, sizeof(*h)) : NULL;
+	struct drive_health        *health = m ? ctl_arena_alloc(a, 1, sizeof(*health)) : NULL;
+	struct daosctl_nvme_health *h;
 
-	if (h == NULL)
+	if (health == NULL)
 		return NULL;
+	health->message = copy_health(a, *m);
+	h               = &health->exported;
+
 	h->timestamp               = m->timestamp;
 	h->ctrl_busy_minutes       = m->ctrl_busy_time;
 	h->power_cycles            = m->power_cycles;

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "hw/hw.h"
+#include "server/host/helper_health.h"
 
 #define RANK_NIL UINT32_MAX
 
@@ -198,52 +199,6 @@ srv_hw_scan_fill_scm(struct srv_hw_scan *scan, Ctl__ScanScmResp *resp)
 
 /* ---- drives ---- */
 
-/* What the drive tells; what its engine counted stays. */
-static void
-put_health(const struct pbin_nvme_health *from, Ctl__BioHealthResp *h)
-{
-	h->timestamp            = (uint64_t)from->timestamp;
-	h->warn_temp_time       = (uint32_t)from->warn_temp_time;
-	h->crit_temp_time       = (uint32_t)from->crit_temp_time;
-	h->ctrl_busy_time       = (uint64_t)from->ctrl_busy_time;
-	h->power_cycles         = (uint64_t)from->power_cycles;
-	h->power_on_hours       = (uint64_t)from->power_on_hours;
-	h->unsafe_shutdowns     = (uint64_t)from->unsafe_shutdowns;
-	h->media_errs           = (uint64_t)from->media_errs;
-	h->err_log_entries      = (uint64_t)from->err_log_entries;
-	h->temperature          = (uint32_t)from->temperature;
-	h->temp_warn            = from->temp_warn;
-	h->avail_spare_warn     = from->avail_spare_warn;
-	h->dev_reliability_warn = from->dev_reliability_warn;
-	h->read_only_warn       = from->read_only_warn;
-	h->volatile_mem_warn    = from->volatile_mem_warn;
-	h->link_port_id         = (uint32_t)from->link_port_id;
-	h->link_max_speed       = (float)from->link_max_speed;
-	h->link_max_width       = (uint32_t)from->link_max_width;
-	h->link_neg_speed       = (float)from->link_neg_speed;
-	h->link_neg_width       = (uint32_t)from->link_neg_width;
-
-	h->program_fail_cnt_norm      = (uint32_t)from->program_fail_cnt_norm;
-	h->program_fail_cnt_raw       = (uint64_t)from->program_fail_cnt_raw;
-	h->erase_fail_cnt_norm        = (uint32_t)from->erase_fail_cnt_norm;
-	h->erase_fail_cnt_raw         = (uint64_t)from->erase_fail_cnt_raw;
-	h->wear_leveling_cnt_norm     = (uint32_t)from->wear_leveling_cnt_norm;
-	h->wear_leveling_cnt_min      = (uint32_t)from->wear_leveling_cnt_min;
-	h->wear_leveling_cnt_max      = (uint32_t)from->wear_leveling_cnt_max;
-	h->wear_leveling_cnt_avg      = (uint32_t)from->wear_leveling_cnt_avg;
-	h->endtoend_err_cnt_raw       = (uint64_t)from->endtoend_err_cnt_raw;
-	h->crc_err_cnt_raw            = (uint64_t)from->crc_err_cnt_raw;
-	h->media_wear_raw             = (uint64_t)from->media_wear_raw;
-	h->host_reads_raw             = (uint64_t)from->host_reads_raw;
-	h->workload_timer_raw         = (uint64_t)from->workload_timer_raw;
-	h->thermal_throttle_status    = (uint32_t)from->thermal_throttle_status;
-	h->thermal_throttle_event_cnt = (uint64_t)from->thermal_throttle_event_cnt;
-	h->retry_buffer_overflow_cnt  = (uint64_t)from->retry_buffer_overflow_cnt;
-	h->pll_lock_loss_cnt          = (uint64_t)from->pll_lock_loss_cnt;
-	h->nand_bytes_written         = (uint64_t)from->nand_bytes_written;
-	h->host_bytes_written         = (uint64_t)from->host_bytes_written;
-}
-
 static Ctl__BioHealthResp *
 fill_health(struct srv_hw_scan *scan, const struct pbin_nvme_health *from)
 {
@@ -252,7 +207,7 @@ fill_health(struct srv_hw_scan *scan, const struct pbin_nvme_health *from)
 	if (h == NULL)
 		return NULL;
 	ctl__bio_health_resp__init(h);
-	put_health(from, h);
+	srv_put_helper_health(from, h);
 	return h;
 }
 
@@ -270,7 +225,7 @@ srv_hw_scan_add_health(const struct srv_hw_scan *scan, Ctl__NvmeController *c)
 		return;
 	vec_foreach (&scan->used.ctrlrs, drive) {
 		if (drive->health != NULL && str_eq(drive->pci_addr, c->pci_addr))
-			put_health(drive->health, c->health_stats);
+			srv_put_helper_health(drive->health, c->health_stats);
 	}
 }
 

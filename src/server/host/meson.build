@@ -4,6 +4,7 @@ room_sources = files(
   'devices.c',
   'directory.c',
   'failures.c',
+  'helper_health.c',
   'orphans.c',
   'ports.c',
   'prepare.c',

@@ -155,6 +155,33 @@ test_fields_join_an_open_object(void **state)
 			    "{\"own\":true,\"crc32c\":0,\"writer\":\"\"}");
 }
 
+static void
+write_newer_fields(struct cli_json *j, const void *message)
+{
+	cli_json_object(j);
+	show_message_fields_since(j, message, NULL, 2);
+	cli_json_object_end(j);
+}
+
+static void
+test_newer_fields_need_a_value(void **state)
+{
+	Sysdb__Record           record  = SYSDB__RECORD__INIT;
+	Shared__ClusterEventReq request = SHARED__CLUSTER_EVENT_REQ__INIT;
+	Sysdb__Pool             pool    = SYSDB__POOL__INIT;
+
+	assert_string_equal(json_of(write_newer_fields, &record), "{\"format\":0}");
+	assert_string_equal(json_of(write_newer_fields, &request), "{\"sequence\":0}");
+	assert_string_equal(json_of(write_newer_fields, &pool), "{\"uuid\":\"\"}");
+	pool.label          = TEXT("a");
+	pool.replicas       = (uint32_t[]){0};
+	pool.n_replicas     = 1;
+	pool.last_update_ns = 1ULL << 32;
+	assert_string_equal(
+	    json_of(write_newer_fields, &pool),
+	    "{\"uuid\":\"\",\"label\":\"a\",\"replicas\":[0],\"last_update_ns\":4294967296}");
+}
+
 int
 main(void)
 {
@@ -165,6 +192,7 @@ main(void)
 	    cmocka_unit_test(test_unknown_enum_value_is_its_number),
 	    cmocka_unit_test(test_oneof_has_only_its_case),
 	    cmocka_unit_test(test_fields_join_an_open_object),
+	    cmocka_unit_test(test_newer_fields_need_a_value),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
