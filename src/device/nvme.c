@@ -91,6 +91,7 @@ describe_health(const struct dev_env *env, const struct dev_drive *d, const stru
 	    .unsafe_shutdowns     = counter(log.unsafe_shutdowns),
 	    .media_errs           = counter(log.media_errors),
 	    .err_log_entries      = counter(log.num_err_log_entries),
+	    .percentage_used      = log.percent_used,
 	    .temperature          = log.temperature[1] << 8 | log.temperature[0],
 	    .temp_warn            = (log.critical_warning & NVME_SMART_CRIT_TEMPERATURE) != 0,
 	    .avail_spare_warn     = (log.critical_warning & NVME_SMART_CRIT_SPARE) != 0,

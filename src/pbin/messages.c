@@ -217,6 +217,7 @@ static const struct pbin_field health_fields[] = {
     FIELD(PBIN_INT, pbin_nvme_health, unsafe_shutdowns, "unsafe_shutdowns"),
     FIELD(PBIN_INT, pbin_nvme_health, media_errs, "media_errs"),
     FIELD(PBIN_INT, pbin_nvme_health, err_log_entries, "err_log_entries"),
+    FIELD(PBIN_INT, pbin_nvme_health, percentage_used, "percentage_used"),
     FIELD(PBIN_INT, pbin_nvme_health, temperature, "temperature"),
     FIELD(PBIN_BOOL, pbin_nvme_health, temp_warn, "temp_warn"),
     FIELD(PBIN_BOOL, pbin_nvme_health, avail_spare_warn, "avail_spare_warn"),

@@ -220,6 +220,7 @@ struct pbin_nvme_health {
 	int64_t unsafe_shutdowns;
 	int64_t media_errs;
 	int64_t err_log_entries;
+	int64_t percentage_used;
 	int64_t temperature; /* kelvin */
 	bool    temp_warn;
 	bool    avail_spare_warn;

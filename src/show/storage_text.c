@@ -356,6 +356,8 @@ show_health_stats(const struct daosctl_nvme_health *health, struct strbuf *out)
 		add_figure(out, "Checksum Errors", h->checksum_errs, "");
 	}
 	add_figure(out, "Error Log Entries", h->err_log_entries, "");
+	if (h->percentage_used > 0)
+		add_figure(out, "Lifetime Percent Used", h->percentage_used, "%");
 	strbuf_add(out, "  Critical Warnings:\n");
 	add_warning(out, "Temperature", h->temp_warn);
 	add_warning(out, "Available Spare", h->avail_spare_warn);

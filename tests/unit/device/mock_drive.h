@@ -105,6 +105,7 @@ admin(const struct nvme_passthru_cmd *c)
 		log->temperature[0]   = 0x2c; /* 300 K */
 		log->temperature[1]   = 1;
 		log->power_cycles[1]  = 1;
+		log->percent_used     = 7;
 		log->critical_warning = NVME_SMART_CRIT_SPARE;
 		break;
 	}

@@ -28,6 +28,7 @@ a_scan_describes_drives(void **state)
 	assert_int_equal(c->namespaces.v[0].size, NS_SIZE);
 	assert_int_equal(c->health->temperature, 300);
 	assert_int_equal(c->health->power_cycles, 256);
+	assert_int_equal(c->health->percentage_used, 7);
 	assert_true(c->health->avail_spare_warn && !c->health->temp_warn);
 	assert_true(c->health->link_max_speed > 7.9e9 && c->health->link_max_speed < 8.1e9);
 	assert_int_equal(c->health->link_neg_width, 4);

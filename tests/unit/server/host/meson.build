@@ -1,4 +1,5 @@
 unit_tests = [
+  'helper_health',
   'prepare',
   'start_check',
 ]
