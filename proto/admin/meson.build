@@ -7,6 +7,7 @@ proto_dir_files = [
   'maintenance',
   'numa',
   'pools',
+  'reports',
   'revocation',
 ]
 foreach f : proto_dir_files

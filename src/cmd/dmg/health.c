@@ -11,6 +11,7 @@
 #include "common/error_cause.h"
 #include "common/escape.h"
 #include "control/health/health_notes.h"
+#include "show/message_json.h"
 
 #define WATCH_INTERVAL_S 2
 
@@ -115,20 +116,14 @@ write_next_steps(struct cli_json *j, const struct daosctl_health_report *report)
 static void
 write_notes(struct cli_json *j, const struct daosctl_health_report *report)
 {
-	const struct ctl_health_note *note;
+	const Admin__HealthNote *note;
 
 	if (ctl_health_note_at(report, 0) == NULL)
 		return;
 	cli_json_key(j, "notes");
 	cli_json_array(j);
-	for (size_t i = 0; (note = ctl_health_note_at(report, i)) != NULL; i++) {
-		cli_json_object(j);
-		cli_json_set_string(j, "id", note->id);
-		cli_json_set_string(j, "summary", note->summary);
-		cli_json_set_strings(j, "pools", note->pools, note->n_pools);
-		cli_json_set_string(j, "advice", note->advice);
-		cli_json_object_end(j);
-	}
+	for (size_t i = 0; (note = ctl_health_note_at(report, i)) != NULL; i++)
+		show_message_json(j, note);
 	cli_json_array_end(j);
 }
 

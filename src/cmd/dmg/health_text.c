@@ -313,8 +313,8 @@ void
 dmg_add_notes(const struct diag_layout *layout, const struct daosctl_health_report *report,
 	      bool verbose)
 {
-	const struct printer          x = {.layout = layout};
-	const struct ctl_health_note *note;
+	const struct printer     x = {.layout = layout};
+	const Admin__HealthNote *note;
 
 	for (size_t i = 0; (note = ctl_health_note_at(report, i)) != NULL; i++) {
 		size_t named = verbose ? note->n_pools : MIN(note->n_pools, (size_t)POOLS_NAMED);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/maintenance.pb-c.h"
 #include "causes.h"
 #include "common/error_cause.h"
 #include "common/escape.h"
@@ -15,6 +16,7 @@
 #include "control/maintenance/work_warnings.h"
 #include "health.h"
 #include "interrupt.h"
+#include "show/message_json.h"
 
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)
 #define PLAN(member)    offsetof(struct dmg_plan_args, member)
@@ -395,36 +397,37 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 /* ---- plan ---- */
 
 static void
-write_refusal(struct cli_json *j, const struct ctl_step_refusal *r)
+write_refusal(struct cli_json *j, const Admin__StopReason *reason)
 {
-	if (r->id == NULL)
+	static const char *const unset[] = {"severity", "hosts", "ranks",      "fix",
+					    "advice",   "cause", "similar_to", NULL};
+
+	if (reason == NULL)
 		return;
 	cli_json_key(j, "refusal");
 	cli_json_object(j);
-	cli_json_set_string(j, "id", r->id);
-	cli_json_set_string(j, "pool", r->pool);
-	cli_json_set_string(j, "summary", r->summary);
+	show_message_fields(j, &reason->base, unset);
 	cli_json_object_end(j);
 }
 
 static void
 write_steps(struct cli_json *j, const void *data)
 {
-	const struct ctl_step_plan *plan = data;
+	const Admin__PlanStepsResp *plan = data;
 
 	cli_json_object(j);
 	cli_json_key(j, "steps");
 	cli_json_array(j);
 	for (size_t i = 0; i < plan->n_steps; i++) {
 		cli_json_object(j);
-		cli_json_set_string(j, "fault_domain", plan->steps[i].fault_domain);
-		cli_json_set_string(j, "ranks", plan->steps[i].ranks);
+		cli_json_set_string(j, "fault_domain", plan->steps[i]->fault_domain);
+		cli_json_set_string(j, "ranks", plan->steps[i]->ranks);
 		cli_json_key(j, "hosts");
 		cli_json_array(j);
-		for (size_t k = 0; k < plan->steps[i].n_hosts; k++)
-			cli_json_string(j, plan->steps[i].hosts[k]);
+		for (size_t k = 0; k < plan->steps[i]->n_addresses; k++)
+			cli_json_string(j, plan->steps[i]->addresses[k]);
 		cli_json_array_end(j);
-		write_refusal(j, &plan->steps[i].refusal);
+		write_refusal(j, plan->steps[i]->refusal);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
@@ -433,15 +436,15 @@ write_steps(struct cli_json *j, const void *data)
 
 /* Returns whether any step is refused. Equal reasons in a row share a notice. */
 static bool
-warn_of_refusals(const struct ctl_step_plan *plan)
+warn_of_refusals(const Admin__PlanStepsResp *plan)
 {
-	const struct ctl_step_refusal *last = NULL;
+	const Admin__StopReason *last = NULL;
 
 	for (size_t i = 0; i < plan->n_steps; i++) {
-		const struct ctl_step_refusal *r = &plan->steps[i].refusal;
+		const Admin__StopReason *r = plan->steps[i]->refusal;
 
-		if (r->id == NULL || (last != NULL && str_eq(last->pool, r->pool) &&
-				      str_eq(last->summary, r->summary)))
+		if (r == NULL || (last != NULL && str_eq(last->pool, r->pool) &&
+				  str_eq(last->summary, r->summary)))
 			continue;
 		cli_notice("step %zu would be refused: %s%s%s: %s", i + 1, r->id,
 			   str_empty(r->pool) ? "" : " of pool ", r->pool, r->summary);
@@ -451,13 +454,13 @@ warn_of_refusals(const struct ctl_step_plan *plan)
 }
 
 static void
-add_step_row(struct cli_table *t, size_t number, const struct ctl_step *step, bool has_refusals)
+add_step_row(struct cli_table *t, size_t number, const Admin__PlannedStep *step, bool has_refusals)
 {
 	_cleanup_(strbuf_fini) struct strbuf list  = STRBUF_INIT;
 	_cleanup_(freep) char               *hosts = NULL;
 
-	for (size_t i = 0; i < step->n_hosts; i++)
-		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", step->hosts[i]);
+	for (size_t i = 0; i < step->n_addresses; i++)
+		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", step->addresses[i]);
 	hosts = host_names_text(strbuf_str(&list));
 	cli_table_row(t);
 	cli_table_cell(t, 0, "%zu", number);
@@ -465,19 +468,20 @@ add_step_row(struct cli_table *t, size_t number, const struct ctl_step *step, bo
 	cli_table_cell(t, 2, "%s", step->ranks);
 	cli_table_cell(t, 3, "%s", hosts ?: strbuf_str(&list));
 	if (has_refusals)
-		cli_table_cell(t, 4, "%s", step->refusal.id ?: "-");
+		cli_table_cell(t, 4, "%s", step->refusal != NULL ? step->refusal->id : "-");
 }
 
 int
 dmg_maintenance_plan(struct cli_call *call, void *args, struct cli_error *e)
 {
 	static const char *const titles[] = {"Step", "Fault Domain", "Ranks", "Hosts", "Refused"};
-	_cleanup_(cli_table_freep) struct cli_table       *t    = NULL;
-	_cleanup_(ctl_step_plan_fini) struct ctl_step_plan plan = {0};
-	const struct dmg_plan_args                        *a    = args;
-	struct daosctl_error                               error;
-	bool                                               has_refusals;
-	int                                                r = cli_refuse_extra(call, e);
+	_cleanup_(cli_table_freep) struct cli_table *t     = NULL;
+	_cleanup_(ctl_reply_freep) ProtobufCMessage *reply = NULL;
+	const Admin__PlanStepsResp                  *plan;
+	const struct dmg_plan_args                  *a = args;
+	struct daosctl_error                         error;
+	bool                                         has_refusals;
+	int                                          r = cli_refuse_extra(call, e);
 
 	if (r == 0 && a->degrade && a->drain)
 		r = dmg_incompatible(e, "degrade", "drain");
@@ -487,15 +491,16 @@ dmg_maintenance_plan(struct cli_call *call, void *args, struct cli_error *e)
 				 (a->drain ? DAOSCTL_DRAIN : 0U) |
 				     (a->degrade ? DAOSCTL_DEGRADE : 0U) |
 				     (a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
-				 a->max_hosts ?: 1, &plan, &error);
+				 a->max_hosts ?: 1, &reply, &error);
 	if (r != 0)
 		return failed(call, r, &error, e);
-	has_refusals = warn_of_refusals(&plan);
+	plan         = (const Admin__PlanStepsResp *)reply;
+	has_refusals = warn_of_refusals(plan);
 	t            = cli_table_new(titles, ARRAY_SIZE(titles) - !has_refusals);
-	for (size_t i = 0; t != NULL && i < plan.n_steps; i++)
-		add_step_row(t, i + 1, &plan.steps[i], has_refusals);
+	for (size_t i = 0; t != NULL && i < plan->n_steps; i++)
+		add_step_row(t, i + 1, plan->steps[i], has_refusals);
 	r = dmg_print_table(call, t, "", e);
-	cli_print_envelope(call, write_steps, &plan, NULL);
+	cli_print_envelope(call, write_steps, plan, NULL);
 	return r;
 }
 

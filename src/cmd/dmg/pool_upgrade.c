@@ -2,11 +2,14 @@
  * dmg pool upgrade. The check of the space is here and not in the server, because upstream's dmg and
  * the C API could not override it. A pool that cannot be examined is upgraded all the same.
  */
+#include "admin/reports.pb-c.h"
 #include "common/der.h"
 #include "common/error_cause.h"
 #include "common/escape.h"
+#include "common/vec.h"
 #include "control/pool/upgrade.h"
 #include "pool.h"
+#include "show/message_json.h"
 #include "wait.h"
 
 #define LAYOUT_OF_2_6 3
@@ -155,27 +158,29 @@ space_word(const struct upgrade *u)
 	return u->plan.has_space ? words[u->plan.space.fit] : "unchecked";
 }
 
-static void
-write_plan(struct cli_json *j, const void *data)
+/* Takes the warnings apart. */
+static int
+print_plan_json(struct cli_call *call, struct upgrade *u, struct cli_error *e)
 {
-	const struct upgrade *u = data;
+	Admin__UpgradeDryRun result = ADMIN__UPGRADE_DRY_RUN__INIT;
+	char                *rest   = u->warnings.s;
+	VEC(char *) warnings        = {0};
+	int r                       = 0;
 
-	cli_json_object(j);
-	cli_json_set_bool(j, "dry_run", true);
-	cli_json_set_string(j, "uuid", u->plan.uuid.s);
-	cli_json_set_u64(j, "pool_layout_ver", u->plan.layout);
-	cli_json_set_u64(j, "upgrade_layout_ver", u->plan.newest_layout);
-	cli_json_set_bool(j, "copies_data", u->plan.copies_data);
-	cli_json_set_string(j, "space", space_word(u));
-	cli_json_key(j, "warnings");
-	cli_json_array(j);
-	for (const char *at = strbuf_str(&u->warnings); *at != '\0'; at = strchr(at, '\n') + 1) {
-		_cleanup_(freep) char *line = strndup(at, strcspn(at, "\n"));
-
-		cli_json_string(j, line);
-	}
-	cli_json_array_end(j);
-	cli_json_object_end(j);
+	while (r == 0 && !str_empty(rest))
+		r = vec_push(&warnings, strsep(&rest, "\n"));
+	result.dry_run            = true;
+	result.uuid               = u->plan.uuid.s;
+	result.pool_layout_ver    = u->plan.layout;
+	result.upgrade_layout_ver = u->plan.newest_layout;
+	result.copies_data        = u->plan.copies_data;
+	result.space              = TEXT(space_word(u));
+	result.warnings           = warnings.v;
+	result.n_warnings         = warnings.n;
+	if (r == 0)
+		cli_print_envelope(call, show_message_json, &result, e);
+	vec_fini(&warnings);
+	return r == 0 ? 0 : cli_error_set(e, r, "out of memory");
 }
 
 static void
@@ -197,7 +202,7 @@ add_plan(const struct upgrade *u, struct strbuf *out)
 }
 
 static int
-dry_run(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
+dry_run(struct cli_call *call, struct upgrade *u, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	int                                  r;
@@ -211,8 +216,7 @@ dry_run(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
 		r = dmg_print_text(call, &out, e);
 	}
 	cli_notice_lines(strbuf_str(&u->warnings));
-	cli_print_envelope(call, write_plan, u, e);
-	return r;
+	return print_plan_json(call, u, e) ?: r;
 }
 
 /* ---- the upgrade ---- */

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "admin/reports.pb-c.h"
 #include "causes.h"
 #include "common/advice.h"
 #include "common/escape.h"
@@ -10,6 +11,7 @@
 #include "common/ranks.h"
 #include "control/system/exclude.h"
 #include "dmg.h"
+#include "show/message_json.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */
 static int
@@ -63,22 +65,14 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 #define CHECK_IN_DRY_RUN_MS 15000
 #define CHECK_MS            3000 /* a recovery meets hosts and pools that do not answer */
 
-static void
-write_dry_run(struct cli_json *j, const void *ranks)
-{
-	cli_json_object(j);
-	cli_json_set_bool(j, "dry_run", true);
-	cli_json_key(j, "ranks");
-	dmg_json_rank_set(j, ranks);
-	cli_json_object_end(j);
-}
-
 static int
 preview_exclusion(struct cli_call *call, struct daosctl_rank_filter filter, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf     warning = STRBUF_INIT, line = STRBUF_INIT;
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	_cleanup_(freep) char                   *text  = NULL;
+	_cleanup_(freep) uint32_t               *list  = NULL;
+	Admin__ExclusionDryRun                   result = ADMIN__EXCLUSION_DRY_RUN__INIT;
 	struct daosctl_error                     error;
 	int r = ctl_exclusion_preview(dmg_control(call), filter, CHECK_IN_DRY_RUN_MS, &ranks,
 				      &warning, &error);
@@ -86,10 +80,13 @@ preview_exclusion(struct cli_call *call, struct daosctl_rank_filter filter, stru
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	text = rank_set_text(&ranks);
-	if (text == NULL || strbuf_error(&warning) != 0)
+	if (text == NULL || strbuf_error(&warning) != 0 ||
+	    rank_set_array(&ranks, &list, &result.n_ranks) < 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
+	result.dry_run = true;
+	result.ranks   = list;
 	cli_notice_lines(strbuf_str(&warning));
-	cli_print_envelope(call, write_dry_run, text, NULL);
+	cli_print_envelope(call, show_message_json, &result, NULL);
 	strbuf_addf(&line, "Would exclude ranks %s; nothing was changed\n", text);
 	return dmg_print_text(call, &line, e);
 }

@@ -3,13 +3,8 @@
 
 #include <daos_control/system_health.h>
 
-/* It belongs to the report. The names of the pools are the servers': escape them for output. */
-struct ctl_health_note {
-	const char        *id, *summary, *advice;
-	const char *const *pools;
-	size_t             n_pools;
-};
+#include "admin/reports.pb-c.h"
 
-/* NULL behind the last. */
-const struct ctl_health_note *ctl_health_note_at(const struct daosctl_health_report *report,
-						 size_t                              index);
+/* NULL behind the last. It belongs to the report. Escape the names of the pools for output. */
+const Admin__HealthNote *ctl_health_note_at(const struct daosctl_health_report *report,
+					    size_t                              index);

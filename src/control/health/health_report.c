@@ -62,7 +62,7 @@ struct rows {
 	struct {
 		const char *text, *advice;
 	} next_steps[_HEALTH_DESTINATION_MAX];
-	struct ctl_health_note        notes[_HEALTH_NOTE_MAX];
+	Admin__HealthNote             notes[_HEALTH_NOTE_MAX];
 	size_t                        n_notes;
 	struct daosctl_health_problem v[];
 };
@@ -114,7 +114,7 @@ daosctl_health_next_step(const struct daosctl_health_report *report, enum daosct
 	return rows->next_steps[goal].text;
 }
 
-const struct ctl_health_note *
+const Admin__HealthNote *
 ctl_health_note_at(const struct daosctl_health_report *report, size_t index)
 {
 	const struct rows *rows;
@@ -129,17 +129,20 @@ static void
 export_notes(const struct health_report *report, struct ctl_arena *memory, struct rows *rows)
 {
 	for (size_t i = 0; i < _HEALTH_NOTE_MAX; i++) {
-		const struct health_note *note  = &report->notes[i];
-		const char              **pools = note->pools.n > 0
-						      ? ctl_arena_alloc(memory, note->pools.n, sizeof(*pools))
-						      : NULL;
+		const struct health_note *note = &report->notes[i];
+		Admin__HealthNote        *row  = &rows->notes[rows->n_notes];
 
-		if (pools == NULL)
+		if (note->pools.n == 0)
 			continue;
-		for (size_t k = 0; k < note->pools.n; k++)
-			pools[k] = ctl_arena_text(memory, note->pools.v[k]);
-		rows->notes[rows->n_notes++] = (struct ctl_health_note){
-		    note->id, note->summary, note->advice, pools, note->pools.n};
+		admin__health_note__init(row);
+		row->id      = TEXT(note->id);
+		row->summary = TEXT(note->summary);
+		row->advice  = TEXT(note->advice);
+		row->pools   = ctl_arena_alloc(memory, note->pools.n, sizeof(*row->pools));
+		for (; row->pools != NULL && row->n_pools < note->pools.n; row->n_pools++)
+			row->pools[row->n_pools] =
+			    TEXT(ctl_arena_text(memory, note->pools.v[row->n_pools]));
+		rows->n_notes++;
 	}
 }
 

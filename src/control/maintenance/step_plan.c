@@ -39,39 +39,15 @@ ctl_work_plan_steps(struct ctl_work *w, const struct rank_set *ranks, unsigned f
 
 int
 ctl_maintenance_plan(struct daosctl *c, const char *hosts, unsigned flags, uint32_t max_hosts,
-		     struct ctl_step_plan *ret, struct daosctl_error *e)
+		     ProtobufCMessage **ret, struct daosctl_error *e)
 {
 	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e};
 	const Admin__PlanStepsResp              *resp;
-	struct ctl_step                         *steps;
 	int                                      r = ctl_work_begin(&w, hosts, false);
 
-	*ret = (struct ctl_step_plan){0};
 	for (size_t i = 0; r == 0 && hosts == NULL && i < w.facts->n_ranks; i++)
 		r = ctl_work_errno(&w, rank_set_add(&w.ranks, w.facts->ranks[i]->rank));
 	if (r == 0)
 		r = ctl_work_plan_steps(&w, &w.ranks, flags, max_hosts, &resp);
-	if (r != 0)
-		return r;
-	steps = ctl_arena_alloc(w.memory, resp->n_steps + 1, sizeof(*steps));
-	if (steps == NULL)
-		return ctl_work_errno(&w, -ENOMEM);
-	for (size_t i = 0; i < resp->n_steps; i++) {
-		const Admin__PlannedStep *step = resp->steps[i];
-
-		steps[i] = (struct ctl_step){step->fault_domain, step->ranks, step->addresses,
-					     step->n_addresses};
-		if (step->refusal != NULL)
-			steps[i].refusal = (struct ctl_step_refusal){
-			    step->refusal->id, step->refusal->pool, step->refusal->summary};
-	}
-	*ret = (struct ctl_step_plan){steps, resp->n_steps, TAKE_PTR(w.memory)};
-	return 0;
-}
-
-void
-ctl_step_plan_fini(struct ctl_step_plan *plan)
-{
-	ctl_arena_free(plan->memory);
-	*plan = (struct ctl_step_plan){0};
+	return r ?: ctl_work_errno(&w, ctl_take_reply(&resp->base, ret));
 }

@@ -276,10 +276,10 @@ fill_drive(struct srv_hw_scan *scan, const struct stor_host *h, const struct srv
 	int      r;
 
 	ctl__nvme_controller__init(c);
-	c->pci_addr     = text(from->pci_addr);
-	c->socket_id    = (int32_t)from->socket_id;
-	c->dev_state    = pbin_nvme_failed(from) ? CTL__NVME_DEV_STATE__UNKNOWN
-						 : CTL__NVME_DEV_STATE__NORMAL;
+	c->pci_addr  = text(from->pci_addr);
+	c->socket_id = (int32_t)from->socket_id;
+	c->dev_state =
+	    pbin_nvme_failed(from) ? CTL__NVME_DEV_STATE__UNKNOWN : CTL__NVME_DEV_STATE__NORMAL;
 	c->pci_dev_type = text(from->pci_type);
 	c->vendor_id    = text(from->vendor_id);
 	if (!req->basic) {
