@@ -156,6 +156,19 @@ struct cli_page {
 	const char *heading;     /* a row without path and heading ends a table */
 };
 
+/*
+ * What commands name in several ways, such as hosts. `--NAME` works in each command that has one of
+ * these options or words. The lists are separated by blanks, and may be NULL.
+ */
+struct cli_subject {
+	const char *name;    /* NULL ends a table */
+	const char *options; /* long names */
+	const char *words;   /* as help shows them */
+	const char *guesses; /* wrong options that get a hint at this one */
+	const char *lookup;  /* advice for a user who has named another subject; may be NULL */
+	bool (*is_value)(const char *word); /* for the hint at a stray word; may be NULL */
+};
+
 struct cli_app {
 	const char               *name;         /* in usage lines */
 	const char               *error_prefix; /* "dmg: ", or "" */
@@ -170,6 +183,9 @@ struct cli_app {
 	 * none. */
 	size_t json_offset;
 	bool   addition; /* the whole program is not in DAOS 2.8 */
+
+	const struct cli_subject *subjects;   /* may be NULL */
+	bool                      has_colour; /* on a terminal; see common/terminal.h */
 	/*
 	 * Runs after parsing, before the command: logging, proxy variables, configuration. May be
 	 * NULL. `call->globals` is filled. Returns 0 or a negative errno with *e set.
@@ -184,6 +200,7 @@ struct cli_app {
 struct cli_given_option {
 	const struct cli_option *option;
 	const char              *value; /* NULL: none */
+	const char              *name;  /* if it was typed as its subject; otherwise NULL */
 };
 
 /* One invocation. */
@@ -195,6 +212,7 @@ struct cli_call {
 	bool                      wrote_json; /* the envelope is out */
 	struct cli_words          extra;      /* words no table row took */
 	char                     *joined;     /* "--wait=30m" if "--wait 30m" was typed; owned */
+	char                     *hint;       /* the right form of extra words or an option; owned */
 	struct strbuf             notices;    /* of the parser, escaped; each ends in a newline */
 	void                     *context;    /* the program's own */
 	VEC(struct cli_given_option) kept;    /* see is_kept */
@@ -218,6 +236,9 @@ void cli_call_fini(struct cli_call *call);
 void cli_args_free(const struct cli_command *c, void *args);
 /* Error `unexpected arguments: …` when words are left over. */
 int cli_refuse_extra(const struct cli_call *call, struct cli_error *e);
+
+/* Advice for a user who gave an option that the command lacks, in fresh memory; or NULL. */
+char *cli_hint_for_option(const struct cli_app *app, const struct cli_command *c, const char *name);
 
 /*
  * The whole program: parse, set up, run, report. Errors go to stderr as `ERROR: <prefix><text>` and
@@ -248,7 +269,7 @@ bool cli_errors_on_terminal(void);
 /* `ERROR: <text>` and `NOTICE: <text>` to stderr, in JSON mode too. */
 void cli_print_error(const char *text);
 void cli_print_notice(const char *text);
-/* Like log_notice(). Both kinds of notice are wrapped between words on a terminal. */
+/* Like log_notice(). Errors and notices are wrapped between words on a terminal. */
 void cli_notice(const char *fmt, ...) _printf_(1, 2);
 /* A notice for each line. */
 void cli_notice_lines(const char *lines);

@@ -21,6 +21,8 @@ cli_path_last(const struct cli_path *p)
 	return p->n > 0 ? p->v[p->n - 1] : NULL;
 }
 
+/* Whether a list of words that are separated by blanks has this one. The list may be NULL. */
+bool cli_list_has(const char *list, const char *word);
 /* Last word of a row's path. */
 const char *cli_command_word(const struct cli_command *c);
 /* Whether `c` lies directly below `parent` (NULL: the top). */
@@ -47,6 +49,26 @@ void cli_option_value(const struct cli_option *o, struct strbuf *out);
 const char *cli_word_value(const struct cli_word *w);
 /* " POOL [FILE]": the words of a command as a usage line has them. */
 void cli_words_usage(const struct cli_word *words, struct strbuf *out);
+
+/* The option or the word of a command (may be NULL) that the subject of this name stands for. */
+const struct cli_option *cli_subject_option(const struct cli_app *app, const struct cli_command *c,
+					    const char *name, size_t len);
+const struct cli_word   *cli_subject_word(const struct cli_app *app, const struct cli_command *c,
+					  const char *name, size_t len);
+/* The subject of one of the command's options or words, or NULL. */
+const struct cli_subject *cli_subject_of(const struct cli_app *app, const struct cli_command *c,
+					 const void *row);
+/* The name of the option's subject, if that is not its own; or NULL. */
+const char *cli_other_spelling(const struct cli_app *app, const struct cli_command *c,
+			       const struct cli_option *o);
+/* The subject of the command that a wrong option was meant for, or NULL. */
+const char *cli_intended_option(const struct cli_app *app, const struct cli_command *c,
+				const char *name);
+/* Advice for stray words, in fresh memory, or NULL. Those of a list follow its `first` value. */
+char *cli_hint_for_words(const struct cli_app *app, const struct cli_command *c,
+			 const struct cli_words *words);
+char *cli_hint_for_list(const struct cli_subject *s, const char *first,
+			const struct cli_words *words);
 
 /* The long option that `word`, which may end in "=VALUE", was probably meant to be; or NULL. */
 const char *cli_nearest_option(const struct cli_app *app, const struct cli_path *path,

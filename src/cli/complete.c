@@ -54,10 +54,16 @@ struct line {
 static const struct cli_option *
 find_option(struct line *l, char short_name, const char *long_name, size_t len)
 {
-	const struct cli_option *o = NULL;
+	static const struct cli_option for_word = {.type = CLI_STRING};
+	const struct cli_command      *here     = cli_path_last(&l->path);
+	const struct cli_option       *o        = NULL;
 
 	for (size_t i = l->path.n; o == NULL && i-- > 0;)
 		o = cli_option_find(l->path.v[i]->options, short_name, long_name, len);
+	if (o == NULL && long_name != NULL)
+		o = cli_subject_option(l->app, here, long_name, len);
+	if (o == NULL && long_name != NULL && cli_subject_word(l->app, here, long_name, len) != NULL)
+		o = &for_word;
 	l->is_global = o == NULL;
 	return o ?: cli_option_find(l->app->globals, short_name, long_name, len);
 }
@@ -125,6 +131,16 @@ add_values(const struct cli_option *o, struct cli_completion *c)
 static void
 add_all_options(const struct line *l, const char *start, struct strbuf *out)
 {
+	const struct cli_command *here = cli_path_last(&l->path);
+
+	for (const struct cli_subject *s = l->app->subjects; s != NULL && s->name != NULL; s++) {
+		const struct cli_option *o = cli_subject_option(l->app, here, s->name, strlen(s->name));
+
+		if (str_starts(s->name, start) &&
+		    (cli_other_spelling(l->app, here, o) != NULL ||
+		     cli_subject_word(l->app, here, s->name, strlen(s->name)) != NULL))
+			strbuf_addf(out, "--%s\n", s->name);
+	}
 	for (size_t i = l->path.n; i-- > 0;)
 		add_options(l->path.v[i]->options, start, out);
 	add_options(l->app->globals, start, out);

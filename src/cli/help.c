@@ -89,12 +89,15 @@ add_item(struct strbuf *out, const char *name, size_t widest, const char *text, 
 
 /* Sets `out` to "-o, --config-path=FILE". */
 static void
-name_option(const struct cli_option *o, struct strbuf *out)
+name_option(const struct cli_option *o, const char *spelling, struct strbuf *out)
 {
+	struct cli_option shown = *o;
+
+	shown.long_name = spelling ?: o->long_name;
 	strbuf_reset(out);
 	if (o->short_name == 0)
 		strbuf_add(out, "    ");
-	cli_option_name(o, out);
+	cli_option_name(&shown, out);
 	if (o->type != CLI_BOOL) {
 		strbuf_add(out, o->value_is_optional ? "[=" : "=");
 		cli_option_value(o, out);
@@ -103,23 +106,26 @@ name_option(const struct cli_option *o, struct strbuf *out)
 }
 
 static void
-add_options(struct strbuf *out, const struct cli_option *options, unsigned width)
+add_options(struct strbuf *out, const struct cli_app *app, const struct cli_command *c,
+	    const struct cli_option *options, unsigned width)
 {
 	_cleanup_(strbuf_fini) struct strbuf name   = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
 	size_t                               widest = 0;
 
 	for (const struct cli_option *o = options; !cli_option_is_end(o); o++) {
-		name_option(o, &name);
+		name_option(o, cli_other_spelling(app, c, o), &name);
 		if (is_shown(o) && name.len <= NAME_MAX_WIDTH)
 			widest = MAX(widest, name.len);
 	}
 	for (const struct cli_option *o = options; !cli_option_is_end(o); o++) {
 		if (!is_shown(o))
 			continue;
-		name_option(o, &name);
+		name_option(o, cli_other_spelling(app, c, o), &name);
 		strbuf_reset(&text);
 		strbuf_addf(&text, "%s%s", o->help ? o->help : "", o->required ? " (required)" : "");
+		if (cli_other_spelling(app, c, o) != NULL)
+			strbuf_addf(&text, " (also --%s)", o->long_name);
 		add_item(out, strbuf_str(&name), widest, strbuf_str(&text), width);
 	}
 }
@@ -162,9 +168,10 @@ add_description(struct strbuf *out, const char *summary, const struct cli_page *
 }
 
 static void
-add_words(struct strbuf *out, const struct cli_command *c, unsigned width)
+add_words(struct strbuf *out, const struct cli_app *app, const struct cli_command *c, unsigned width)
 {
-	size_t widest = 0;
+	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
+	size_t                               widest = 0;
 
 	for (const struct cli_word *w = c->words; w != NULL && w->name != NULL; w++)
 		if (w->help != NULL)
@@ -172,9 +179,17 @@ add_words(struct strbuf *out, const struct cli_command *c, unsigned width)
 	if (widest == 0)
 		return;
 	strbuf_addf(out, "\n[%s command arguments]\n", cli_command_word(c));
-	for (const struct cli_word *w = c->words; w->name != NULL; w++)
-		if (w->help != NULL)
-			add_item(out, cli_word_value(w), widest, w->help, width);
+	for (const struct cli_word *w = c->words; w->name != NULL; w++) {
+		const struct cli_subject *subject = cli_subject_of(app, c, w);
+
+		if (w->help == NULL)
+			continue;
+		strbuf_reset(&text);
+		strbuf_add(&text, w->help);
+		if (subject != NULL)
+			strbuf_addf(&text, " (also --%s)", subject->name);
+		add_item(out, cli_word_value(w), widest, strbuf_str(&text), width);
+	}
 }
 
 static void
@@ -247,18 +262,18 @@ cli_help(const struct cli_app *app, const struct cli_path *path, unsigned width,
 	add_description(out, here != NULL ? here->help : app->summary, page, width);
 	add_commands(out, &list, width);
 	for (size_t i = path->n; i-- > 0;) {
-		add_words(out, path->v[i], width);
+		add_words(out, app, path->v[i], width);
 		if (has_shown(path->v[i]->options)) {
 			strbuf_addf(out, "\n[%s command options]\n", cli_command_word(path->v[i]));
-			add_options(out, path->v[i]->options, width);
+			add_options(out, app, path->v[i], path->v[i]->options, width);
 		}
 	}
 	add_examples(out, page);
 	if (has_shown(app->globals)) {
 		strbuf_add(out, "\nApplication Options:\n");
-		add_options(out, app->globals, width);
+		add_options(out, app, NULL, app->globals, width);
 	}
 	strbuf_add(out, "\nHelp Options:\n");
-	add_options(out, help, width);
+	add_options(out, app, NULL, help, width);
 	return strbuf_error(out);
 }

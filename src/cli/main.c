@@ -8,11 +8,12 @@
 
 #include "cli/cli_private.h"
 #include "cli/json.h"
+#include "cli/progress.h"
 #include "cli/repeat.h"
 #include "cli/warnings.h"
-#include "common/escape.h"
 #include "common/fd_io.h"
 #include "common/log.h"
+#include "common/terminal.h"
 
 #define DEFAULT_WIDTH 80
 
@@ -34,7 +35,7 @@ put_line(FILE *f, const char *prefix, const char *text)
 	_cleanup_(strbuf_fini) struct strbuf safe = STRBUF_INIT;
 	size_t                               len  = strlen(text);
 
-	escape_add_lines(&safe, text);
+	terminal_add_lines(&safe, text, fileno(f));
 	if (strbuf_error(&safe) != 0)
 		cli_print_error("out of memory: the output is incomplete");
 	(void)fputs(prefix, f);
@@ -48,6 +49,7 @@ cli_print(const struct cli_call *call, const char *text)
 {
 	if (call->json)
 		return;
+	cli_progress_erase();
 	(void)fflush(stdout); /* what was printed before must be seen before */
 	if (!log_result(text))
 		put_line(stdout, "", text);
@@ -125,6 +127,9 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 		return fputs(strbuf_str(&help), stdout) < 0 || fflush(stdout) != 0;
 	}
 	r = cli_parse(app, argc, argv, terminal_width(), &call, &args, &how, &help, &e);
+	if (app->has_colour && !call.json)
+		terminal_set_colour(terminal_allows_colour(STDOUT_FILENO),
+				    terminal_allows_colour(STDERR_FILENO));
 	if (r == 0 && how == CLI_PARSED_HELP) {
 		put_line(stdout, "", strbuf_str(&help));
 	} else {

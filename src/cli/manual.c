@@ -61,7 +61,8 @@ add_examples(struct strbuf *out, const char *title, const struct cli_page *page)
 }
 
 static void
-add_options(struct strbuf *out, const struct cli_option *options)
+add_options(struct strbuf *out, const struct cli_app *app, const struct cli_command *c,
+	    const struct cli_option *options)
 {
 	for (const struct cli_option *o = options; o != NULL && !cli_option_is_end(o); o++) {
 		_cleanup_(strbuf_fini) struct strbuf name = STRBUF_INIT;
@@ -69,6 +70,8 @@ add_options(struct strbuf *out, const struct cli_option *options)
 		if (o->hidden)
 			continue;
 		cli_option_name(o, &name);
+		if (cli_other_spelling(app, c, o) != NULL)
+			strbuf_addf(&name, ", --%s", cli_other_spelling(app, c, o));
 		strbuf_add(out, ".TP\n.B ");
 		add_text(out, strbuf_str(&name));
 		if (o->type != CLI_BOOL) {
@@ -83,14 +86,18 @@ add_options(struct strbuf *out, const struct cli_option *options)
 }
 
 static void
-add_words(struct strbuf *out, const struct cli_word *words)
+add_words(struct strbuf *out, const struct cli_app *app, const struct cli_command *c)
 {
-	for (const struct cli_word *w = words; w != NULL && w->name != NULL; w++) {
+	for (const struct cli_word *w = c->words; w != NULL && w->name != NULL; w++) {
+		const struct cli_subject *subject = cli_subject_of(app, c, w);
+
 		if (w->help == NULL)
 			continue;
 		strbuf_add(out, ".TP\n.I ");
 		add_lines(out, "", cli_word_value(w));
 		add_lines(out, "", w->help);
+		if (subject != NULL)
+			strbuf_addf(out, "(also \\fB\\-\\-%s\\fR)\n", subject->name);
 	}
 }
 
@@ -112,8 +119,8 @@ add_command(struct strbuf *out, const struct cli_app *app, const struct cli_comm
 		strbuf_add(out, ".\n");
 	}
 	add_lines(out, ".PP\n", page != NULL ? page->description : NULL);
-	add_words(out, c->words);
-	add_options(out, c->options);
+	add_words(out, app, c);
+	add_options(out, app, c, c->options);
 	if (c->run != NULL)
 		add_examples(out, ".PP\nExamples:\n", page);
 }
@@ -178,7 +185,11 @@ cli_manual(const struct cli_app *app, unsigned section, const char *version, str
 	r = add_commands(out, app, NULL);
 	strbuf_add(out, ".SH OPTIONS\nAccepted before and after the words of a command. After them, "
 			"the command's own option of the same name takes precedence.\n");
-	add_options(out, app->globals);
+	add_options(out, app, NULL, app->globals);
+	if (app->has_colour)
+		strbuf_add(out, ".SH ENVIRONMENT\n.TP\n.BR NO_COLOR \", \" TERM\nOn a terminal, states "
+				"and severities have colour, unless NO_COLOR has a value, or TERM is "
+				"unset or dumb.\n");
 	strbuf_add(out, ".SH EXIT STATUS\n0 when all went well, 1 otherwise.\n");
 	strbuf_add(out, ".SH SEE ALSO\nThe pages of the manual, such as docs/troubleshooting.md, "
 			"are in " MANUAL_DIR " below the prefix of the installation.\n");

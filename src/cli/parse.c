@@ -24,6 +24,15 @@ struct parser {
 	char *const           *end;
 	const struct cli_word *word; /* next row for a word that is no command */
 	VEC(struct cli_given_option) seen;
+	const char *spelling; /* of the option that is being read, if it is its subject's name */
+
+	const struct cli_word *named_word; /* it was given as an option */
+	/* The latest value of a subject, and the word after it: stray words there continue a list. */
+	const struct cli_subject *subject;
+	const char               *value;
+	char *const              *after_value;
+	bool                      continues_list;
+
 	bool help;
 	bool help_word; /* `help` stood for a command; the command that it asks about may follow */
 	bool unknown_command;
@@ -47,7 +56,10 @@ fail_option(struct parser *p, const struct cli_option *o, const char *before, co
 {
 	_cleanup_(strbuf_fini) struct strbuf name = STRBUF_INIT;
 
-	cli_option_name(o, &name);
+	if (p->spelling != NULL)
+		strbuf_addf(&name, "--%s", p->spelling);
+	else
+		cli_option_name(o, &name);
 	return cli_error_set(p->e, -EINVAL, "%s `%s'%s", before, strbuf_str(&name), after);
 }
 
@@ -78,6 +90,12 @@ find_option(struct parser *p, char short_name, const char *long_name, size_t len
 			return o;
 		}
 	}
+	o = long_name ? cli_subject_option(p->app, cli_path_last(&p->path), long_name, len) : NULL;
+	if (o != NULL) {
+		p->spelling = cli_other_spelling(p->app, cli_path_last(&p->path), o);
+		*ret_struct = p->args;
+		return o;
+	}
 	*ret_struct = p->call->globals;
 	o           = cli_option_find(p->app->globals, short_name, long_name, len);
 	if (o == NULL &&
@@ -105,6 +123,27 @@ check_choice(struct parser *p, const struct cli_option *o, const char *value)
 	return cli_error_set(p->e, -EINVAL,
 			     "Invalid value `%s' for option `%s'. Allowed values are: %s", value,
 			     strbuf_str(&name), strbuf_str(&list));
+}
+
+static void
+note_subject(struct parser *p, const void *row, const char *value)
+{
+	const struct cli_subject *s = cli_subject_of(p->app, cli_path_last(&p->path), row);
+
+	if (s == NULL || s->is_value == NULL)
+		return;
+	p->subject        = s;
+	p->value          = value;
+	p->after_value    = p->next;
+	p->continues_list = false;
+}
+
+/* The program may refuse a global option for this command, which has its own way to say that. */
+static void
+note_global_option(struct parser *p, const struct cli_option *o)
+{
+	if (p->args != NULL && p->call->hint == NULL && o->long_name != NULL)
+		p->call->hint = cli_hint_for_option(p->app, cli_path_last(&p->path), o->long_name);
 }
 
 static int
@@ -144,7 +183,10 @@ store_value(struct parser *p, const struct cli_option *o, void *base, const char
 		strbuf_addf(&after, ": %s", strbuf_str(&why));
 		return fail_option(p, o, "invalid argument for flag", strbuf_str(&after));
 	}
-	return vec_push(&p->seen, (struct cli_given_option){o, value});
+	if (base == p->call->globals)
+		note_global_option(p, o);
+	note_subject(p, o, value);
+	return vec_push(&p->seen, (struct cli_given_option){o, value, p->spelling});
 }
 
 /*
@@ -242,12 +284,46 @@ enter_command(struct parser *p, const struct cli_command *c)
 static int
 fail_unknown_option(struct parser *p, const char *name, size_t len, const char *word)
 {
-	const char *near = cli_nearest_option(p->app, &p->path, word);
+	const struct cli_command *here  = cli_path_last(&p->path);
+	_cleanup_(freep) char    *typed = strndup(name, len);
+	const char               *near;
+	char                     *hint;
 
-	if (near == NULL)
-		return cli_error_set(p->e, -EINVAL, "unknown flag `%.*s'", (int)len, name);
-	return cli_error_set(p->e, -EINVAL, "unknown flag `%.*s', did you mean `--%s'?", (int)len,
-			     name, near);
+	if (typed == NULL)
+		return -ENOMEM;
+	near = cli_intended_option(p->app, here, typed);
+	hint = near == NULL ? cli_hint_for_option(p->app, here, typed) : NULL;
+	if (near == NULL && hint == NULL)
+		near = cli_nearest_option(p->app, &p->path, word);
+	if (near != NULL)
+		return cli_error_set(p->e, -EINVAL, "unknown flag `%s', did you mean `--%s'?", typed,
+				     near);
+	(void)cli_error_set(p->e, -EINVAL, "unknown flag `%s'", typed);
+	p->e->resolution = hint;
+	return -EINVAL;
+}
+
+static int store_word(struct parser *p, const struct cli_word *w, const char *word);
+
+/* `--hosts LIST` in the place of the word HOSTS. */
+static int
+take_word_as_option(struct parser *p, const struct cli_word *w, const char *value)
+{
+	const char             *text   = NULL;
+	const struct cli_option option = {
+	    .long_name = cli_subject_of(p->app, cli_path_last(&p->path), w)->name,
+	    .type      = CLI_STRING};
+	int r = take_option(p, &option, (void *)&text, value, true);
+
+	if (r != 0)
+		return r;
+	p->seen.n--; /* it is no row of a table */
+	if (!w->rest && (w < p->word || w == p->named_word))
+		return cli_error_set(p->e, -EINVAL,
+				     "%s is given twice; give it once, as an argument or with --%s",
+				     cli_word_value(w), option.long_name);
+	p->named_word = w;
+	return store_word(p, w, text);
 }
 
 static int
@@ -257,11 +333,14 @@ read_long(struct parser *p, const char *text)
 	const char              *value  = text[len] == '=' ? text + len + 1 : NULL;
 	void                    *base   = NULL;
 	const struct cli_option *option = find_option(p, 0, text, len, &base);
+	const struct cli_word    *word   = cli_subject_word(p->app, cli_path_last(&p->path), text, len);
 	const struct cli_command *version;
 	int                       r;
 
 	if (option != NULL)
 		return take_option(p, option, base, value, true);
+	if (word != NULL)
+		return take_word_as_option(p, word, value);
 	version = cli_command_find(p->app, NULL, "version");
 	if (version == NULL || p->path.n != 0 || !str_eq(text, "version"))
 		return fail_unknown_option(p, text, len, text);
@@ -318,7 +397,11 @@ store_word(struct parser *p, const struct cli_word *w, const char *word)
 		return push_word(target, word);
 	if (w->parse == NULL)
 		*(const char **)target = word;
-	p->word++;
+	note_subject(p, w, word);
+	if (w == p->word)
+		p->word++;
+	if (p->word == p->named_word && !p->word->rest)
+		p->word++;
 	return 0;
 }
 
@@ -341,6 +424,8 @@ read_word(struct parser *p, const char *word)
 		}
 		p->unknown_command = true;
 	}
+	if (p->call->extra.n == 0)
+		p->continues_list = p->subject != NULL && p->after_value == p->next - 1;
 	return push_word(&p->call->extra, word);
 }
 
@@ -352,6 +437,7 @@ read_words(struct parser *p)
 	while (p->next < p->end && r == 0 && !p->help && !p->unknown_command) {
 		const char *word = *p->next++;
 
+		p->spelling = NULL;
 		if (str_eq(word, "--")) {
 			p->only_words = true;
 			while (p->next < p->end && r == 0)
@@ -388,7 +474,8 @@ note_ignored_values(struct parser *p)
 		if (given->value != NULL && !o->accumulates &&
 		    !str_eq(given->value, last_given(p, o)->value))
 			escape_addf(&p->call->notices, REPEATED_OPTION_NOTICE "\n",
-				    o->long_name ?: (char[]){o->short_name, '\0'}, given->value);
+				    given->name ?: o->long_name ?: (char[]){o->short_name, '\0'},
+				    given->value);
 	}
 	return strbuf_error(&p->call->notices);
 }
@@ -476,6 +563,19 @@ check_required_words(struct parser *p)
 	return r;
 }
 
+static void
+note_stray_words(struct parser *p)
+{
+	struct cli_call *call = p->call;
+
+	if (call->extra.n == 0 || p->args == NULL || call->hint != NULL)
+		return;
+	if (p->continues_list)
+		call->hint = cli_hint_for_list(p->subject, p->value, &call->extra);
+	else if (p->subject == NULL)
+		call->hint = cli_hint_for_words(p->app, call->command, &call->extra);
+}
+
 /* Frees the struct of a command that will not run. */
 static void
 drop_args(struct parser *p)
@@ -526,8 +626,12 @@ cli_parse(const struct cli_app *app, int argc, char *const *argv, unsigned width
 		vec_fini(&p.seen);
 		return r;
 	}
-	if (r == 0)
+	if (r == 0) {
+		note_stray_words(&p);
 		r = check_required_options(&p);
+		if (r == -EINVAL)
+			e->resolution = TAKE_PTR(call->hint);
+	}
 	if (r == 0)
 		r = check_required_words(&p);
 	if (r == 0 && cli_command_has_children(app, call->command))
@@ -553,6 +657,7 @@ cli_call_fini(struct cli_call *call)
 	free(call->globals);
 	free(call->extra.v);
 	free(call->joined);
+	free(call->hint);
 	strbuf_fini(&call->notices);
 	vec_fini(&call->kept);
 	*call = (struct cli_call){0};
@@ -570,5 +675,7 @@ cli_refuse_extra(const struct cli_call *call, struct cli_error *e)
 	(void)cli_error_set(e, -EINVAL, "unexpected arguments: %s", strbuf_str(&text));
 	if (call->joined != NULL)
 		e->resolution = str_format("join the option and its value: %s", call->joined);
+	else if (call->hint != NULL)
+		e->resolution = strdup(call->hint);
 	return -EINVAL;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/cli_private.h"
+#include "cli/progress.h"
 #include "cli/warnings.h"
 #include "common/der.h"
 #include "common/escape.h"
@@ -21,10 +22,18 @@ cli_errors_on_terminal(void)
 	return isatty(STDERR_FILENO) && !log_is_json();
 }
 
+static void
+begin_report(void)
+{
+	cli_progress_erase();
+	(void)fflush(stdout);
+}
+
 static struct diag_layout
 stderr_layout(struct strbuf *out, enum log_level level)
 {
 	return (struct diag_layout){.out   = out,
+				    .tone  = level == LOG_LEVEL_ERROR ? TONE_BAD : TONE_NONE,
 				    .width = diag_width(STDERR_FILENO),
 				    .margin =
 					(unsigned)(strlen(log_level_name(level)) + strlen(": "))};
@@ -37,18 +46,18 @@ stderr_layout(struct strbuf *out, enum log_level level)
  * DAOS 2.8, which scripts may wait for, fit a standard line and stay whole on a narrower one.
  */
 static bool
-put_wrapped_notice(const char *text)
+put_wrapped(enum log_level level, const char *text)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
+	const struct diag_layout             l   = stderr_layout(&out, level);
 
 	if (l.width == 0 || log_is_json() || strchr(text, '\n') != NULL ||
 	    l.margin + strlen(text) <= STANDARD_WIDTH)
 		return false;
-	diag_paragraph(&l, text);
+	(level == LOG_LEVEL_ERROR ? diag_verdict : diag_paragraph)(&l, text);
 	if (strbuf_error(&out) != 0)
 		return false;
-	log_lines(LOG_LEVEL_NOTICE, strbuf_str(&out));
+	log_lines(level, strbuf_str(&out));
 	return true;
 }
 
@@ -60,8 +69,8 @@ put_stderr(enum log_level level, const char *text)
 
 	if (named != NULL)
 		text = diag_make_plain(named);
-	(void)fflush(stdout);
-	if (level != LOG_LEVEL_NOTICE || !put_wrapped_notice(text))
+	begin_report();
+	if (!put_wrapped(level, text))
 		log_lines(level, text);
 }
 
@@ -88,8 +97,8 @@ cli_notice(const char *fmt, ...)
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
 	cli_warnings_add(strbuf_str(&text));
-	(void)fflush(stdout);
-	if (!put_wrapped_notice(strbuf_str(&text)))
+	begin_report();
+	if (!put_wrapped(LOG_LEVEL_NOTICE, strbuf_str(&text)))
 		log_notice("%s", strbuf_str(&text));
 }
 
@@ -111,7 +120,7 @@ cli_print_problem(const char *text)
 	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
 
 	cli_warnings_add(text);
-	(void)fflush(stdout);
+	begin_report();
 	diag_error(&l, text, NULL, NULL);
 	if (log_is_json() || strbuf_error(&out) != 0)
 		log_notice("%s", text);
@@ -168,9 +177,10 @@ void
 cli_report_error(const struct cli_app *app, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_ERROR);
+	struct diag_layout                   l   = stderr_layout(&out, LOG_LEVEL_ERROR);
 
-	(void)fflush(stdout);
+	l.margin += (unsigned)strlen(app->error_prefix);
+	begin_report();
 	put_reason_first(e);
 	strbuf_add(&out, app->error_prefix);
 	diag_error(&l, e->verdict ?: e->text ?: "out of memory", strbuf_str(&e->details),

@@ -44,7 +44,10 @@ cli_nearest_option(const struct cli_app *app, const struct cli_path *path, const
 	for (size_t i = path->n; i-- > 0;)
 		add_names(&names, path->v[i]->options);
 	add_names(&names, app->globals);
-	(void)vec_push(&names.list, "help"); /* as above */
+	for (const struct cli_subject *s = app->subjects; s != NULL && s->name != NULL; s++)
+		if (cli_intended_option(app, cli_path_last(path), s->name) == s->name)
+			(void)vec_push(&names.list, s->name); /* as above */
+	(void)vec_push(&names.list, "help");                  /* as above */
 	near = str_nearest(name, names.list.v, names.list.n) ?: only_completion(&names, name);
 	vec_fini(&names.list);
 	return near;
@@ -52,54 +55,87 @@ cli_nearest_option(const struct cli_app *app, const struct cli_path *path, const
 
 /* ---- commands ---- */
 
-/*
- * How far a word is from a command's, as users of 2.8.0 know it: changed, missing and needless letters count one each, but
- * a command that the word shares nothing with counts no more than the word's letters.
- */
-static unsigned
-word_distance(const char *word, const char *command)
+/* What other programs call a command, and our words for it, the best first. */
+static const struct {
+	const char *words;
+	const char *commands[6];
+} synonyms[] = {
+    {"ls list", {"list", "scan", "query", "list-devices"}},
+    {"rm del delete remove destroy", {"remove", "destroy", "del"}},
+    {"show info get stat state status", {"status", "query", "list", "scan"}},
+};
+
+/* The first words of commands that destroy data or interrupt the service. */
+#define HARMFUL_WORDS                                                                              \
+	"choose cleanup del delete destroy disable drain erase evict exclude forget format "       \
+	"overwrite prepare recover remove repair replace reset restore revoke rolling stop "       \
+	"update upgrade nvme-faulty nvme-rebind"
+#define LONG_WORD 6 /* such a word is still no other word if it lacks a letter */
+
+/* `text` may go on after the command's word. */
+static bool
+is_harmful(const char *text)
 {
-	unsigned row[64];
-	size_t   n = strlen(command);
+	_cleanup_(freep) char *word = strndup(text, strcspn(text, " "));
 
-	if (*word == '\0' || n >= ARRAY_SIZE(row))
-		return (unsigned)n;
-	for (size_t j = 0; j < n; j++)
-		row[j] = (unsigned)j;
-	row[n] = 0;
-	for (unsigned i = 0; word[i] != '\0'; i++) {
-		unsigned before = row[0]; /* of the letters up to here, without this one */
-
-		row[0] = i + 1;
-		for (size_t j = 0; j < n; j++) {
-			unsigned above = row[j + 1];
-
-			row[j + 1] =
-			    word[i] == command[j] ? before : MIN(before, MIN(above, row[j])) + 1;
-			before = above;
-		}
-	}
-	return row[n];
+	if (word == NULL || cli_list_has(HARMFUL_WORDS, word))
+		return true;
+	word[strcspn(word, "-")] = '\0';
+	return cli_list_has(HARMFUL_WORDS, word);
 }
 
-/* The command nearest to a word. One that is ours alone has to be nearer than all others. */
-static const struct cli_command *
-nearest_command(const char *word, const struct cli_command *const *v, size_t n,
-		unsigned *ret_distance)
+/*
+ * Whether the user has certainly meant the command: two letters have changed places, or a long word
+ * lacks one. Another letter may make another word: "remote" is not "remove", nor "top" "stop".
+ */
+static bool
+is_slip(const char *word, const char *command)
 {
-	const struct cli_command *near = NULL;
+	size_t same = 0;
+
+	if (str_distance(word, command) != 1)
+		return false;
+	while (word[same] == command[same])
+		same++;
+	if (strlen(word) == strlen(command))
+		return word[same + 1] != command[same + 1];
+	return same > 0 && strlen(word) < strlen(command) && strlen(command) >= LONG_WORD;
+}
+
+static const char *
+synonym_of(const struct cli_app *app, const struct cli_command *group, const char *word)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++)
+		for (const char *const *name = synonyms[i].commands;
+		     *name != NULL && cli_list_has(synonyms[i].words, word); name++) {
+			const struct cli_command *c = cli_command_find(app, group, *name);
+
+			if (c != NULL && !c->hidden)
+				return cli_command_word(c);
+		}
+	return NULL;
+}
+
+/* Of two commands that are equally near, that of DAOS 2.8 is taken. */
+static const char *
+nearest_command(const char *word, const struct cli_command *const *children, size_t n)
+{
+	struct names names = {0};
+	const char  *near;
 
 	for (unsigned additions = 0; additions < 2; additions++)
 		for (size_t i = 0; i < n; i++) {
-			unsigned d = word_distance(word, cli_command_word(v[i]));
+			const char *name = cli_command_word(children[i]);
 
-			if (v[i]->addition != (additions == 1) ||
-			    (near != NULL && d >= *ret_distance))
-				continue;
-			near          = v[i];
-			*ret_distance = d;
+			if (children[i]->addition == (additions == 1) &&
+			    (!is_harmful(name) || is_slip(word, name)))
+				(void)vec_push(&names.list, name); /* fewer to choose from */
 		}
-	return near;
+	near = str_nearest(word, names.list.v, names.list.n);
+	if (near == NULL && strlen(word) >= 3)
+		near = only_completion(&names, word);
+	vec_fini(&names.list);
+	return str_eq(near, word) ? NULL : near;
 }
 
 /* The words below `group` that lead to the only deeper command of this name: "system health". */
@@ -129,15 +165,13 @@ static const char *
 suggest_command(const struct cli_app *app, const struct cli_command *group, const char *word,
 		const struct cli_command *const *children, size_t n)
 {
-	const char               *deeper   = deeper_command(app, group, word);
-	unsigned                  distance = 0;
-	const struct cli_command *near     = nearest_command(word, children, n, &distance);
+	const char *deeper = deeper_command(app, group, word);
 
-	if (deeper != NULL)
-		return deeper;
-	if (near != NULL && 2 * (size_t)distance < strlen(cli_command_word(near)))
-		return cli_command_word(near);
-	return NULL;
+	/* The user has typed the last word, but not those before it: "nvme" is no "replace nvme". */
+	for (const char *s = deeper; s != NULL && strchr(s, ' ') != NULL; s = strchr(s, ' ') + 1)
+		if (is_harmful(s))
+			deeper = NULL;
+	return synonym_of(app, group, word) ?: deeper ?: nearest_command(word, children, n);
 }
 
 static void

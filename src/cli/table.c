@@ -6,19 +6,14 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "cli/table_private.h"
 #include "common/diagnostic.h"
 #include "common/escape.h"
 #include "common/host_names.h"
-#include "common/vec.h"
+#include "common/log.h"
+#include "common/terminal.h"
 
 #define MISSING_CELL "None"
-
-struct cli_table {
-	char **titles;
-	size_t n_columns;
-	VEC(char *) cells; /* row by row; NULL: not set */
-	int error;
-};
 
 static void
 free_texts(char **v, size_t n)
@@ -35,7 +30,10 @@ cli_table_free(struct cli_table *t)
 	if (t->titles != NULL)
 		free_texts(t->titles, t->n_columns);
 	free(t->titles);
-	free_texts(t->cells.v, t->cells.n);
+	vec_foreach (&t->cells, cell) {
+		free(cell->text);
+		free(cell->marked);
+	}
 	vec_fini(&t->cells);
 	free(t);
 	return NULL;
@@ -68,27 +66,31 @@ cli_table_row(struct cli_table *t)
 		return;
 	}
 	for (size_t i = 0; i < t->n_columns; i++)
-		t->cells.v[t->cells.n++] = NULL;
+		t->cells.v[t->cells.n++] = (struct cli_cell){0};
 }
 
 void
 cli_table_cell(struct cli_table *t, size_t column, const char *fmt, ...)
 {
-	struct strbuf text = STRBUF_INIT;
-	va_list       ap;
-	char        **cell;
+	_cleanup_(strbuf_fini) struct strbuf given = STRBUF_INIT;
+	struct strbuf                        text  = STRBUF_INIT;
+	va_list                              ap;
+	struct cli_cell                     *cell;
 
 	if (t->error != 0 || t->cells.n < t->n_columns || column >= t->n_columns)
 		return;
 	va_start(ap, fmt);
-	escape_vaddf(&text, fmt, ap);
+	strbuf_vaddf(&given, fmt, ap);
 	va_end(ap);
+	escape_add(&text, strbuf_str(&given));
 	strbuf_add(&text, ""); /* an empty format still gives a text */
 	cell = &t->cells.v[t->cells.n - t->n_columns + column];
-	free(*cell);
-	*cell = strbuf_take(&text);
-	if (*cell == NULL)
+	free(cell->text);
+	free(cell->marked);
+	cell->text = strbuf_take(&text);
+	if (cell->text == NULL || strbuf_error(&given) != 0)
 		t->error = -ENOMEM;
+	cell->marked = marks_find(strbuf_str(&given)) != NULL ? strbuf_take(&given) : NULL;
 }
 
 void
@@ -112,44 +114,70 @@ cli_table_rows(const struct cli_table *t)
 static size_t
 text_width(const char *s)
 {
-	size_t n = 0;
-
-	for (; *s != '\0'; s++)
-		n += ((unsigned char)*s & 0xc0) != 0x80;
-	return n;
+	return terminal_columns(s, strlen(s));
 }
 
 static void
-add_cell(struct strbuf *out, const char *text, size_t width)
+add_cell(struct strbuf *out, const char *text, size_t width, bool has_states)
 {
+	size_t from = out->len;
+
 	strbuf_add(out, text);
+	if (has_states)
+		terminal_paint_states(out, from);
 	strbuf_pad(out, ' ', width - text_width(text) + 1);
 }
 
-static const char *
-cell_text(const struct cli_table *t, size_t row, size_t column)
+const char *
+cli_table_text(const struct cli_table *t, size_t row, size_t column)
 {
-	const char *text = t->cells.v[row * t->n_columns + column];
+	return t->cells.v[row * t->n_columns + column].text ?: MISSING_CELL;
+}
 
-	return text ? text : MISSING_CELL;
+bool
+cli_table_has_states(const struct cli_table *t, size_t column)
+{
+	static const char *const ends[] = {"State", "Status", "Result", "Health", "Severity"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(ends); i++)
+		if (str_ends(t->titles[column], ends[i]))
+			return true;
+	return false;
+}
+
+unsigned
+cli_output_width(int fd)
+{
+	return log_is_json() ? 0 : diag_width(fd);
 }
 
 int
 cli_table_print(const struct cli_table *t, unsigned indent, struct strbuf *out)
 {
+	return cli_table_print_within(t, indent, cli_output_width(STDOUT_FILENO), out);
+}
+
+int
+cli_table_print_within(const struct cli_table *t, unsigned indent, unsigned width,
+		       struct strbuf *out)
+{
 	_cleanup_(freep) size_t *widths = calloc(t->n_columns, sizeof(*widths));
 	size_t                   rows   = cli_table_rows(t);
+	size_t                   total  = indent;
 
 	if (widths == NULL || t->error != 0)
 		return -ENOMEM;
 	for (size_t c = 0; c < t->n_columns; c++) {
 		widths[c] = text_width(t->titles[c]);
 		for (size_t r = 0; r < rows; r++)
-			widths[c] = MAX(widths[c], text_width(cell_text(t, r, c)));
+			widths[c] = MAX(widths[c], text_width(cli_table_text(t, r, c)));
+		total += widths[c] + 1;
 	}
+	if (width > 0 && total > width)
+		return cli_table_fit(t, indent, width, out);
 	strbuf_pad(out, ' ', indent);
 	for (size_t c = 0; c < t->n_columns; c++)
-		add_cell(out, t->titles[c], widths[c]);
+		add_cell(out, t->titles[c], widths[c], false);
 	strbuf_add_char(out, '\n');
 	strbuf_pad(out, ' ', indent);
 	for (size_t c = 0; c < t->n_columns; c++) {
@@ -162,7 +190,8 @@ cli_table_print(const struct cli_table *t, unsigned indent, struct strbuf *out)
 	for (size_t r = 0; r < rows; r++) {
 		strbuf_pad(out, ' ', indent);
 		for (size_t c = 0; c < t->n_columns; c++)
-			add_cell(out, cell_text(t, r, c), widths[c]);
+			add_cell(out, cli_table_text(t, r, c), widths[c],
+				 cli_table_has_states(t, c));
 		strbuf_add_char(out, '\n');
 	}
 	return strbuf_error(out);

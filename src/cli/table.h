@@ -17,8 +17,17 @@ void cli_table_row(struct cli_table *t);
 void cli_table_cell(struct cli_table *t, size_t column, const char *fmt, ...) _printf_(3, 4);
 /* A cell that may hold the text of an error: it is shown as common/diagnostic.h shows one. */
 void cli_table_error(struct cli_table *t, size_t column, const char *text);
-/* Appends the table, each line behind `indent` blanks. -ENOMEM when a cell was lost. */
-int    cli_table_print(const struct cli_table *t, unsigned indent, struct strbuf *out);
+/*
+ * Appends the table, each line behind `indent` blanks. -ENOMEM when a cell was lost.
+ * If standard output is a terminal, the table fits it, and a column gets colours if its title ends in
+ * State, Status, Result, Health or Severity.
+ */
+int cli_table_print(const struct cli_table *t, unsigned indent, struct strbuf *out);
+/* The same for a terminal of this width; 0: for none. */
+int    cli_table_print_within(const struct cli_table *t, unsigned indent, unsigned width,
+			      struct strbuf *out);
+/* The width to fit into on standard output or standard error, or 0. */
+unsigned cli_output_width(int fd);
 size_t cli_table_rows(const struct cli_table *t);
 
 static inline void

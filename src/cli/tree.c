@@ -38,9 +38,8 @@ cli_command_has_children(const struct cli_app *app, const struct cli_command *pa
 	return false;
 }
 
-/* Whether a blank-separated list holds the word. */
-static bool
-list_has(const char *list, const char *word)
+bool
+cli_list_has(const char *list, const char *word)
 {
 	size_t n = strlen(word);
 
@@ -62,7 +61,7 @@ cli_command_find(const struct cli_app *app, const struct cli_command *parent, co
 
 		if (!cli_command_is_child(parent, c))
 			continue;
-		if (str_eq(cli_command_word(c), word) || list_has(c->aliases, word))
+		if (str_eq(cli_command_word(c), word) || cli_list_has(c->aliases, word))
 			return c;
 	}
 	return NULL;

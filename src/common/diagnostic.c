@@ -7,6 +7,7 @@
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/manual.h"
+#include "common/script_phrases.h"
 
 #define MIN_WIDTH  40
 #define SEPARATORS ",;.:"
@@ -58,41 +59,127 @@ trim(const char *text, const char *end, const char *punctuation)
 
 /* ---- lines ---- */
 
+/* How a text is broken into lines. */
+struct wrapping {
+	size_t    hanging;       /* the column of further lines */
+	bool      keeps_clauses; /* a clause that fits on a line is not broken: scripts search it */
+	bool      breaks_lists;  /* after a comma */
+	enum tone tone;          /* of further lines */
+};
+
 /*
  * The end of the word at s, with the blanks before it. A command is part of the word before it: at
  * the start of a line it would look like one to paste.
  */
 static const char *
-word_end(const char *s, const char *end)
+word_end(const char *s, const char *end, bool breaks_lists)
 {
-	for (s += strspn(s, " "); s < end && (*s != ' ' || marks_at_command(s + 1));)
-		s = marks_skip(s);
+	for (s += strspn(s, " "); s < end && (*s != ' ' || marks_at_command(s + 1));) {
+		size_t phrase = script_phrase_length(s);
+
+		if (breaks_lists && s[0] == ',' && s[1] != ' ')
+			return s + 1;
+		s = phrase > 0 ? s + phrase : marks_skip(s);
+	}
 	return MIN(s, end);
+}
+
+/* For the end of a word. */
+static bool
+ends_clause(const char *s)
+{
+	return strchr(":;.", s[-1]) != NULL && *s == ' ';
+}
+
+/* The width of a part of a text as it is shown. */
+static size_t
+shown_width(const char *text, const char *end)
+{
+	_cleanup_(strbuf_fini) struct strbuf shown = STRBUF_INIT;
+
+	escape_add_part(&shown, text, (size_t)(end - text));
+	return terminal_columns(shown.s, shown.len);
+}
+
+/* Whether the clause after the blank at s is too long for this line, but not for the next. */
+static bool
+clause_needs_line(const struct diag_layout *l, const struct wrapping *w, size_t column,
+		  const char *s, const char *end)
+{
+	const char *stop = word_end(s, end, false);
+	size_t      width;
+
+	while (stop < end && !ends_clause(stop))
+		stop = word_end(stop, end, false);
+	width = shown_width(s, stop);
+	return column + width > l->width && w->hanging + width - 1 <= l->width;
+}
+
+/* Adds to a line that has `column` characters already. Returns the column after the text. */
+static size_t
+add_words(const struct diag_layout *l, const struct wrapping *w, size_t column, const char *text,
+	  const char *end)
+{
+	_cleanup_(strbuf_fini) struct strbuf word = STRBUF_INIT;
+	size_t                               line = SIZE_MAX; /* the offset of a further line */
+
+	for (const char *s = text, *next; s < end; s = next) {
+		bool   at_clause = s > text && w->keeps_clauses && ends_clause(s);
+		size_t blanks    = 0;
+
+		next = word_end(s, end, w->breaks_lists);
+		strbuf_reset(&word);
+		escape_add_part(&word, s, (size_t)(next - s));
+		l->out->error = l->out->error ?: word.error;
+		if (l->width > 0 && s > text &&
+		    (column + terminal_columns(word.s, word.len) > l->width ||
+		     (at_clause && clause_needs_line(l, w, column, s, end)))) {
+			if (at_clause && column < l->width) /* as in "pool create failed: " */
+				strbuf_add_char(l->out, ' ');
+			if (line != SIZE_MAX)
+				terminal_paint(l->out, line, l->out->len - line, w->tone);
+			column = w->hanging;
+			blanks = strspn(strbuf_str(&word), " ");
+			strbuf_add_char(l->out, '\n');
+			strbuf_pad(l->out, ' ', column);
+			line = l->out->len;
+		}
+		strbuf_add(l->out, strbuf_str(&word) + blanks);
+		column += terminal_columns(word.s, word.len) - blanks;
+	}
+	if (line != SIZE_MAX)
+		terminal_paint(l->out, line, l->out->len - line, w->tone);
+	return column;
 }
 
 /* Ends a line that has `column` characters already. */
 static void
 add_wrapped(const struct diag_layout *l, size_t column, const char *text, const char *end)
 {
-	_cleanup_(strbuf_fini) struct strbuf word = STRBUF_INIT;
-
-	for (const char *s = text, *next; s < end; s = next) {
-		size_t blanks = 0;
-
-		next = word_end(s, end);
-		strbuf_reset(&word);
-		escape_add_part(&word, s, (size_t)(next - s));
-		l->out->error = l->out->error ?: word.error;
-		if (l->width > 0 && s > text && column + word.len > l->width) {
-			column = l->indent + DIAG_INDENT;
-			blanks = strspn(strbuf_str(&word), " ");
-			strbuf_add_char(l->out, '\n');
-			strbuf_pad(l->out, ' ', column);
-		}
-		strbuf_add(l->out, strbuf_str(&word) + blanks);
-		column += word.len - blanks;
-	}
+	(void)add_words(l, &(struct wrapping){.hanging = l->indent + DIAG_INDENT}, column, text,
+			end);
 	strbuf_add_char(l->out, '\n');
+}
+
+size_t
+diag_cell(const struct diag_layout *l, const char *text, size_t column, size_t hanging)
+{
+	const struct wrapping w = {.hanging = hanging, .keeps_clauses = true, .breaks_lists = true};
+
+	return add_words(l, &w, column, text, strchr(text, '\0'));
+}
+
+size_t
+diag_longest_word(const char *text)
+{
+	const char *end     = strchr(text, '\0');
+	size_t      longest = 0;
+
+	for (const char *s = text, *next; s < end; s = next + strspn(next, " ")) {
+		next    = word_end(s, end, true);
+		longest = MAX(longest, shown_width(s, next));
+	}
+	return longest;
 }
 
 /* Only commands are indented further than reasons, so no other line may begin with blanks. */
@@ -120,12 +207,22 @@ add_prose(const struct diag_layout *l, const char *label, const char *text, cons
 	add_wrapped(l, indent + strlen(label) + strlen(blank), text, end);
 }
 
-/* Scripts search a verdict for phrases, also on a terminal, and a command is copied. */
 static void
-add_unwrapped(const struct diag_layout *l, unsigned depth, const char *text, const char *end)
+add_verdict(const struct diag_layout *l, const char *text, const char *end)
 {
-	text = skip_blanks(text, end);
-	strbuf_pad(l->out, ' ', l->indent + depth * DIAG_INDENT);
+	const struct wrapping w = {
+	    .hanging = l->indent + DIAG_INDENT, .keeps_clauses = true, .tone = l->tone};
+
+	strbuf_pad(l->out, ' ', l->indent);
+	(void)add_words(l, &w, l->margin + l->indent, skip_blanks(text, end), end);
+	strbuf_add_char(l->out, '\n');
+}
+
+/* A command is copied, so it is never wrapped. */
+static void
+add_command(const struct diag_layout *l, const char *text, const char *end)
+{
+	strbuf_pad(l->out, ' ', l->indent + 2 * DIAG_INDENT);
 	escape_add_part(l->out, text, (size_t)(end - text));
 	strbuf_add_char(l->out, '\n');
 }
@@ -211,7 +308,7 @@ add_advice(struct advice_state *a, const char *text)
 			text = next;
 		} else if (stands_out(a, s)) {
 			add_sentence(a, text, trim(text, s, ",;"));
-			add_unwrapped(a->layout, 2, s, next);
+			add_command(a->layout, s, next);
 			text = next = skip_punctuation(next);
 		}
 	}
@@ -227,7 +324,7 @@ diag_verdict(const struct diag_layout *l, const char *text)
 	_cleanup_(freep) char *shown = prepare(l, text);
 
 	if (shown != NULL)
-		add_unwrapped(l, 0, shown, strchr(shown, '\0'));
+		add_verdict(l, shown, strchr(shown, '\0'));
 }
 
 void
@@ -246,7 +343,9 @@ diag_paragraph(const struct diag_layout *l, const char *text)
 
 	text = resolved ?: text;
 	strbuf_pad(l->out, ' ', l->indent);
-	add_wrapped(l, l->margin + l->indent, text, strchr(text, '\0'));
+	(void)add_words(l, &(struct wrapping){.hanging = l->indent + DIAG_INDENT, .tone = l->tone},
+			l->margin + l->indent, text, strchr(text, '\0'));
+	strbuf_add_char(l->out, '\n');
 }
 
 void
@@ -295,7 +394,7 @@ add_statements(const struct diag_layout *l, const char *text, bool has_verdict)
 		mark = memmem(s, (size_t)(end - s), MARK_REASON, MARK_LEN);
 		stop = mark != NULL ? trim(s, mark, SEPARATORS) : end;
 		if (s == text && has_verdict)
-			add_unwrapped(l, 0, s, stop);
+			add_verdict(l, s, stop);
 		else
 			add_prose(l, "", s, stop);
 	}

@@ -14,6 +14,7 @@
 
 #include "common/marks.h"
 #include "common/str.h"
+#include "common/terminal.h"
 
 #define DIAG_INDENT 2 /* of each level */
 
@@ -27,10 +28,11 @@ enum diag_harm {
 struct diag_layout {
 	struct strbuf *out;
 	unsigned
-	    width; /* lines are wrapped to it, but never a verdict or a command; 0: not at all */
+	    width; /* lines are wrapped to it, but no command or phrase of scripts; 0: not at all */
 	unsigned indent; /* of the verdict */
 	unsigned margin; /* columns that the caller will print before the verdict: "ERROR: " */
 	enum diag_harm harm;
+	enum tone      tone; /* of the verdict's further lines; the log colours an error's first */
 };
 
 /* The width of the terminal, or 0 if fd is none: scripts search the output for phrases. */
@@ -42,6 +44,13 @@ void diag_reason(const struct diag_layout *l, const char *text);
 void diag_fix(const struct diag_layout *l, const char *text);
 /* A notice or an event: escaped and wrapped between words, but not reworded. */
 void diag_paragraph(const struct diag_layout *l, const char *text);
+/*
+ * A cell of a table that begins at `column`, with further lines at `hanging`. A list may break after
+ * a comma. It adds no newline, and returns the column after the text.
+ */
+size_t diag_cell(const struct diag_layout *l, const char *text, size_t column, size_t hanging);
+/* The width that diag_cell() needs for the text. */
+size_t diag_longest_word(const char *text);
 /* Like a fix, but without the label. */
 void diag_advice(const struct diag_layout *l, const char *text);
 

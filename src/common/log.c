@@ -20,6 +20,7 @@
 #include "common/log_queue.h"
 #include "common/manual.h"
 #include "common/str.h"
+#include "common/terminal.h"
 #include "common/user_file.h"
 
 #define WRITE_WAIT_MS 500
@@ -289,12 +290,25 @@ add_detailed_line(struct strbuf *b, enum log_level level, const char *file, int 
 	add_text(b, text);
 }
 
+/* An error's first line is coloured as a whole, because scripts match "ERROR: dmg: ..." in it. */
 static void
 add_terminal_line(struct strbuf *b, enum log_level level, const char *text)
 {
-	if (level != LOG_LEVEL_INFO)
-		strbuf_addf(b, "%s: %s", level_names[level], sink.prefix ? sink.prefix : "");
-	add_text(b, text);
+	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
+
+	if (level == LOG_LEVEL_INFO) {
+		add_text(b, text);
+		return;
+	}
+	strbuf_addf(&line, "%s: %s", level_names[level], sink.prefix ? sink.prefix : "");
+	strbuf_add_len(&line, text, strlen(text));
+	if (level == LOG_LEVEL_ERROR)
+		terminal_paint(&line, 0, strcspn(strbuf_str(&line), "\n"), TONE_BAD);
+	else
+		terminal_paint_phrase(&line, 0, "NOTICE:", TONE_WARN);
+	terminal_add_lines(b, strbuf_error(&line) == 0 ? strbuf_str(&line) : text, STDERR_FILENO);
+	if (!str_ends(text, "\n"))
+		strbuf_add_char(b, '\n');
 }
 
 static void

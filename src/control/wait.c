@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "control/control_private.h"
+#include "control/progress.h"
 
 #define TICK_MS 1000
 
@@ -13,6 +14,7 @@ struct ctl_progress {
 	uint64_t            since_ms;
 	struct loop_timer  *timer;
 	char               *trouble; /* the latest failure that is waited out */
+	bool                is_step; /* that text is no failure */
 	unsigned            depth;   /* of nested waits */
 };
 
@@ -63,6 +65,21 @@ ctl_progress_set(struct daosctl *c, const char *trouble)
 	free(c->progress->trouble);
 	/* without memory nothing is told */
 	c->progress->trouble = trouble != NULL ? strdup(trouble) : NULL;
+	c->progress->is_step = false;
+}
+
+void
+ctl_progress_step(struct daosctl *c, const char *step)
+{
+	ctl_progress_set(c, step);
+	if (c->progress != NULL)
+		c->progress->is_step = true;
+}
+
+bool
+ctl_progress_is_step(const struct daosctl *c)
+{
+	return c->progress != NULL && c->progress->is_step;
 }
 
 void

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/escape.h"
+#include "common/terminal.h"
 #include "show/show_private.h"
 
 static void
@@ -44,7 +45,9 @@ add_led(const struct daosctl_smd_device *d, struct strbuf *out)
 static void
 add_device(const struct daosctl_smd_device *d, struct strbuf *out)
 {
-	char roles[24];
+	const char *state = d->ctrlr ? d->ctrlr->dev_state : "UNKNOWN";
+	size_t      from  = out->len;
+	char        roles[24], phrase[48];
 
 	show_roles(d->roles, roles, sizeof(roles));
 	escape_addf(out, "    UUID:%s [TrAddr:%s", d->uuid, d->ctrlr ? d->ctrlr->pci_addr : "");
@@ -52,9 +55,10 @@ add_device(const struct daosctl_smd_device *d, struct strbuf *out)
 		strbuf_addf(out, " NSID:%u", d->namespace_id);
 	escape_addf(out, "]\n      Roles:%s %sTargets:", roles, d->has_sys_xs ? "SysXS " : "");
 	add_targets(out, d->targets, d->n_targets);
-	escape_addf(out, " Rank:%u State:%s LED:%s\n", d->rank,
-		    d->ctrlr ? d->ctrlr->dev_state : "UNKNOWN",
+	escape_addf(out, " Rank:%u State:%s LED:%s\n", d->rank, state,
 		    d->ctrlr ? d->ctrlr->led_state : "NA");
+	(void)snprintf(phrase, sizeof(phrase), "State:%s", state);
+	terminal_paint_phrase(out, from, phrase, terminal_tone(state));
 	add_health(d, out);
 }
 

@@ -12,6 +12,7 @@ TOP=${SOURCE_DIR:?}
 LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
 unset DAOS_CONTROL_CONFIG DAOS_KV_CONFIG
+export TERM=xterm NO_COLOR=1 # whatever terminal runs the tests; terminal.bats turns the colours on
 # Servers warn of storage in memory, and some distributions keep /tmp there.
 [ "$(stat -f -c %T "${TMPDIR:-/tmp}")" != tmpfs ] || [ ! -w /var/tmp ] || export TMPDIR=/var/tmp
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.

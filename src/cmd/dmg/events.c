@@ -207,12 +207,15 @@ add_event(const struct daosctl_events *events, size_t index, struct strbuf *out)
 static void
 add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
 {
-	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf line     = STRBUF_INIT;
+	const char                          *severity = events->v[index].severity;
+	size_t                               from     = out->len;
 
 	add_event(events, index, &line);
 	out->error = out->error ?: line.error;
 	diag_paragraph(&(struct diag_layout){.out = out, .width = diag_width(STDOUT_FILENO)},
 		       strbuf_str(&line));
+	terminal_paint_phrase(out, from, severity, terminal_tone(severity));
 }
 
 static void

@@ -167,8 +167,10 @@ add_report(struct strbuf *out, const struct daosctl_health_report *report, bool 
 	const char        *advice;
 	const char *running = daosctl_health_next_step(report, DAOSCTL_GOAL_RUNNING, &advice);
 	const char *blank   = daosctl_health_next_step(report, DAOSCTL_GOAL_BLANK, &advice);
+	size_t      from    = out->len;
 
 	diag_verdict(&layout, daosctl_health_status_name(report->status));
+	terminal_paint_states(out, from);
 	dmg_add_problems(&layout, report, false, verbose);
 	dmg_add_notes(&layout, report, verbose);
 	if (running == NULL)
@@ -269,7 +271,7 @@ dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
 }
 
 static void
-add_answer(struct strbuf *out, const struct daosctl_health_report *report, const char *hosts)
+word_answer(struct strbuf *out, const struct daosctl_health_report *report, const char *hosts)
 {
 	enum { CONTAINERS, RAMDISK, UNCHECKED, N_KINDS };
 	static const char *const texts[N_KINDS] = {
@@ -280,12 +282,11 @@ add_answer(struct strbuf *out, const struct daosctl_health_report *report, const
 	const char *before       = "Yes, but only if ";
 
 	if (report->status != DAOSCTL_HEALTH_OK) {
-		strbuf_add(out, "No\n");
+		strbuf_add(out, "No");
 		return;
 	}
 	if (report->n_problems == 0) {
-		escape_addf(out,
-			    "Yes: the management service and all pools survive the stop of %s\n",
+		strbuf_addf(out, "Yes: the management service and all pools survive the stop of %s",
 			    hosts);
 		return;
 	}
@@ -301,7 +302,23 @@ add_answer(struct strbuf *out, const struct daosctl_health_report *report, const
 		strbuf_addf(out, "%s%s", before, texts[i]);
 		before = ", and ";
 	}
-	strbuf_add_char(out, '\n');
+}
+
+static void
+add_answer(struct strbuf *out, const struct daosctl_health_report *report, const char *hosts)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	size_t                               from = out->len;
+	enum tone                            tone = report->n_problems > 0 ? TONE_WARN : TONE_GOOD;
+
+	if (report->status != DAOSCTL_HEALTH_OK)
+		tone = TONE_BAD;
+	word_answer(&text, report, hosts);
+	diag_paragraph(
+	    &(struct diag_layout){.out = out, .width = diag_width(STDOUT_FILENO), .tone = tone},
+	    strbuf_str(&text));
+	terminal_paint(out, from, strcspn(strbuf_str(out) + from, "\n"), tone);
+	out->error = out->error ?: text.error;
 }
 
 int

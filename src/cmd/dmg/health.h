@@ -51,3 +51,5 @@ void dmg_add_subject(struct strbuf *out, const char *id, const char *pool, const
 		     const char *hosts);
 /* RFC 3339 in whole seconds; empty for 0. Returns buf. */
 const char *dmg_mute_end(uint64_t ms, char buf[TIMESTAMP_SIZE]);
+/* Colours the heading of a problem that has been added from this offset on. */
+void dmg_paint_problem(struct strbuf *out, size_t from, const struct daosctl_health_problem *p);

@@ -74,6 +74,18 @@ dmg_is_ramdisk_warning(const struct daosctl_health_problem *p)
 	return str_eq(p->id, "STOP_CONTAINER_REDUNDANCY") && str_empty(p->pool);
 }
 
+void
+dmg_paint_problem(struct strbuf *out, size_t from, const struct daosctl_health_problem *p)
+{
+	const char            *severity = daosctl_health_status_name(p->severity);
+	_cleanup_(freep) char *heading  = str_format("[%s] %s", severity, p->id);
+	size_t                 len      = out->len;
+
+	terminal_paint_phrase(out, from, heading ?: p->id, terminal_tone(severity));
+	if (out->len == len) /* a reason has no severity before it */
+		terminal_paint_phrase(out, from, p->id, terminal_tone(severity));
+}
+
 /* Frees the text. */
 static void
 add_line(const struct printer *x, void (*add)(const struct diag_layout *, const char *),
@@ -92,6 +104,7 @@ add_heading(const struct printer *x, size_t i)
 	const struct daosctl_health_problem *p     = &x->report->problems[i];
 	uint64_t                             muted = daosctl_health_muted_until(x->report, i);
 	struct strbuf                        text  = STRBUF_INIT;
+	size_t                               from  = x->layout->out->len;
 	char                                 until[TIMESTAMP_SIZE];
 
 	if (muted != 0)
@@ -101,6 +114,8 @@ add_heading(const struct printer *x, size_t i)
 	dmg_add_subject(&text, dmg_is_ramdisk_warning(p) ? "Ramdisk warning" : p->id, p->pool,
 			p->ranks, p->hosts);
 	add_line(x, diag_verdict, &text);
+	if (muted == 0)
+		dmg_paint_problem(x->layout->out, from, p);
 }
 
 /* ---- the same problem of several pools ---- */

@@ -139,7 +139,7 @@ const struct cli_page dmg_system_help[] = {
 		 "dmg system start --ranks 2 --wait"},
     {.path = "system reintegrate",
      .description =
-	 "Give --ranks or --rank-hosts. The ranks must run. Upstream's engine erases what "
+	 "Give --ranks or --hosts. The ranks must run. Upstream's engine erases what "
 	 "they held and copies the data back from the other ranks, so data without another "
 	 "copy is lost.\n"
 	 "Run `dmg system health` first. If it reports POOL_RD_FAC_EXCEEDED or "
@@ -147,25 +147,25 @@ const struct cli_page dmg_system_help[] = {
      .examples = "dmg system reintegrate --ranks 2 --wait"},
     {.path = "system drain",
      .description =
-	 "Give --ranks or --rank-hosts. Each pool moves the ranks' data to its other ranks in "
+	 "Give --ranks or --hosts. Each pool moves the ranks' data to its other ranks in "
 	 "the background; `dmg pool query` shows the progress. The engines keep running. The "
 	 "embedded engine moves nothing, and refuses ranks that hold values.\n"
 	 "`dmg system maintenance enter --drain` and `dmg system remove` also check the space "
 	 "and the redundancy first.",
-     .examples = "dmg system drain --rank-hosts node4 --wait=2h"},
+     .examples = "dmg system drain --hosts node4 --wait=2h"},
     {.path = "system extend",
      .description =
-	 "Give --ranks or --rank-hosts. Each pool takes as much space on a new rank as on its "
+	 "Give --ranks or --hosts. Each pool takes as much space on a new rank as on its "
 	 "others, and moves data there in the background. If the pools do not fit together, "
 	 "nothing is changed, and the command says which would. A pool gets only the ranks that "
 	 "it lacks, so repeat the command after an interruption, or to wait again.\n"
 	 "A client such as dfuse can abort if it uses erasure-coded files just as its pool is "
 	 "extended, so prefer a time with few jobs.",
-     .examples = "dmg system extend --rank-hosts 'node[9-12]' --dry-run\n"
+     .examples = "dmg system extend --hosts 'node[9-12]' --dry-run\n"
 		 "dmg system extend --ranks 8-11 --pools tank,scratch --wait=2h"},
     {.path = "system exclude",
      .description =
-	 "Give --ranks or --rank-hosts. The ranks become AdminExcluded, and cannot join until "
+	 "Give --ranks or --hosts. The ranks become AdminExcluded, and cannot join until "
 	 "`dmg system clear-exclude`. Their pools exclude them and rebuild. The command "
 	 "first names the pools that would exceed their redundancy or lose their service, and "
 	 "then goes on without asking. To see those pools beforehand, use --dry-run.\n"
@@ -176,11 +176,10 @@ const struct cli_page dmg_system_help[] = {
 		 "dmg system exclude --ranks 3 --dry-run\n"
 		 "# Exclude a rank whose storage is lost for good\n"
 		 "dmg system exclude --ranks 3"},
-    {.path = "system clear-exclude",
-     .description =
-	 "Give --ranks or --rank-hosts. The ranks may then join again. They still need `dmg "
-	 "system start`, and `dmg system reintegrate` to return to their pools.",
-     .examples = "dmg system clear-exclude --ranks 3"},
+    {.path        = "system clear-exclude",
+     .description = "Give --ranks or --hosts. The ranks may then join again. They still need `dmg "
+		    "system start`, and `dmg system reintegrate` to return to their pools.",
+     .examples    = "dmg system clear-exclude --ranks 3"},
     {.path = "system rebuild",
      .description =
 	 "A rebuild restores the redundancy of a pool after it has lost targets. It normally "

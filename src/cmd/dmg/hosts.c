@@ -81,7 +81,8 @@ by_hosts(const void *a, const void *b)
 
 /* Advice leaves the cell, for a fix below the table. It names `hosts` unless that is NULL. */
 static void
-add_error(struct cli_table *table, const struct row *row, const char *hosts, struct strbuf *fixes)
+add_error(struct cli_table *table, const struct row *row, const char *hosts, unsigned width,
+	  struct strbuf *fixes)
 {
 	_cleanup_(strbuf_fini) struct strbuf fix   = STRBUF_INIT;
 	const char                          *brief = row->first->brief;
@@ -100,15 +101,14 @@ add_error(struct cli_table *table, const struct row *row, const char *hosts, str
 		if (hosts != NULL)
 			strbuf_addf(&fix, "for %s: ", hosts);
 		strbuf_add(&fix, diag_advice_of(text));
-		diag_fix(&(struct diag_layout){.out = fixes, .width = diag_width(STDERR_FILENO)},
-			 strbuf_str(&fix));
+		diag_fix(&(struct diag_layout){.out = fixes, .width = width}, strbuf_str(&fix));
 		text[len] = '\0';
 	}
 	cli_table_error(table, 1, text);
 }
 
 static int
-add_table(const struct daosctl_host_errors *errors, struct strbuf *out)
+add_table(const struct daosctl_host_errors *errors, unsigned width, struct strbuf *out)
 {
 	_cleanup_(cli_table_freep) struct cli_table *table = NULL;
 	_cleanup_(rows_fini) struct rows             rows  = {0};
@@ -131,24 +131,30 @@ add_table(const struct daosctl_host_errors *errors, struct strbuf *out)
 
 		cli_table_row(table);
 		cli_table_cell(table, 0, "%s", hosts ? hosts : row->hosts_text);
-		add_error(table, row, rows.list.n > 1 ? hosts : NULL, &fixes);
+		add_error(table, row, rows.list.n > 1 ? hosts : NULL, width, &fixes);
 	}
-	(void)cli_table_print(table, 2, out); /* the buffer remembers */
+	(void)cli_table_print_within(table, 2, width, out); /* the buffer remembers */
 	strbuf_add(out, strbuf_str(&fixes));
 	out->error = out->error ?: strbuf_error(&fixes);
+	return strbuf_error(out);
+}
+
+static int
+add_block(const struct daosctl_host_errors *errors, unsigned width, struct strbuf *out)
+{
+	if (errors->n == 0)
+		return 0;
+	strbuf_add(out, "Errors:\n");
+	if (add_table(errors, width, out) != 0)
+		return -ENOMEM;
+	strbuf_add_char(out, '\n');
 	return strbuf_error(out);
 }
 
 int
 dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out)
 {
-	if (errors->n == 0)
-		return 0;
-	strbuf_add(out, "Errors:\n");
-	if (add_table(errors, out) != 0)
-		return -ENOMEM;
-	strbuf_add_char(out, '\n');
-	return strbuf_error(out);
+	return add_block(errors, cli_output_width(STDOUT_FILENO), out);
 }
 
 void
@@ -159,7 +165,7 @@ dmg_print_host_errors(const struct daosctl_host_errors *errors, struct cli_error
 
 	if (errors->n == 0)
 		return;
-	if ((on_terminal ? add_table(errors, &out) : dmg_host_errors_text(errors, &out)) != 0)
+	if ((on_terminal ? add_table : add_block)(errors, cli_output_width(STDERR_FILENO), &out) != 0)
 		cli_print_error("out of memory: the errors of hosts are not shown");
 	else if (on_terminal)
 		cli_error_add_lines(e, strbuf_str(&out));

@@ -22,6 +22,7 @@
 #include "help.h"
 #include "pool_values.h"
 #include "security/openssl_init.h"
+#include "subjects.h"
 #include "wait.h"
 
 static const struct cli_option globals[] = {
@@ -162,6 +163,16 @@ set_up_log(const struct cli_call *call, struct cli_error *e)
 	return 0;
 }
 
+/* Before the command, -l is the form of old scripts, so a pipe gets only the line of DAOS 2.8. */
+static int
+refuse_host_list(const struct cli_call *call, struct cli_error *e)
+{
+	(void)cli_error_set(e, -EINVAL, "unknown flag `l'/`host-list'");
+	if (call->hint != NULL || cli_errors_on_terminal())
+		e->resolution = cli_hint_for_option(call->app, call->command, "host-list");
+	return -EINVAL;
+}
+
 /* The hosts of -l, wherever it stood. */
 static int
 set_hosts(struct daosctl *c, const struct cli_call *call, void *args, struct cli_error *e)
@@ -175,7 +186,7 @@ set_hosts(struct daosctl *c, const struct cli_call *call, void *args, struct cli
 
 	if (g->hosts != NULL) {
 		if (!takes || traits->one_host)
-			return cli_error_set(e, -EINVAL, "unknown flag `l'/`host-list'");
+			return refuse_host_list(call, e);
 		if (*hosts != NULL && !str_eq(*hosts, g->hosts))
 			cli_notice("--host-list is given before and after the command and only the "
 				   "first counts, so \"%s\" is ignored", *hosts);
@@ -257,6 +268,8 @@ main(int argc, char **argv)
 	    .n_commands   = dmg_n_commands,
 	    .pages        = dmg_help,
 	    .json_offset  = offsetof(struct dmg_globals, json),
+	    .subjects     = dmg_subjects,
+	    .has_colour   = true,
 	    .setup        = setup,
 	    .explain      = dmg_explain,
 	};

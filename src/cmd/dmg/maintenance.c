@@ -134,8 +134,6 @@ print_line(const char *text, void *arg)
 	const struct cli_call               *call   = arg;
 	struct cli_error                     unused = {0};
 
-	if (!call->json && isatty(STDERR_FILENO))
-		(void)fputs("\r\033[K", stderr); /* the progress line */
 	diag_verdict(&(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)}, text);
 	(void)dmg_print_text(call, &out, &unused); /* the work goes on without its output */
 	(void)fflush(stdout);

@@ -166,10 +166,27 @@ add_ranks(struct strbuf *out, const char *what, const char *ranks)
 	escape_addf(out, "- %s ranks: %s\n", what, text != NULL ? text : ranks);
 }
 
+/* Scripts match the words around a state too, as in "Rebuild done,". */
+static void
+paint_line(struct strbuf *out, size_t from, const char *state)
+{
+	if (out->len > from)
+		terminal_paint(out, from, out->len - from - 1, terminal_tone(state));
+}
+
+static void
+paint_state(struct strbuf *out, const char *state)
+{
+	_cleanup_(freep) char *phrase = str_format("state=%s", state);
+
+	terminal_paint_phrase(out, 0, phrase ?: state, terminal_tone(state));
+}
+
 static void
 add_health(struct strbuf *out, const struct daosctl_pool *p)
 {
 	const struct daosctl_pool_rebuild *r = p->rebuild;
+	size_t                             from;
 
 	strbuf_add(out, "Pool health info:\n");
 	add_ranks(out, "Enabled", p->enabled_ranks);
@@ -180,14 +197,19 @@ add_health(struct strbuf *out, const struct daosctl_pool *p)
 		strbuf_add(out, "- No rebuild status available.\n");
 		return;
 	}
+	from = out->len;
 	if (r->status == 0)
 		escape_addf(out, "- Rebuild %s, %" PRIu64 " objs, %" PRIu64 " recs\n", r->state,
 			    r->objects, r->records);
 	else
 		escape_addf(out, "- Rebuild %s (state=%s, status=%d)\n", r->derived_state, r->state,
 			    r->status);
-	if (!dmg_add_pool_values(out, p))
-		escape_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
+	paint_line(out, from, r->status == 0 ? r->state : r->derived_state);
+	if (dmg_add_pool_values(out, p))
+		return;
+	from = out->len;
+	escape_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
+	paint_line(out, from, r->degraded ? "degraded" : "normal");
 }
 
 static void
@@ -246,6 +268,7 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 	escape_addf(&out, "Pool %s, ntarget=%u, disabled=%u, leader=%u, version=%u, state=%s\n",
 		    p->uuid, p->total_targets, p->disabled_targets, p->svc_leader, p->version,
 		    p->state);
+	paint_state(&out, p->state);
 	if (p->layout != p->newest_layout)
 		strbuf_addf(&out,
 			    "Pool layout out of date (%u < %u) -- see `" CMD_NAME(
@@ -341,7 +364,10 @@ print_targets(struct cli_call *call, const struct daosctl_pool_targets *t, struc
 	char                                 name[16];
 
 	for (size_t i = 0; i < t->n; i++) {
+		size_t from = out.len;
+
 		escape_addf(&out, "Target: state %s\n", t->v[i].state);
+		paint_line(&out, from, t->v[i].state);
 		for (size_t k = 0; k < t->v[i].n_tiers; k++) {
 			dmg_tier_name(&t->v[i].tiers[k], name);
 			escape_addf(&out,

@@ -53,6 +53,15 @@ end_line(struct screen *s)
 	strbuf_reset(&s->line);
 }
 
+static void
+end_line_of_states(struct screen *s)
+{
+	size_t from = s->out->len + LABEL_WIDTH;
+
+	end_line(s);
+	terminal_paint_states(s->out, from);
+}
+
 /* Before entry i of n: whether it gets a line. If not, the section's last line counts the rest. */
 static bool
 has_room(struct screen *s, size_t i, size_t n, size_t lines)
@@ -121,8 +130,11 @@ add_heading(struct screen *s, const struct daosctl_health_problem *p)
 static void
 add_finding(struct screen *s, const struct daosctl_health_problem *p)
 {
+	size_t from = s->out->len;
+
 	add_heading(s, p);
 	end_line(s);
+	dmg_paint_problem(s->out, from, p);
 	strbuf_add(&s->line, "  ");
 	diag_add_plain(&s->line, p->summary);
 	end_line(s);
@@ -135,10 +147,12 @@ add_whole_finding(struct screen *s, const struct daosctl_health_problem *p)
 	_cleanup_(strbuf_fini) struct strbuf named  = STRBUF_INIT;
 	struct diag_layout                   layout = {
 			      .out = s->out, .width = LABEL_WIDTH + (unsigned)s->width, .indent = LABEL_WIDTH};
+	size_t from = s->out->len;
 
 	add_heading(s, p);
 	host_names_add_text(&named, strbuf_str(&s->line));
 	diag_paragraph(&layout, strbuf_str(&named));
+	dmg_paint_problem(s->out, from, p);
 	diag_reason(&layout, p->summary);
 	s->out->error = s->out->error ?: s->line.error ?: named.error;
 	strbuf_reset(&s->line);
@@ -159,7 +173,7 @@ add_health(struct screen *s, const struct daosctl_health_report *report, size_t 
 	strbuf_add(&s->line, daosctl_health_status_name(report->status));
 	strbuf_add(&s->line, report->n_problems > 0 ? ", " : "");
 	dmg_add_problem_count(&s->line, report);
-	end_line(s);
+	end_line_of_states(s);
 	for (size_t i = 0; i < report->n_problems; i++) {
 		const struct daosctl_health_problem *p = &report->problems[i];
 		bool is_result                         = p->severity == DAOSCTL_HEALTH_WARN &&
@@ -205,7 +219,7 @@ add_ranks(struct screen *s, const struct ctl_overview *o)
 	s->label = "Ranks:";
 	for (size_t i = 0; i < n; i++) {
 		if (i > 0 && i % STATES_PER_LINE == 0)
-			end_line(s);
+			end_line_of_states(s);
 		strbuf_addf(&s->line, "%s%zu %s", s->line.len > 0 ? ", " : "",
 			    o->rank_conditions.list.v[i].count, o->rank_conditions.list.v[i].word);
 	}
@@ -213,7 +227,7 @@ add_ranks(struct screen *s, const struct ctl_overview *o)
 		strbuf_add(&s->line, ", and others");
 	if (n == 0)
 		strbuf_add(&s->line, o->has_database ? "none" : "unknown");
-	end_line(s);
+	end_line_of_states(s);
 }
 
 static void
@@ -225,7 +239,7 @@ add_pools(struct screen *s, const struct ctl_overview *o)
 	vec_foreach (&o->pool_conditions.list, group)
 		strbuf_addf(&s->line, "%s%zu %s", group == o->pool_conditions.list.v ? "" : ", ",
 			    group->count, group->word);
-	end_line(s);
+	end_line_of_states(s);
 }
 
 static void

@@ -6,50 +6,37 @@
 #include <daos_control/health.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
+#include "cli/progress.h"
 #include "common/escape.h"
 #include "common/host_names.h"
+#include "control/progress.h"
 
 #define QUIET_MS  2000 /* shorter commands show nothing */
 #define NOTICE_MS 3000 /* before the first notice, and between two */
 
-/* One line on the terminal that is written over. */
 struct line {
-	const char *what;
-	bool        shown;
-	bool        on_terminal;  /* otherwise only notices are printed */
-	bool        is_quiet;     /* no notice of the cause of a delay */
-	char        notice[1600]; /* the latest */
-	uint64_t    notice_ms;
-	char        activity[128];
+	const struct daosctl *control;
+	const char           *what;
+	bool                  on_terminal;  /* otherwise each new step gets a line */
+	bool                  is_quiet;     /* no notice of the cause of a delay */
+	char                  notice[1600]; /* the latest */
+	char                  step[512];    /* the latest that got a line */
+	uint64_t              notice_ms;
+	char                  activity[128];
 };
 
+/* "pool drain: 12 s, rebuilding" */
 static void
-erase_line(struct line *l)
+show_line(const struct line *l, uint64_t elapsed_ms, const char *state, void (*show)(const char *))
 {
-	if (l->shown)
-		(void)fputs("\r\033[K", stderr);
-	l->shown = false;
-}
-
-static void
-show_line(struct line *l, uint64_t elapsed_ms, const char *trouble)
-{
-	struct winsize size = {0};
-	size_t         width = 511;
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-	_cleanup_(freep) char *named = trouble != NULL ? host_names_text(trouble) : NULL;
+	_cleanup_(freep) char *named = state != NULL ? host_names_text(state) : NULL;
 
 	escape_addf(&text, "%s: %u s%s%s", l->what, (unsigned)(elapsed_ms / 1000),
 		    named != NULL || l->activity[0] != '\0' ? ", " : "",
 		    named != NULL ? diag_make_plain(named) : l->activity);
-	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1)
-		width = size.ws_col - 1U;
-	(void)fprintf(stderr, "\r\033[K%.*s", (int)width, strbuf_str(&text));
-	(void)fflush(stderr);
-	l->shown = true;
+	show(strbuf_str(&text));
 }
 
 /* Prints a notice unless the previous one has said it, and returns whether it did. */
@@ -59,23 +46,34 @@ print_notice(struct line *l, const char *prefix, const char *text)
 	if (strstr(l->notice, text) != NULL)
 		return false;
 	(void)snprintf(l->notice, sizeof(l->notice), "%s%s", prefix, text);
-	erase_line(l);
 	cli_print_problem(l->notice);
 	return true;
 }
 
+/* A terminal has the step in its line already. Returns whether this printed it. */
+static bool
+print_step(struct line *l, uint64_t elapsed_ms, const char *step)
+{
+	if (l->on_terminal || strncmp(l->step, step, sizeof(l->step) - 1) == 0)
+		return false;
+	(void)snprintf(l->step, sizeof(l->step), "%s", step);
+	show_line(l, elapsed_ms, step, cli_progress_print);
+	return true;
+}
+
 static void
-on_progress(uint64_t elapsed_ms, const char *trouble, void *arg)
+on_progress(uint64_t elapsed_ms, const char *text, void *arg)
 {
 	struct line *l = arg;
 
-	if (trouble != NULL && !l->is_quiet && elapsed_ms >= l->notice_ms + NOTICE_MS &&
-	    print_notice(l, CLI_STILL_TRYING, trouble))
+	if (text != NULL && !l->is_quiet && elapsed_ms >= l->notice_ms + NOTICE_MS &&
+	    (ctl_progress_is_step(l->control) ? print_step(l, elapsed_ms, text)
+					      : print_notice(l, CLI_STILL_TRYING, text)))
 		l->notice_ms = elapsed_ms;
 	if (elapsed_ms == 0)
-		erase_line(l);
+		cli_progress_erase();
 	else if (l->on_terminal && elapsed_ms >= QUIET_MS)
-		show_line(l, elapsed_ms, trouble);
+		show_line(l, elapsed_ms, text, cli_progress_show);
 }
 
 static void
@@ -103,9 +101,10 @@ dmg_show_progress(const struct cli_call *call)
 {
 	const struct dmg_globals *g = call->globals;
 
-	line.what = call->command->path;
+	line.control = dmg_control(call);
+	line.what    = call->command->path;
 	/* Debug output would run into it. */
-	line.on_terminal = !call->json && !g->debug && isatty(STDERR_FILENO);
+	line.on_terminal = !call->json && !g->debug && cli_progress_has_line();
 	daosctl_on_stale_answer(dmg_control(call), on_stale_answer, &line);
 	(void)daosctl_set_progress(dmg_control(call), on_progress,
 				   &line); /* a command works without */

@@ -6,8 +6,8 @@
 #include "dmg.h"
 
 /*
- * Reports the cause of a delay, and stale answers, on standard error. A terminal also gets a line
- * that says how long a request has taken.
+ * Reports the cause of a delay and stale answers as notices, and normal waiting as progress: on a
+ * terminal in one line that also counts the time, and elsewhere in a line for each step.
  */
 void dmg_show_progress(const struct cli_call *call);
 /* For a command that gives up soon, and whose error then names the cause with other advice. */

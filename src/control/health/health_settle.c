@@ -170,7 +170,7 @@ ctl_settle_creations(struct daosctl *c, struct ctl_arena *memory, Health__System
 	if (r != 0 || rank_set_empty(&s.ranks))
 		return r;
 	ctl_progress_begin(c);
-	ctl_progress_set(c, "a pool is being created on these hosts");
+	ctl_progress_step(c, "a pool is being created on these hosts");
 	r = settle(&s);
 	ctl_progress_end(c);
 	return r;

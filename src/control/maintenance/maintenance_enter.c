@@ -107,7 +107,7 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 		const Admin__Reservation *r = ctl_find_reservation(list, granted->addresses[i]);
 
 		if (r != NULL && r->drive) {
-			ctl_progress_set(w->c, ctl_reservation_activity(r));
+			ctl_show_reservation(w->c, r);
 			return 1;
 		}
 	}

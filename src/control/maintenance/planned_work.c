@@ -354,6 +354,15 @@ ctl_reservation_activity(const Admin__Reservation *r)
 		   ?: "the leader is checking the system";
 }
 
+void
+ctl_show_reservation(struct daosctl *c, const Admin__Reservation *r)
+{
+	if (!reservation_awaits_writes(r) && health_reservation_stall(r) != NULL)
+		ctl_progress_set(c, ctl_reservation_activity(r));
+	else
+		ctl_progress_step(c, ctl_reservation_activity(r));
+}
+
 static int
 copy_list(const ProtobufCMessage *msg, void *arg)
 {
@@ -410,7 +419,7 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 	}
 	if (ending == NULL)
 		return 0;
-	ctl_progress_set(w->c, ctl_reservation_activity(ending));
+	ctl_show_reservation(w->c, ending);
 	if (reservation_is_reintegrating(ending) && now - x->looked_ms >= POLL_MAX_MS) {
 		_cleanup_(freep) char *before = strbuf_take(&x->why);
 		int                    progress;
@@ -473,7 +482,10 @@ ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goa
 					  strbuf_str(&why));
 			break;
 		}
-		ctl_progress_set(w->c, strbuf_str(&why));
+		if (loop_now_ms(w->c->loop) - moved_ms < CTL_NORMAL_WAIT_MS)
+			ctl_progress_step(w->c, strbuf_str(&why));
+		else
+			ctl_progress_set(w->c, strbuf_str(&why));
 	}
 	ctl_progress_end(w->c);
 	return r;

@@ -71,6 +71,8 @@ const char *ctl_reservation_kind(const Admin__Reservation *r);
 const char *ctl_reservation_state(const Admin__Reservation *r);
 /* What the leader does for it, for the progress line. */
 const char *ctl_reservation_activity(const Admin__Reservation *r);
+/* Reports that as a step, or as trouble if the work has stalled. */
+void ctl_show_reservation(struct daosctl *c, const Admin__Reservation *r);
 /* Waits until the leader has removed these reservations. */
 int ctl_work_await_release(struct ctl_work *w, char **names, size_t n);
 /* Takes new views until the goal is reached. It times out if there is no progress. */

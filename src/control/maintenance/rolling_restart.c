@@ -591,13 +591,13 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 		follow_steps(x, list);
 	else if (follow_chosen_steps(x, list) < 0)
 		return ctl_work_errno(&x->w, -ENOMEM);
-	ctl_progress_set(x->w.c, "waiting until the ranks run and the pools are whole");
+	ctl_progress_step(x->w.c, "waiting until the ranks run and the pools are whole");
 	for (size_t i = 0; i < list->n_reservations; i++) {
 		const Admin__Reservation *step = list->reservations[i];
 
 		if (!reservation_is_step(step))
 			continue;
-		ctl_progress_set(x->w.c, ctl_reservation_activity(step));
+		ctl_show_reservation(x->w.c, step);
 		if (!str_empty(step->note) && x->n_noted < x->n_announced) {
 			ctl_work_warn(&x->w, "Note: %s", step->note);
 			x->n_noted = x->n_announced;

@@ -318,7 +318,10 @@ poll_until_done(struct join_wait *w, poll_fn poll, struct daosctl_error *e)
 			return ctl_error_set(e, -ETIMEDOUT, "gave up after %s: %s",
 					     ctl_duration(limit_ms, limit, sizeof(limit)),
 					     strbuf_str(&w->progress));
-		ctl_progress_set(w->c, strbuf_str(&w->progress));
+		if (str_empty(w->waiting.cause) && elapsed_ms(w) < CTL_NORMAL_WAIT_MS)
+			ctl_progress_step(w->c, strbuf_str(&w->progress));
+		else
+			ctl_progress_set(w->c, strbuf_str(&w->progress));
 		(void)ctl_run_for(w->c, pause_ms, &(bool){false});
 	}
 }

@@ -1,1 +1,1 @@
-unit_tests = ['complete', 'json', 'main', 'pages', 'parse', 'table']
+unit_tests = ['complete', 'json', 'main', 'pages', 'parse', 'spelling', 'table', 'table_fit']

@@ -165,7 +165,7 @@ a_fix_repeats_nothing(void **state)
 }
 
 static void
-wrapping_never_breaks_a_verdict_or_a_command(void **state)
+wrapping_never_breaks_a_phrase_of_scripts_or_a_command(void **state)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	const struct diag_layout             l   = {.out = &out, .width = 24};
@@ -174,12 +174,35 @@ wrapping_never_breaks_a_verdict_or_a_command(void **state)
 	diag_error(&l, "query failed: storage format required", NULL, NULL);
 	diag_reason(&l, "as " CMD_NAME("dmg system maintenance list") " shows");
 	diag_fix(&l, "first: " CMD("dmg system maintenance exit host4"));
-	assert_string_equal(strbuf_str(&out), "host3 cannot enter maintenance\n"
-					      "query failed: storage format required\n"
+	assert_string_equal(strbuf_str(&out), "host3 cannot enter\n"
+					      "  maintenance\n"
+					      "query failed: \n"
+					      "  storage format required\n"
 					      "  as dmg system maintenance list\n"
 					      "  shows\n"
 					      "  Fix: first:\n"
 					      "    dmg system maintenance exit host4\n");
+}
+
+static void
+every_width_keeps_the_phrases_of_scripts_and_short_clauses(void **state)
+{
+	static const char *const phrases[] = {"system is uninitialized (storage format required?)",
+					      "DER_NOSPACE(-1007): storage target is full",
+					      "unable to find pool service with label",
+					      "any clause that fits on a line"};
+
+	for (unsigned width = 52; width <= 120; width++) {
+		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT, text = STRBUF_INIT;
+
+		strbuf_addf(&text, "it failed: as %s and so %s or else %s \"tank\"; %s", phrases[0],
+			    phrases[1], phrases[2], phrases[3]);
+		diag_verdict(&(struct diag_layout){.out = &out, .width = width}, strbuf_str(&text));
+		for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
+			assert_non_null(strstr(strbuf_str(&out), phrases[i]));
+		for (const char *s = strbuf_str(&out); *s != '\0'; s += strcspn(s, "\n") + 1)
+			assert_in_range(strcspn(s, "\n"), 1, width);
+	}
 }
 
 static void
@@ -205,7 +228,8 @@ main(void)
 	    cmocka_unit_test(advice_in_an_error_becomes_its_fix),
 	    cmocka_unit_test(a_fix_repeats_nothing),
 	    cmocka_unit_test(a_harmful_command_stands_out_only_without_a_harmless_step),
-	    cmocka_unit_test(wrapping_never_breaks_a_verdict_or_a_command),
+	    cmocka_unit_test(wrapping_never_breaks_a_phrase_of_scripts_or_a_command),
+	    cmocka_unit_test(every_width_keeps_the_phrases_of_scripts_and_short_clauses),
 	    cmocka_unit_test(no_width_gives_a_harmful_command_a_line_of_its_own),
 	};
 
