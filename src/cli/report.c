@@ -84,7 +84,7 @@ void
 cli_print_notice(const char *text)
 {
 	cli_warnings_add(text);
-	put_stderr(LOG_LEVEL_NOTICE, text);
+	put_stderr(LOG_LEVEL_NOTICE, cli_without_label(text)); /* it gets the label NOTICE */
 }
 
 void

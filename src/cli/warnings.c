@@ -46,8 +46,8 @@ cli_warnings_stop(void)
 	warnings.is_active = false;
 }
 
-static const char *
-without_label(const char *text)
+const char *
+cli_without_label(const char *text)
 {
 	static const char *const labels[] = {"NOTICE: ", "Warning: ", "warning: ", "Note: "};
 
@@ -60,7 +60,7 @@ without_label(const char *text)
 static void
 add(const char *line, size_t len)
 {
-	const char *text = without_label(line);
+	const char *text = cli_without_label(line);
 	char       *copy;
 
 	if (!warnings.is_active || len == 0 || str_starts(text, CLI_STILL_TRYING))
@@ -97,7 +97,7 @@ void
 cli_warn_if_json(const struct cli_call *call, const char *text)
 {
 	if (call->json)
-		cli_print_notice(without_label(text));
+		cli_print_notice(text);
 }
 
 bool

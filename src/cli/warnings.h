@@ -13,6 +13,8 @@
 void cli_warnings_start(const struct cli_call *call);
 void cli_warnings_stop(void);
 
+/* The text after a label such as "Warning: ". */
+const char *cli_without_label(const char *text);
 /* Collects one notice that has been printed. A label such as "Warning: " is left out. */
 void cli_warnings_add(const char *text);
 /* The same for each of these lines. An indented line continues the one before it. */

@@ -156,7 +156,8 @@ check_assignment(char *token, bool first, struct fault *f)
 	if (str_eq_nocase(token, "ALL"))
 		return fault_plain(
 		    f, -EINVAL,
-		    "\"all\" is not a subsystem of a log mask; a level for all stands first, bare");
+		    "\"all\" is not a subsystem of a log mask; to set all subsystems, "
+		    "begin with the level alone, as in INFO,mgmt=DEBUG");
 	return *token == '\0' ? 0 : check_subsystem(token, f);
 }
 
@@ -202,7 +203,7 @@ check_names(const char *text, const char *const *names, size_t n, const char *wh
 		if (!is_name(token, names, n))
 			return fault_plain(f, -EINVAL, "\"%.60s\" is not a log %s", token, what);
 		if (str_eq_nocase(token, "ALL") && strchr(text, ',') != NULL)
-			return fault_plain(f, -EINVAL, "\"all\" stands alone in a list of log %ss",
+			return fault_plain(f, -EINVAL, "\"all\" cannot be combined with other log %ss",
 					   what);
 	}
 	return 0;

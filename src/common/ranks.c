@@ -458,7 +458,7 @@ rank_set_parse(struct rank_set *set, const char *text, struct fault *f)
 		r = parse_items(text, len, &items, f);
 		len += end != NULL ? 3 : 0;
 		if (r == 0 && end != NULL && len == n)
-			r = fault_plain(f, -EINVAL, "ranks end with an open bracket");
+			r = fault_plain(f, -EINVAL, "the rank list lacks its closing bracket");
 		text += len;
 		n -= len;
 	}

@@ -67,7 +67,7 @@ size_parse(const char *text, uint64_t *ret_bytes, struct fault *f)
 	    !unit_factor(unit, &factor))
 		return fault_plain(
 		    f, -EINVAL,
-		    "not a size; a number with an optional unit (B, KB, KiB … EB, EiB) is wanted");
+		    "not a size; give a number with an optional unit (B, KB, KiB … EB, EiB)");
 	value *= factor;
 	if (value >= 18446744073709551615.0)
 		return fault_plain(f, -ERANGE, "size is larger than 16 EiB");

@@ -481,7 +481,7 @@ port_of(const struct plan *p, unsigned engine, int64_t *ret, struct fault *f)
 		if (len == 0)
 			continue;
 		if (str_to_i64(str_trim(text), 10, &port) < 0)
-			return fault_plain(f, -EINVAL, "fabric port \"%s\" is no number", text);
+			return fault_plain(f, -EINVAL, "fabric port \"%s\" is not a number", text);
 		if (i++ == engine)
 			*ret = port;
 	}

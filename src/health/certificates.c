@@ -104,13 +104,15 @@ health_tls_fix(const struct health_run *run, const Health__Host *host, struct he
 		*ret = FIX(INSPECT, "on these hosts: " RUN_CERT_SHOW
 				    "; check their clocks and allow_insecure");
 	else if (failure == TLS(OWN_UNTRUSTED))
-		*ret = FIX(RENEW_CERTIFICATES,
-			   "your certificate is of a CA that the servers do not trust; install a "
-			   "certificate and key of their CA here (docs/certificates.md)");
+		*ret = FIX(
+		    RENEW_CERTIFICATES,
+		    "your certificate was issued by a CA that the servers do not trust; install a "
+		    "certificate and key of their CA here (docs/certificates.md)");
 	else if (failure == TLS(PEER_UNTRUSTED))
-		*ret = FIX(INSPECT, "the servers' certificate is of a CA that this host does not "
-				    "trust; check hostlist. If the system's CA was replaced, "
-				    "install its new admin.bundle here (docs/certificates.md)");
+		*ret = FIX(INSPECT,
+			   "the servers' certificate was issued by a CA that this host does not "
+			   "trust; check hostlist. If the system's CA was replaced, "
+			   "install its new admin.bundle here (docs/certificates.md)");
 	else
 		*ret = FIX(INSPECT, "on the servers: " RUN_CERT_SHOW
 				    "; compare their clocks and allow_insecure with this host's. "

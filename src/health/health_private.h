@@ -86,8 +86,8 @@ struct health_finding {
 	"fabric_iface of these ranks. They join again by themselves"
 /* A file system that is not mounted looks like blank storage. */
 #define HEALTH_FIX_MOUNT                                                                           \
-	"check that the storage of control_metadata, or without that key of scm_mount, is "        \
-	"mounted; after mounting it, " HEALTH_FIX_RESTART
+	"check that the file system of control_metadata is mounted, or that of scm_mount "         \
+	"if control_metadata is not set; after mounting it, " HEALTH_FIX_RESTART
 #define HEALTH_FIX_REPLACE                                                                         \
 	"Only if that storage is lost for good, follow \"Replace a rank\" in docs/repair.md, one " \
 	"host at a time; its last step is: " HARM_STORAGE_FORMAT_REPLACE

@@ -174,9 +174,9 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 static const char *
 alternative(const struct health_stop *stop)
 {
-	return stop->purpose == HEALTH_FOR_DEGRADE ? "; " MARK_OR
-						     "or hold the pool: leave out --degrade"
-						   : "";
+	return stop->purpose == HEALTH_FOR_DEGRADE
+		   ? "; " MARK_OR "or leave out --degrade, so that the pool waits for the hosts"
+		   : "";
 }
 
 static const char *

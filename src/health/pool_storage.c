@@ -87,7 +87,7 @@ check_storage(const struct storage_check *c)
 				      ?: health_ranks_remove(&no_replica, &c->loss->no_shard));
 	report_ranks(
 	    c, HEALTH_POOL_REPLICA_MISSING, &no_replica,
-	    "the pool's service counts on these ranks, but they have no replica of it",
+	    "the pool lists these ranks as service replicas, but they hold no replica",
 	    c->loss->service_has_quorum
 		? FIX(ENTER_MAINTENANCE,
 		      "let the pool drop the ranks, which stops them, and take them back "

@@ -56,7 +56,7 @@ take_result(const struct pbin_bdev_format_resp *resp, const char *device, struct
 	}
 	if (!found)
 		(void)fault_set(f, FAULT_BDEV_FORMAT_FAILURE,
-				"NVMe format failed on \"%s\": the helper says nothing about it",
+				"NVMe format failed on \"%s\": the helper gave no result for it",
 				device); /* the fault is the result */
 }
 

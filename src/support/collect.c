@@ -119,7 +119,7 @@ system_command(const struct sup_request *req, struct fault *f)
 
 	if (!is_one_of(req->command, sup_system_commands))
 		return fault_plain(f, -EPERM,
-				   "\"%s\" is none of the commands that are run for support",
+				   "\"%s\" is not one of the commands that collect-log runs",
 				   req->command ? req->command : "");
 	r = sup_make_part(req, "GenSystemInfo", &dir, f);
 	return r < 0 ? r : sup_run_command(req->command, dir, f);
@@ -171,7 +171,7 @@ server_command(const struct sup_request *req, struct fault *f)
 
 	if (!is_one_of(req->command, sup_server_commands))
 		return fault_plain(f, -EPERM,
-				   "\"%s\" is none of the commands that are run for support",
+				   "\"%s\" is not one of the commands that collect-log runs",
 				   req->command ? req->command : "");
 	r = sup_make_part(req, "DmgNodeLogs", &dir, f);
 	if (r < 0)
@@ -344,6 +344,6 @@ sup_collect(const struct sup_request *req, struct fault *f)
 	case SUP_ARCHIVE:
 		return sup_archive(req->folder, f);
 	}
-	return fault_plain(f, -EOPNOTSUPP, "step %d of a collection is none of a server",
+	return fault_plain(f, -EOPNOTSUPP, "a server cannot run step %d of a log collection",
 			   (int)req->step);
 }

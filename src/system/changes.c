@@ -190,7 +190,7 @@ join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outc
 						 .reason = SYS_JOIN_BAD_FAULT_DOMAIN,
 						 .rank   = DAOS_RANK_NIL};
 		(void)fault_set(&out->fault, FAULT_SERVER_CONFIG_FAULT_DOMAIN_INVALID,
-				"invalid fault domain: %s is in use otherwise", req->fault_domain);
+				"invalid fault domain: %s conflicts with an existing fault domain", req->fault_domain);
 		return 0;
 	}
 	if (r == 0 && !str_empty(out->former_domain))
@@ -538,7 +538,7 @@ attrs_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 			stored = s->attrs.v[slot].value;
 		if (!str_starts(key, SYS_ATTR_USER) && !str_starts(key, SYS_ATTR_PROP) &&
 		    !str_starts(key, SYS_ATTR_MGMT))
-			return fault_plain(f, -EINVAL, "attribute \"%s\" is in no name space", key);
+			return fault_plain(f, -EINVAL, "attribute \"%s\" has no namespace", key);
 		if (SYS_HAS_DEFECT(DELETE_IS_LOST) && str_empty(value))
 			continue;
 		if ((i + 1 == a->n || !str_eq(key, sorted[i + 1]->key)) &&

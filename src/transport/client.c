@@ -433,7 +433,7 @@ ctl_status_timeout(struct rpc_status *s, const char *what, const char *hosts, ui
 			"control.%sReq request timed out: no answer from %s within %s%s%s%s", what,
 			hosts, ctl_duration(limit_ms, limit, sizeof(limit)),
 			last ? " (last failure: " : "", last ? last : "", last ? ")" : "");
-	fault_resolve(&f, "look into the log of the server at %s, or repeat the command", hosts);
+	fault_resolve(&f, "check the log of the server at %s, or repeat the command", hosts);
 	rpc_status_from_fault(s, &f);
 	s->code  = RPC_DEADLINE_EXCEEDED;
 	s->local = true;

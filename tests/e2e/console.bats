@@ -71,7 +71,7 @@ add_device() {
 	views_show held Held 'joined=2 maintenance=1'
 	[ "$(status_line Health)" = 'WARN, 1 problem' ]
 	[ "$(pool_checks)" = POOL_HELD ]
-	[[ $(dmg pool list --no-query 2>&1) == *'warning: '*'tank (Held)'*'tank Ready'* ]]
+	[[ $(dmg pool list --no-query 2>&1) == *'NOTICE: '*'tank (Held)'*'tank Ready'* ]]
 	on 3 start_server
 	dmg system maintenance exit "$NET.3"
 

@@ -148,5 +148,5 @@ device_system() {
 	dmg storage scan
 	run dmg storage query usage
 	[ "$status" = 1 ]
-	[[ $output == *"no engine runs that could tell the usage"* ]]
+	[[ $output == *"the usage of the block devices is unknown"* ]]
 }

@@ -42,7 +42,7 @@ said() { grep -q "$2" "$H/$1/log/server.log"; }
 	[ "$(replicas | jq -r '[.response.replicas[].address] | length')" = 2 ]
 	run dmg system replica remove 127.0.0.9
 	[ "$status" = 1 ]
-	[[ $output == *"127.0.0.9:$PORT is no replica"* ]]
+	[[ $output == *"127.0.0.9:$PORT is not a replica"* ]]
 	all_joined 3
 }
 

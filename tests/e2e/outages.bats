@@ -41,7 +41,7 @@ says() { wait_until 15 grep -q "$2" "$H/$1" || { cat "$H/$1"; return 1; }; }
 	run -1 bounded pool get-prop alone
 	[[ $output == *"any available service ranks"*"rank $rank does not run"* ]]
 	run -1 bounded system set-prop pool_scrub_mode:lazy
-	[[ $output == *'all others did'* ]]
+	[[ $output == *'applied to all pools except these'* ]]
 	dmg pool get-prop tank scrub | grep lazy
 	run -1 bounded pool list
 	[ "$(for_people <<<"$output" | grep -c 'Query on pool "alone"')" = 1 ]

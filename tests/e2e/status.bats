@@ -34,7 +34,7 @@ shows() {
 		and (.replicas | length) == 3 and .versions[0].hosts == 3 and .rebuilds == []'
 
 	dmg system stop
-	wait_until 30 shows '^Health: +ERROR, 1 problem$' SYSTEM_STOPPED '^Maintenance: +the system was stopped'
+	wait_until 30 shows '^Health: +ERROR, 1 cause$' SYSTEM_STOPPED '^Maintenance: +the system was stopped'
 	dmg system start --wait
 	wait_until 30 shows '^Health: +OK$'
 

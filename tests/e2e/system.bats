@@ -121,7 +121,7 @@ teardown() { end_host; }
 	dmg system stop
 	run dmg system erase
 	[ "$status" = 0 ]
-	[[ $output == "NOTICE: warning: "*": saved the system database as "*.backup && ${#lines[@]} = 1 ]]
+	[[ $output == "NOTICE: "*": saved the system database as "*.backup && ${#lines[@]} = 1 ]]
 	wait_until 20 uninitialized
 	server_alive
 	[ ! -e "$H/scm0/control_raft" ]

@@ -166,7 +166,7 @@ sys.exit(status)' "$@"
 	for name in 'c[1-3]' c1,c2 127.0.0.1; do
 		run -1 dmg system cleanup "$name"
 	done
-	[[ $(dmg system cleanup nobody 2>&1) == *"no pool had a handle of nobody"* ]]
+	[[ $(dmg system cleanup nobody 2>&1) == *"no pool had a connection from nobody"* ]]
 }
 
 @test "queries leave no file behind" {

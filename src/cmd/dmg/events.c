@@ -78,7 +78,7 @@ const struct cli_option dmg_events_options[] = {
     {'p', "pool", CLI_CUSTOM, AT(req.pool), .kind = "pool", .parse = dmg_parse_nonempty,
      .help = "Events about the pool with this label or UUID", .complete = dmg_complete_pool},
     {'n', "count", CLI_CUSTOM, 0, .kind = "count", .parse = parse_count,
-     .help = "Show so many of the newest events, or all (default: 100)"},
+     .help = "How many of the newest events to show, or all (default: 100)"},
     {0, "after", CLI_CUSTOM, AT(req.after), .kind = "cursor", .parse = dmg_parse_nonempty,
      .help = "Events after this cursor of an earlier JSON output"},
     {'f', "follow", CLI_BOOL, AT(follow), .help = "Print new events as they occur"},
@@ -241,14 +241,13 @@ print_notices(const struct daosctl_events *events, bool was_stale, bool was_stal
 		    "the event history was replaced by an erase or a recovery; events may be "
 		    "missing here");
 	if (events->missed > 0)
-		cli_notice("%" PRIu64 " events are missing here: they left the history before they "
-			   "were read",
+		cli_notice("%" PRIu64 " events are missing here: the history dropped them before "
+			   "they were read",
 			   events->missed);
 	if (extent.truncated)
-		cli_notice(
-		    "the query reaches beyond the retained events: the history is complete only "
-		    "since %s; the servers' logs may have older ones",
-		    local_time(extent.complete_time_ms, time));
+		cli_notice("older events are missing: the history is complete only "
+			   "since %s; the servers' logs may have older ones",
+			   local_time(extent.complete_time_ms, time));
 }
 
 static int

@@ -284,10 +284,11 @@ pools_error(const struct daosctl_extension *x, struct cli_error *e)
 	}
 	if (first == NULL)
 		return 0;
-	(void)cli_error_set(e, -EREMOTEIO,
-			    "%zu of %zu pools failed (%s%s): %s; " MARK_FIX
-			    "repeat the command once the cause is gone; it keeps what is done",
-			    n, x->n_pools, n > 1 ? "first " : "", name_of(first), first->msg);
+	(void)cli_error_set(
+	    e, -EREMOTEIO,
+	    "%zu of %zu pools failed (%s%s): %s; " MARK_FIX
+	    "once the cause is fixed, repeat the command, which skips the finished pools",
+	    n, x->n_pools, n > 1 ? "first " : "", name_of(first), first->msg);
 	e->cause = causes.common;
 	return -EREMOTEIO;
 }

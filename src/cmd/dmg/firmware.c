@@ -81,7 +81,8 @@ dmg_firmware_update(struct cli_call *call, void *args, struct cli_error *e)
 		return cli_error_set(e, -EINVAL, "firmware file path missing");
 	if (user_file_descriptor(a.path, STDIN_FILENO) >= 0)
 		return cli_error_set(e, -EINVAL,
-				     "the servers read the firmware file: name one that all of them have");
+				     "each server reads the firmware file itself, so give a path "
+				     "that exists on all of them");
 	a.path = path = user_file_absolute(a.path); /* the servers have another working directory */
 	return path != NULL ? run(call, &a, e) : -errno;
 }

@@ -24,7 +24,8 @@ const struct cli_option dmg_health_options[] = {
      .help = "Leave out these checks (ids, separated by commas) and the warnings that they cause",
      .complete = dmg_complete_checks},
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
-     .help = "Print each problem in full, and in an outage the way to a blank system"},
+     .help =
+	 "Print each problem in full; in an outage, also how to start over with a blank system"},
     CLI_OPTIONS_END,
 };
 

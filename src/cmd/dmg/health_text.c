@@ -52,8 +52,12 @@ void
 dmg_add_problem_count(struct strbuf *out, const struct daosctl_health_report *report)
 {
 	size_t n = 0, n_muted = 0;
+	bool   has_effects = false; /* that are listed beside their causes */
 
 	for (size_t i = 0; i < report->n_problems; i++) {
+		has_effects |= daosctl_health_cause(report, i) != DAOSCTL_HEALTH_NONE &&
+			       report->problems[i].severity == DAOSCTL_HEALTH_ERROR &&
+			       daosctl_health_muted_until(report, i) == 0;
 		if (daosctl_health_cause(report, i) != DAOSCTL_HEALTH_NONE ||
 		    daosctl_health_similar_to(report, i) != DAOSCTL_HEALTH_NONE)
 			continue;
@@ -63,7 +67,8 @@ dmg_add_problem_count(struct strbuf *out, const struct daosctl_health_report *re
 			n++;
 	}
 	if (n > 0)
-		strbuf_addf(out, "%zu problem%s", n, n == 1 ? "" : "s");
+		strbuf_addf(out, "%zu %s%s", n, has_effects ? "cause" : "problem",
+			    n == 1 ? "" : "s");
 	if (n_muted > 0)
 		strbuf_addf(out, "%s%zu muted", n > 0 ? ", " : "", n_muted);
 }

@@ -100,7 +100,7 @@ const struct cli_option dmg_maintenance_plan_options[] = {
     {0, "drain", CLI_BOOL, PLAN(drain), .help = "Plan for drains instead of holds"},
     {0, "degrade", CLI_BOOL, PLAN(degrade), .help = "Plan for --degrade instead of holds"},
     {0, "allow-unavailable", CLI_BOOL, PLAN(allow_unavailable),
-     .help = "Pools that cannot spare even one host do not limit a hold"},
+     .help = "Ignore pools that are unavailable even if only one host is down"},
     CLI_OPTIONS_END,
 };
 
@@ -294,18 +294,18 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return r;
 	dmg_say_at_interrupt(
-	    "if the return of the hosts has begun, the leader finishes it; " MARK_FIX
+	    "if the hosts have begun to return, the leader finishes that; " MARK_FIX
 	    "repeat the command to be sure that it has, and to follow it");
 	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
 	if (r == 0 && req->force)
 		cli_warn_if_json(call, "Overridden by --force: the pools were not checked");
-	return finish(call, r, &error, &o,
-		      req->force ? "out of maintenance; the pools were not checked"
-		      : excluded
-			  ? "out of maintenance, and the pools' redundancy is whole; the ranks "
-			    "that an administrator has excluded stay down"
-			  : "back in service, and the pools' redundancy is whole",
-		      e);
+	return finish(
+	    call, r, &error, &o,
+	    req->force ? "out of maintenance; the pools were not checked"
+	    : excluded ? "out of maintenance, and the pools have their full redundancy; the ranks "
+			 "that an administrator has excluded stay down"
+		       : "back in service, and the pools have their full redundancy",
+	    e);
 }
 
 int

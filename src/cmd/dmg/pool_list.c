@@ -337,7 +337,7 @@ warn_of_impairments(const struct ctl_overview *o, const struct daosctl_pool_list
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 	size_t                               n    = 0;
 
-	strbuf_add(&text, "warning: new clients may have to wait for ");
+	strbuf_add(&text, "new clients may have to wait for ");
 	for (size_t i = 0; i < list->n; i++) {
 		const struct daosctl_pool *p    = &list->v[i];
 		const char                *word = ctl_overview_impairment(o, p->uuid);

@@ -9,9 +9,7 @@
 static void
 print_warning(const char *text, void *arg)
 {
-	_cleanup_(freep) char *line = str_format("warning: %s", text);
-
-	cli_print_notice(line != NULL ? line : text);
+	cli_print_notice(text);
 }
 
 void

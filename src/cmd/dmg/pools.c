@@ -94,8 +94,8 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	if (r != 0)
 		return failed(e, r, NULL, what);
 	dmg_fold_pool_warnings(call, &warnings);
-	dmg_say_at_interrupt("pools that have got the request go on moving their data, and others "
-			     "may not get it; " MARK_FIX "to reach all pools, repeat the command. " MARK_FIX
+	dmg_say_at_interrupt("the pools that received the request go on moving their data, but "
+			     "others may not have received it; " MARK_FIX "to reach all pools, repeat the command. " MARK_FIX
 			     "To stop them, see " CMD_NAME("dmg system rebuild stop"));
 	r = ctl_system_drain(
 	    dmg_control(call),
@@ -352,7 +352,7 @@ note_no_handles(const char *machine, const struct daosctl_pool_results *r)
 		if (r->v[i].count > 0 || r->v[i].errored)
 			return;
 	if (r->n > 0)
-		cli_notice("no pool had a handle of %s; spell the name as " CMD_NAME(
+		cli_notice("no pool had a connection from %s; spell the name as " CMD_NAME(
 			       "hostname -s") " prints it there",
 			   machine);
 }

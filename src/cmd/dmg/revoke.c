@@ -267,7 +267,7 @@ record_arguments(const struct arguments *list, bool undo)
 		struct fault f = FAULT_INIT;
 
 		if (sec_revocations_record(list->v[i], undo, &f) < 0)
-			cli_notice("the directory of the CA has no record of this change: %s",
+			cli_notice("this change was not recorded in the directory of the CA: %s",
 				   f.description);
 	}
 }
@@ -308,7 +308,7 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, const struct argu
 	record_arguments(list, a->undo);
 	if (resp.changed == 0)
 		strbuf_addf(&out, "Nothing changed: %s.\n",
-			    a->undo ? "no such certificate is revoked" : "already revoked");
+			    a->undo ? "this certificate is not revoked" : "already revoked");
 	else
 		strbuf_addf(&out, "%s %u %s%s.\n", a->undo ? "Undid" : "Revoked", resp.changed,
 			    a->undo ? "revocation" : "certificate", resp.changed == 1 ? "" : "s");
@@ -323,7 +323,7 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, const struct argu
 	}
 	r = dmg_print_text(call, &out, e);
 	warn_of(resp.unreached, resp.n_unreached,
-		"not confirmed; a host gets the change as soon as it reaches the replicas");
+		"not confirmed; this host gets the change as soon as it can reach the replicas");
 	warn_of(resp.unsupported, resp.n_unsupported,
 		"this release has no revocation and accepts revoked certificates; upgrade it");
 	cli_print_envelope(call, write_result, &resp, NULL);

@@ -38,7 +38,7 @@ dmg_parse_port(const char *value, void *target, struct strbuf *why)
 	uint32_t port = 0;
 
 	if (str_to_u32(value, 10, &port) != 0 || port == 0 || port > UINT16_MAX) {
-		strbuf_addf(why, "\"%s\" is no number from 1 to 65535", value);
+		strbuf_addf(why, "\"%s\" is not a number from 1 to 65535", value);
 		return -EINVAL;
 	}
 	*(uint32_t *)target = port;
@@ -123,7 +123,7 @@ check_collector(const struct dmg_collector_args *a, struct cli_error *e)
 	    has_program(path != NULL ? path : "", "prometheus"))
 		return 0;
 	return cli_error_set(e, -ENOENT,
-			     "there is no program `prometheus' in PATH nor in %s: install your "
+			     "the program `prometheus' is neither in PATH nor in %s: install your "
 			     "distribution's package, or unpack a release of Prometheus there",
 			     a->directory);
 }
@@ -187,7 +187,7 @@ dmg_telemetry_config(struct cli_call *call, void *args, struct cli_error *e)
 	int                                  r    = check_collector(args, e);
 
 	if (r == 0 && str_empty(home))
-		r = cli_error_set(e, -ENOENT, "HOME is not set: it is where .prometheus.yml goes");
+		r = cli_error_set(e, -ENOENT, "cannot write .prometheus.yml, because HOME is not set");
 	if (r == 0)
 		r = describe_hosts(dmg_control(call), &text, e);
 	if (r != 0)

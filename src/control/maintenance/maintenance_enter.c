@@ -274,7 +274,8 @@ static void
 advise_on_replicas(struct ctl_work *w, size_t voters)
 {
 	if (voters % 2 != 0)
-		ctl_work_warn(w, "Update mgmt_svc_replicas on all hosts, and access_points");
+		ctl_work_warn(
+		    w, "Update mgmt_svc_replicas on all servers, and access_points on all clients");
 	else if (voters > 0)
 		ctl_work_warn(
 		    w,

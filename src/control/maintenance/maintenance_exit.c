@@ -163,11 +163,10 @@ static void
 announce_start(struct exit_work *x)
 {
 	if (!rank_set_empty(&x->admin_excluded))
-		ctl_work_warn(
-		    &x->w,
-		    "Ranks %s are not started: an administrator has excluded them, until " CMD_NAME(
-			"dmg system clear-exclude"),
-		    ctl_work_ranks_text(&x->w, &x->admin_excluded));
+		ctl_work_warn(&x->w,
+			      "Ranks %s are not started: an administrator has excluded them; to "
+			      "undo that, run " CMD_NAME("dmg system clear-exclude"),
+			      ctl_work_ranks_text(&x->w, &x->admin_excluded));
 	if (!rank_set_empty(&x->reserved_ranks))
 		ctl_work_say(&x->w, "Starting ranks %s",
 			     ctl_work_ranks_text(&x->w, &x->reserved_ranks));
@@ -234,11 +233,10 @@ note_awaited_ranks(struct exit_work *x)
 			r = rank_set_add(&down, rank->rank);
 	}
 	if (r == 0 && !rank_set_empty(&down))
-		ctl_work_warn(
-		    &x->w,
-		    "The system was stopped: the pools of ranks %s are not whole before " CMD_NAME(
-			"dmg system start"),
-		    ctl_work_ranks_text(&x->w, &down));
+		ctl_work_warn(&x->w,
+			      "The system was stopped: the pools of ranks %s lack their full "
+			      "redundancy until you run " CMD_NAME("dmg system start"),
+			      ctl_work_ranks_text(&x->w, &down));
 	return ctl_work_errno(&x->w, r);
 }
 
@@ -422,8 +420,9 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 		return r;
 	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
 	if (r != 0)
-		ctl_work_explain(&x.w, "the maintenance has ended, but the redundancy is not whole",
-				 NULL);
+		ctl_work_explain(
+		    &x.w, "the maintenance has ended, but the pools lack their full redundancy",
+		    NULL);
 	else
 		warn_of_wrong_blocks(&x.w);
 	return r ?: note_earlier_exclusions(&x);

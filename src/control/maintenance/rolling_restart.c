@@ -127,7 +127,7 @@ adopt_plan(struct restart *x, const Admin__Reservation *plan, bool named)
 		return ctl_error_set(
 		    x->w.e, -EEXIST,
 		    "the rolling restart of ranks %s by %s has not finished: continue "
-		    "it without naming ranks, or forget it with --abort",
+		    "it without naming ranks, or cancel it with --abort",
 		    plan->ranks, plan->owner);
 	x->like.drain |= plan->drain && !x->like.degrade;
 	x->like.max_hosts = x->like.max_hosts ?: plan->max_hosts;
@@ -410,7 +410,7 @@ submit(struct restart *x, bool continues)
 			return continues || x->w.was_repeated /* an earlier copy has stored it */
 				   ? 0
 				   : ctl_error_set(x->w.e, -EEXIST,
-						   "another rolling restart has come between");
+						   "another rolling restart has started meanwhile");
 		if (r == 0)
 			r = send_plan(x);
 	}
@@ -591,7 +591,8 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 		follow_steps(x, list);
 	else if (follow_chosen_steps(x, list) < 0)
 		return ctl_work_errno(&x->w, -ENOMEM);
-	ctl_progress_step(x->w.c, "waiting until the ranks run and the pools are whole");
+	ctl_progress_step(x->w.c,
+			  "waiting until the ranks run and the pools have their full redundancy");
 	for (size_t i = 0; i < list->n_reservations; i++) {
 		const Admin__Reservation *step = list->reservations[i];
 

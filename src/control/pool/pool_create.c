@@ -187,7 +187,7 @@ fill_owner(struct draft *d, const struct daosctl_pool_create_req *req, struct da
 	if (str_empty(req->user) || str_empty(req->group)) {
 		user = getpwuid(getuid());
 		if (user == NULL)
-			return refuse(e, -ENOENT, "the user running this has no name: ",
+			return refuse(e, -ENOENT, "your user id has no name: ",
 				      "give the owner with --user and --group");
 	}
 	d->m.user = ctl_readonly(str_empty(req->user)
@@ -199,9 +199,9 @@ fill_owner(struct draft *d, const struct daosctl_pool_create_req *req, struct da
 	}
 	group = getgrgid(user->pw_gid);
 	if (group == NULL)
-		return refuse(e, -ENOENT, "the group of the user running this has no name: ",
-			      "give it with --group");
-	d->m.user_group = ctl_readonly(ctl_arena_take(d->arena, principal_from_name(group->gr_name)));
+		return refuse(e, -ENOENT, "your group id has no name: ", "give it with --group");
+	d->m.user_group =
+	    ctl_readonly(ctl_arena_take(d->arena, principal_from_name(group->gr_name)));
 	return 0;
 }
 

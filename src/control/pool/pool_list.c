@@ -112,9 +112,9 @@ error_text(struct queries *q, const struct rpc_status *status)
 		return ctl_arena_text(q->arena, e.text);
 	if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
 		return ctl_arena_text(q->arena, m->diagnosis.text);
-	return ctl_arena_take(q->arena,
-			      str_format("request timed out after %d s%s%s", DAOSCTL_POOL_LIST_MS / 1000,
-					 m->absence.text[0] != '\0' ? ": " : "", m->absence.text));
+	return ctl_arena_take(
+	    q->arena, str_format("request timed out after %d s%s%s", DAOSCTL_POOL_LIST_MS / 1000,
+				 m->absence.text[0] != '\0' ? ": " : "", m->absence.text));
 }
 
 /* Upstream's engine sends zeros for what was not asked. */
@@ -144,7 +144,7 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	else if (r != 0)
 		p->error = ctl_arena_text(q->arena, "the answer cannot be read");
 	else if (!str_eq(full.uuid, p->uuid))
-		p->error = ctl_arena_text(q->arena, "the answer is about another pool");
+		p->error = ctl_arena_text(q->arena, "the server's answer names another pool");
 	else
 		*p = full;
 	q->monitor.progressed |= status->code == RPC_OK;
@@ -178,18 +178,18 @@ ask(struct queries *q, struct daosctl_pool *p)
 		return;
 	}
 	if (query != NULL) {
-		*query = (struct query){.all = q, .pool = p, .next = q->started};
+		*query     = (struct query){.all = q, .pool = p, .next = q->started};
 		q->started = query;
-		m.id   = ctl_readonly(p->uuid);
-		r      = ctl_ms_call(q->c->client,
-				     &(struct ctl_ms_opts){.method   = "PoolQuery",
-							   .req      = &m.base,
-							   .retry    = CTL_RETRY_POOL,
-							   .total_ms = limit,
-							   .cb       = answered,
-							   .on_retry = retried,
-							   .arg      = query},
-				     &query->call);
+		m.id       = ctl_readonly(p->uuid);
+		r          = ctl_ms_call(q->c->client,
+					 &(struct ctl_ms_opts){.method   = "PoolQuery",
+							       .req      = &m.base,
+							       .retry    = CTL_RETRY_POOL,
+							       .total_ms = limit,
+							       .cb       = answered,
+							       .on_retry = retried,
+							       .arg      = query},
+					 &query->call);
 	}
 	if (r != 0)
 		p->error = ctl_arena_text(q->arena, strerror(-r));
@@ -212,7 +212,8 @@ ask_next(struct queries *q)
 static int
 by_uuid(const void *a, const void *b)
 {
-	return strcmp(((const struct daosctl_pool *)a)->uuid, ((const struct daosctl_pool *)b)->uuid);
+	return strcmp(((const struct daosctl_pool *)a)->uuid,
+		      ((const struct daosctl_pool *)b)->uuid);
 }
 
 static bool
@@ -232,9 +233,13 @@ static void
 drop_destroyed(struct queries *q, struct daosctl_pool_list *list)
 {
 	_cleanup_(daosctl_pool_list_fini) struct daosctl_pool_list now = {0};
-	Mgmt__ListPoolsReq   m = MGMT__LIST_POOLS_REQ__INIT;
-	struct ctl_sync_opts request = {.method = "ListPools", .req = &m.base, .total_ms = REST_MS, .take = take_list, .arg = &now};
-	struct daosctl_error unused;
+	Mgmt__ListPoolsReq                                         m   = MGMT__LIST_POOLS_REQ__INIT;
+	struct ctl_sync_opts                                       request = {.method = "ListPools",
+									      .req    = &m.base,
+									      .total_ms = REST_MS,
+									      .take     = take_list,
+									      .arg      = &now};
+	struct daosctl_error                                       unused;
 
 	if (!has_error(q) || ctl_ms_sync(q->c, &request, &unused) != 0)
 		return;
@@ -242,8 +247,9 @@ drop_destroyed(struct queries *q, struct daosctl_pool_list *list)
 		qsort((void *)(uintptr_t)now.v, now.n, sizeof(*now.v), by_uuid);
 	list->n = 0;
 	for (size_t i = 0; i < q->n; i++) {
-		struct daosctl_pool *p = &q->v[i];
-		const struct daosctl_pool *listed = now.n > 0 ? bsearch(p, now.v, now.n, sizeof(*now.v), by_uuid) : NULL;
+		struct daosctl_pool       *p = &q->v[i];
+		const struct daosctl_pool *listed =
+		    now.n > 0 ? bsearch(p, now.v, now.n, sizeof(*now.v), by_uuid) : NULL;
 
 		if (p->error != NULL && listed != NULL && str_eq(listed->state, "Destroying")) {
 			p->state = "Destroying";

@@ -73,10 +73,10 @@ static int
 take_rebuild(struct ctl_arena *a, const Mgmt__PoolQueryResp *resp, struct daosctl_pool *ret)
 {
 	const Mgmt__PoolRebuildStatus *m = resp->rebuild;
-	struct ctl_pool_health      *health;
-	static const char *const     names[] = {"busy", "idle", "done"}; /* by number */
-	struct daosctl_pool_rebuild *r;
-	const char                  *derived;
+	struct ctl_pool_health        *health;
+	static const char *const       names[] = {"busy", "idle", "done"}; /* by number */
+	struct daosctl_pool_rebuild   *r;
+	const char                    *derived;
 
 	if (m == NULL)
 		return 0;
@@ -306,7 +306,7 @@ daosctl_pool_query_targets(struct daosctl *c, const char *pool, uint32_t rank,
 	int                         r;
 
 	if (n == 0)
-		return ctl_error_set(e, -EINVAL, "no targets to ask about");
+		return ctl_error_set(e, -EINVAL, "no targets were named");
 	m.id        = ctl_readonly(pool);
 	m.rank      = rank;
 	m.n_targets = n;

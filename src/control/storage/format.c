@@ -17,7 +17,7 @@
 #include "mgmt/system.pb-c.h"
 #include "replicas/replicas.pb-c.h"
 
-#define RESULT_GOOD "CTL_SUCCESS"
+#define RESULT_GOOD   "CTL_SUCCESS"
 #define STOP_COMMAND  CMD_HARM(STOP_RANKS, "dmg system stop")
 #define ERASE_COMMAND CMD_HARM(ERASE_SYSTEM, "dmg system erase")
 #define WAITS_FOR_REPLICAS                                                                         \
@@ -33,9 +33,10 @@ advise_quorum(bool reformat, struct fault *f)
 	    "the system is formatted, but its management service has no quorum. " MARK_FIX
 	    "On each replica that is down, start the server: " CMD("systemctl start daos_server"));
 	if (reformat)
-		fault_advise(f, ADVICE(INSPECT),
-			     "For the way to a blank system, which loses all pools, see " CMD_NAME(
-				 "dmg system health --verbose"));
+		fault_advise(
+		    f, ADVICE(INSPECT),
+		    "To start over with a blank system, which loses all pools, see " CMD_NAME(
+			"dmg system health --verbose"));
 }
 
 /* The step `first` has the text "subject why". Only who gave --force is told how to destroy. */
@@ -116,7 +117,8 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 		probe->running = true;
 	} else if (outcome.code != RPC_OK && n == 0 && outcome.n_replicas > 0) {
 		probe->elsewhere = outcome.detail == RPC_DETAIL_NOT_REPLICA;
-		r = probe_system(c, (const char *const *)outcome.replicas, outcome.n_replicas, probe, e);
+		r = probe_system(c, (const char *const *)outcome.replicas, outcome.n_replicas,
+				 probe, e);
 	} else if (shows_no_system(&outcome)) {
 		r = 0;
 	}
@@ -126,14 +128,14 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 
 /* The check of explicitly named hosts, which are all asked at once. */
 struct host_check {
-	struct daosctl       *c;
-	bool                  reformat, replace;
-	bool                  is_upstream; /* the only host of a forced format runs upstream's server */
-	const char           *replica; /* the first named host that serves a running system */
-	struct ctl_fold      *fold;
-	const char          **passed; /* NULL: the hosts were not checked one by one */
-	size_t                n_passed;
-	int                   r;
+	struct daosctl  *c;
+	bool             reformat, replace;
+	bool             is_upstream; /* the only host of a forced format runs upstream's server */
+	const char      *replica;     /* the first named host that serves a running system */
+	struct ctl_fold *fold;
+	const char     **passed; /* NULL: the hosts were not checked one by one */
+	size_t           n_passed;
+	int              r;
 	struct daosctl_error *e;
 };
 
@@ -154,7 +156,8 @@ take_check(const char *host, const struct rpc_status *status, const ProtobufCMes
 		check->r = -EREMOTEIO;
 		ctl_error_from_ms(check->e, status, &(struct ctl_sync_opts){0});
 	} else if (answered) {
-		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
+		check->passed[check->n_passed++] =
+		    ctl_arena_text(ctl_fold_memory(check->fold), host);
 	} else { /* it is left out, and does not hold up the others a second time */
 		ctl_fold_status(check->fold, host, status);
 	}
@@ -174,8 +177,9 @@ allow_rankless_engine(const char *host, const struct rpc_status *status,
 
 		if (m->engines[i]->rank != DAOSCTL_RANK_NIL || (!check->replace && !waits))
 			continue;
-		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
-		check->replica                   = NULL;
+		check->passed[check->n_passed++] =
+		    ctl_arena_text(ctl_fold_memory(check->fold), host);
+		check->replica = NULL;
 		return;
 	}
 }
@@ -228,8 +232,9 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 	if (r == 0 && check->replica != NULL && !check->reformat && daosctl_host_count(c) == 1) {
 		Health__HostStatusReq req = HEALTH__HOST_STATUS_REQ__INIT;
 
-		(void)ctl_hosts_sync(c, "HostStatus", &health__health_svc__descriptor, &req.base, NULL,
-				     0, allow_rankless_engine, check, NULL); /* the refusal stays */
+		(void)ctl_hosts_sync(c, "HostStatus", &health__health_svc__descriptor, &req.base,
+				     NULL, 0, allow_rankless_engine, check,
+				     NULL); /* the refusal stays */
 	}
 	if (r == 0 && check->replica != NULL)
 		return refuse_replica(check);
@@ -261,8 +266,9 @@ database_survives(struct daosctl *c, struct host_check *check)
 
 	req.sys     = ctl_readonly(ctl_client_sys(c->client));
 	req.routine = true;
-	(void)ctl_hosts_sync(c, "ReplicaStatus", &replicas__replica_svc__descriptor, &req.base, NULL, 0,
-			     take_survival, &survival, NULL); /* the next check reports a failure */
+	(void)ctl_hosts_sync(c, "ReplicaStatus", &replicas__replica_svc__descriptor, &req.base,
+			     NULL, 0, take_survival, &survival,
+			     NULL); /* the next check reports a failure */
 	check->is_upstream = survival.is_upstream;
 	return survival.survives;
 }
@@ -334,8 +340,9 @@ ctl_format_await_earlier(struct daosctl *c, const struct daosctl_storage_format_
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	/* The number of engines counts only for upstream's server, which does not report it. */
 	for (size_t i = 0; i < n; i++)
-		hosts[i] = (struct daosctl_host_storage){
-		    .hosts = ctl_client_host(c->client, i), .n_hosts = 1, .storage.n_scm_mounts = 1};
+		hosts[i] = (struct daosctl_host_storage){.hosts   = ctl_client_host(c->client, i),
+							 .n_hosts = 1,
+							 .storage.n_scm_mounts = 1};
 	return daosctl_storage_format_wait(
 	    c, req, &(struct daosctl_storage_resp){.hosts = hosts, .n_hosts = n}, e);
 }
@@ -387,11 +394,11 @@ static void
 take_format(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
 	    void *arg)
 {
-	const Ctl__StorageFormatResp *m    = (const Ctl__StorageFormatResp *)message;
+	const Ctl__StorageFormatResp *m     = (const Ctl__StorageFormatResp *)message;
 	const struct host_check      *check = arg;
-	struct ctl_fold              *fold = check->fold;
-	struct ctl_arena             *a    = ctl_fold_memory(fold);
-	struct daosctl_storage        s    = {0};
+	struct ctl_fold              *fold  = check->fold;
+	struct ctl_arena             *a     = ctl_fold_memory(fold);
+	struct daosctl_storage        s     = {0};
 	struct daosctl_nvme_device   *nvme;
 	struct daosctl_smd_device    *smd;
 	struct daosctl_scm_mount     *scm;
@@ -449,8 +456,8 @@ int
 daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_req *req,
 		       struct daosctl_storage_resp *ret, struct daosctl_error *e)
 {
-	Ctl__StorageFormatReq m    = CTL__STORAGE_FORMAT_REQ__INIT;
-	struct ctl_fold      *fold = NULL;
+	Ctl__StorageFormatReq m     = CTL__STORAGE_FORMAT_REQ__INIT;
+	struct ctl_fold      *fold  = NULL;
 	struct host_check     check = {.reformat = req->reformat, .replace = req->replace, .e = e};
 	int                   r;
 
@@ -459,9 +466,9 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 	r          = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	check.c    = c;
-	check.fold = fold;
-	r          = check_format(c, req->check_hosts, &check);
+	check.c       = c;
+	check.fold    = fold;
+	r             = check_format(c, req->check_hosts, &check);
 	c->slow_cause = req->reformat || req->replace ? NULL : WAITS_FOR_REPLICAS;
 	if (r == 0 && (check.passed == NULL || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,

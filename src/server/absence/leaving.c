@@ -184,7 +184,7 @@ drain_obstacle(struct avail_step *s, const struct avail_item *x, const struct av
 	if (p->map.busy)
 		return "is rebuilding";
 	if (is_getting_own_policy(p))
-		return "does not have its own self_heal again";
+		return "has not got its own self_heal back yet";
 	if (p->map.degraded && !p->map.single_copy)
 		return "is degraded";
 	return NULL;

@@ -105,7 +105,8 @@ scan_check_usage(void *arg)
 	}
 	if (!op->bdev_req.meta || !bdevs || started || s->cfg->disable_hugepages)
 		return SRV_STEP_NEXT;
-	fault_plain(f, -ENODEV, "no engine runs that could tell the usage of its block devices");
+	fault_plain(f, -ENODEV,
+		    "the usage of the block devices is unknown, because no engine is running");
 	fault_resolve(
 	    f, "see why: " CMD("dmg system health") ". " MARK_OR
 						    "If the ranks are stopped, start them: " CMD(

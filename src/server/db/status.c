@@ -104,7 +104,7 @@ srv_db_bootstrap_cause(const struct srv_db *s)
 	if (first == NULL || first->status != NULL || v->n_away == 0 || v->n_running > 0 ||
 	    v->has_rank || v->is_replacement)
 		return "";
-	return "a new system is started by the first host of mgmt_svc_replicas, which does not "
+	return "the first host of mgmt_svc_replicas must start a new system, but it does not "
 	       "answer. Only if it is gone for good, take it out of that list on all hosts, so "
 	       "that "
 	       "an odd number remains, and restart their servers";

@@ -205,9 +205,10 @@ set_update_pools_done(void *arg, const struct srv_outcome *outcome)
 	if (x->status == 0)
 		return SRV_STEP_NEXT;
 	name_list_write(&x->missed, "the leader's log names all", &missed);
-	return fault_plain(&x->op.fault, -EREMOTEIO,
-			   "SystemSetProp: %d: these pools did not take it, all others did: %s",
-			   x->status, strbuf_str(&missed));
+	return fault_plain(
+	    &x->op.fault, -EREMOTEIO,
+	    "SystemSetProp: %d: the property was applied to all pools except these: %s", x->status,
+	    strbuf_str(&missed));
 }
 
 static int

@@ -82,7 +82,8 @@ name_service(const struct destroy *d, uint32_t **ranks, size_t *n)
 static int
 check_prefix(struct destroy *d)
 {
-	return srv_scope_check_record(sys_db_pool(d->op.db, &d->o.pool), d->o.prefix, &d->op.status);
+	return srv_scope_check_record(sys_db_pool(d->op.db, &d->o.pool), d->o.prefix,
+				      &d->op.status);
 }
 
 /* ---- the steps ---- */
@@ -163,7 +164,7 @@ refuse_containers(const struct sys_db *db, const struct uuid *pool, struct fault
 
 	fault_advise(f, ADVICE(INSPECT), "destroy the containers first");
 	fault_advise(f, ADVICE(DESTROY_POOL, .pool = pool->s),
-		     "if none of them is needed, destroy them with pool %s: " CMD_HARM(
+		     "if none of them is needed, destroy them and the pool %s: " CMD_HARM(
 			 DESTROY_POOL, "dmg pool destroy --recursive " ARG),
 		     p != NULL && !str_empty(p->label) ? p->label : pool->s, pool->s);
 	return r;
@@ -283,9 +284,10 @@ choose_ranks(struct destroy *d, struct rank_set *ret)
 	_cleanup_(rank_set_fini) struct rank_set  reachable = RANK_SET_INIT;
 	size_t                                    n         = sys_db_members(d->op.db).n;
 	_cleanup_(freep) struct sys_group_member *group     = calloc(n + 1, sizeof(*group));
-	struct sys_members     members = sys_db_members(d->op.db);
-	const struct rank_set *shards = is_listed(d) ? srv_pool_shard_ranks(d->s, &d->o.pool) : NULL;
-	int                    r      = 0;
+	struct sys_members                        members   = sys_db_members(d->op.db);
+	const struct rank_set                    *shards =
+            is_listed(d) ? srv_pool_shard_ranks(d->s, &d->o.pool) : NULL;
+	int r = 0;
 
 	if (group == NULL)
 		return -ENOMEM;
@@ -515,11 +517,12 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 					      .prefix    = srv_scope_of(call),
 					      .force     = req->force,
 					      .recursive = req->recursive,
-					      .unlisted  = req->force && req->recursive && srv_scope_of(call) == NULL,
-					      .time_ms   = srv_call_time_ms(call),
-					      .caller    = call,
-					      .cb        = reply,
-					      .arg       = call};
+					      .unlisted =
+						  req->force && req->recursive && srv_scope_of(call) == NULL,
+					      .time_ms = srv_call_time_ms(call),
+					      .caller  = call,
+					      .cb      = reply,
+					      .arg     = call};
 
 	if (srv_pool_resolve(s, req->id, &o.pool, &failed) < 0 ||
 	    check_holds(s, &o.pool, &failed) < 0 || srv_pool_destroy(s, &o, &failed) < 0)

@@ -89,8 +89,9 @@ srv_guard_self_heal(const struct sys_db *db, const struct uuid *pool, struct fau
 {
 	if (!sys_db_policy_is_overridden(db, pool))
 		return 0;
-	return fault_plain(f, -EINVAL,
-			   "the pool's self_heal is overridden while ranks are absent, and gets "
-			   "its earlier value back afterwards: " MARK_FIX
-			   "set it then; " CMD_NAME("dmg system health") " names the ranks");
+	return fault_plain(
+	    f, -EINVAL,
+	    "the pool's self_heal is overridden while ranks are absent, and gets "
+	    "its earlier value back afterwards: " MARK_FIX
+	    "change it when they have returned; " CMD_NAME("dmg system health") " names the ranks");
 }

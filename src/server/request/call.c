@@ -23,7 +23,7 @@ void
 srv_error_status(int err, struct fault *f, struct rpc_status *ret)
 {
 	if (!f->set && err == -EBUSY)
-		(void)fault_plain(f, err, "the server has too much to do: %s", SRV_TEXT_STEP_UP);
+		(void)fault_plain(f, err, "the server is overloaded: %s", SRV_TEXT_STEP_UP);
 	if (!f->set)
 		(void)fault_plain(f, err, "%s", strerror(-err));
 	/* Only faults with a code have a resolution on the wire. */

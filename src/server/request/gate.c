@@ -136,7 +136,7 @@ refuse_host(const char *own, const char *caller, const char *address, struct fau
 		     caller);
 	fault_advise(
 	    f, ADVICE(INSPECT),
-	    "if those were formatted, " CMD_NAME(
+	    "if those replicas were formatted, " CMD_NAME(
 		"daos_server ms restore") " or ms rebuild brings it back (docs/recovery.md)");
 	fault_advise(f, ADVICE(FORGET_SYSTEM, .hosts = "?"),
 		     "only if its data belong to system %s, run this on that host: " CMD_HARM(

@@ -135,6 +135,20 @@ results_and_repeats_are_not_counted(void **state)
 }
 
 static void
+causes_are_counted_as_such_if_their_effects_are_listed(void **state)
+{
+	static const struct daosctl_health_problem problems[] = {
+	    {.id = "MUTED", .summary = ""},
+	    {.id = "A", .summary = ""},
+	    {.id = "RESULT", .summary = "", .severity = DAOSCTL_HEALTH_ERROR},
+	};
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	show(&out, problems, ARRAY_SIZE(problems));
+	assert_non_null(strstr(strbuf_str(&out), ", 1 cause, 1 muted\n"));
+}
+
+static void
 what_is_left_out_is_counted(void **state)
 {
 	static const struct daosctl_health_problem problems[] = {
@@ -165,6 +179,7 @@ __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 	    cmocka_unit_test(everything_at_once_fits_24_lines_of_80_columns),
 	    cmocka_unit_test(the_gravest_problem_is_shown_in_full),
 	    cmocka_unit_test(results_and_repeats_are_not_counted),
+	    cmocka_unit_test(causes_are_counted_as_such_if_their_effects_are_listed),
 	    cmocka_unit_test(what_is_left_out_is_counted),
 	};
 
