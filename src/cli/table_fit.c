@@ -1,7 +1,7 @@
 /*
  * A table that is wider than the terminal loses nothing. The last column is wrapped, and what
  * still does not fit moves below its row as "Title: value": first the long cells, then whole
- * columns from the right. The first column and the states stay.
+ * columns from the right. The first column, the states and the hosts stay.
  */
 #include <string.h>
 
@@ -117,10 +117,16 @@ move_long_cells(const struct fit *f)
 }
 
 static bool
-move_column(const struct fit *f, bool also_states)
+is_essential(const struct fit *f, size_t c)
+{
+	return cli_table_has_states(f->table, c) || str_starts(f->table->titles[c], "Host");
+}
+
+static bool
+move_column(const struct fit *f, bool also_essential)
 {
 	for (size_t c = f->table->n_columns - 1; c > 0; c--)
-		if (f->columns[c].is_shown && (also_states || !cli_table_has_states(f->table, c))) {
+		if (f->columns[c].is_shown && (also_essential || !is_essential(f, c))) {
 			f->columns[c].is_shown = false;
 			return true;
 		}
