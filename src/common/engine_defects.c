@@ -26,7 +26,7 @@ const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT] = {
     {"moved-shards", ENGINE_FAULT_MOVED_SHARDS, .has_case = true},
     {"faulty-targets", ENGINE_FAULT_FAULTY_TARGETS},
     {"old-headers", .has_wrappers = true, .has_case = true},
-    {"draining-targets", ENGINE_FAULT_STUCK_DRAINS},
+    {"draining-targets", ENGINE_FAULT_STUCK_DRAINS, .has_wrappers = true},
 };
 
 uint32_t
@@ -63,7 +63,13 @@ engine_defects_faults(uint32_t defects)
 bool
 engine_faults_are_uncorrected(uint32_t faults)
 {
-	return engine_defects_with_wrappers(~faults) == 0;
+	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++) {
+		const struct engine_defect_info *defect = &engine_defects[n];
+
+		if (defect->has_wrappers && defect->has_case && (defect->fault & ~faults) != 0)
+			return false;
+	}
+	return true;
 }
 
 struct engine_verdicts

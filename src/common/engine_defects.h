@@ -55,7 +55,7 @@ uint32_t engine_defect_find(const char *id);
 uint32_t engine_defects_with_wrappers(uint32_t faults);
 /* The faults that any of these defects causes. */
 uint32_t engine_defects_faults(uint32_t defects);
-/* Whether these faults include all that wrappers can correct. */
+/* Whether these faults include all that daos_qualify can find corrected. */
 bool engine_faults_are_uncorrected(uint32_t faults);
 
 /* The verdicts that apply without a result of daos_qualify. */

@@ -25,7 +25,7 @@ void correction_revoke(const struct import *import);
 /* For probes: whether the engine has this name for the error number. */
 bool is_error(int number, const char *name);
 
-extern struct import aggregation_import, boundary_import, compare_import, fetch_import,
-    handle_import, header_import, iterate_import, last_write_import, layout_import, list_import,
-    merge_import, merge_versions_import, moved_import, open_import, rebuild_import, remove_import,
-    returning_import, size_import, unpack_import;
+extern struct import aggregation_import, boundary_import, compare_import, exclusion_import,
+    fetch_import, handle_import, header_import, iterate_import, last_write_import, layout_import,
+    list_import, merge_import, merge_versions_import, moved_import, open_import, rebuild_import,
+    remove_import, returning_import, size_import, unpack_import;

@@ -41,6 +41,7 @@ static const struct correction {
      DEFECT_PARITY_AFTER_RESTART},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
+    {DEFECT_DRAINING_TARGETS, {&exclusion_import}},
 };
 
 static struct corrections_writer report;

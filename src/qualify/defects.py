@@ -47,7 +47,7 @@ DEFECTS = [
     Defect("moved-shards", "missing values", False, Case(cases.moved_shards, 3, 80, is_race=True)),
     Defect("faulty-targets", "faulty drives", False, None),
     Defect("old-headers", "pools of 2.6", True, Case(cases.old_headers, 2, 90, restarts=True, has_drives=True)),
-    Defect("draining-targets", "stuck drains", False, None),
+    Defect("draining-targets", "stuck drains", True, None),
 ]
 
 ORDINARY_WORK = "ordinary-work"

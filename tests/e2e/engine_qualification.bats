@@ -24,7 +24,8 @@ small-extents small
 hole-epochs holes
 overlooked-writes rebuild keys
 early-aggregation encoding early
-old-headers headers'
+old-headers headers
+draining-targets drains'
 export IDS='CORRECT|QUALIF'
 
 setup() {

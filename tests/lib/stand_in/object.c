@@ -160,6 +160,7 @@ print_faults(void)
 	(void)printf("%s", opens_overlap() || misses_reopened_handle() ? " opens" : "");
 	(void)printf("%s", discard_gives_up() ? " discard" : "");
 	(void)printf("%s", keeps_moved_writes() ? " moved" : "");
-	(void)printf("%s.\n", refuses_old_headers() ? " headers" : "");
+	(void)printf("%s", refuses_old_headers() ? " headers" : "");
+	(void)printf("%s.\n", keeps_draining_targets() ? " drains" : "");
 	(void)fflush(stdout);
 }

@@ -18,3 +18,27 @@ pl_obj_layout_contains(void *map, void *layout, uint32_t rank, uint32_t target, 
 {
 	return false;
 }
+
+int
+pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret)
+{
+	if (id >= sizeof(map->targets) / sizeof(map->targets[0]))
+		return 0;
+	*ret = &map->targets[id];
+	return 1;
+}
+
+uint32_t
+pool_map_get_version(struct pool_map *map)
+{
+	return map->version;
+}
+
+int
+pool_map_set_version(struct pool_map *map, uint32_t version)
+{
+	if (version < map->version)
+		return -1;
+	map->version = version;
+	return 0;
+}

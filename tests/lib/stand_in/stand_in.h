@@ -152,6 +152,20 @@ int   dss_sleep(uint64_t ms);
 void run_threads(void (*first)(void), void (*second)(void));
 
 /* shards.c */
+struct pool_target {
+	uint8_t  type, state, index, padding;
+	uint32_t id, rank, added, failure_sequence;
+};
+
+struct pool_map {
+	uint32_t           version;
+	struct pool_target targets[3];
+};
+
+int      pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret);
+uint32_t pool_map_get_version(struct pool_map *map);
+int      pool_map_set_version(struct pool_map *map, uint32_t version);
+
 int  vos_discard(struct shard *s, void *object, const uint64_t epochs[2], void *yield, void *arg);
 bool pl_obj_layout_contains(void *map, void *layout, uint32_t rank, uint32_t target, uint32_t shard,
 			    bool after_failure);
@@ -197,7 +211,15 @@ bool opens_overlap(void);
 bool merges_stale_parity(void);
 
 /* pool.c */
+struct target_list {
+	int             count;
+	const uint32_t *ids;
+};
+
+int  ds_pool_map_tgts_update(void *pool, struct pool_map *map, const struct target_list *list,
+			     int operation, bool whole_rank, uint32_t *ret_version, bool prints);
 bool discard_gives_up(void);
+bool keeps_draining_targets(void);
 
 /* rebuild.c */
 void start_rebuild(uint64_t pool);

@@ -86,10 +86,11 @@ result_of_the_real_engine_equals_its_built_in_row(void **state)
 	struct cfg_qualification     q;
 
 	assert_int_equal(cfg_qualification_parse(text, strlen(text), &q, NULL), 0);
-	/* That result is older than this correction. */
-	assert_int_equal(q.verdicts.install, built_in.install & ~DEFECT_OLD_HEADERS);
+	/* That result is older than these corrections. */
+	assert_int_equal(q.verdicts.install,
+			 built_in.install & ~(DEFECT_OLD_HEADERS | DEFECT_DRAINING_TARGETS));
 	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install),
-			 faults_left(&built_in, built_in.install));
+			 faults_left(&built_in, built_in.install) | ENGINE_FAULT_STUCK_DRAINS);
 }
 
 static void
