@@ -64,12 +64,12 @@ teardown() {
 exec_client() { exec "$BATS_TEST_DIRNAME/overwrite.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank "$H/copies" "$@"; }
 client() (exec_client "$@")
 
-# start_writers PLACE...
+# start_writers PLACE...: returns after FIRST_STEPS (100) overwrites in each.
 start_writers() {
 	WRITTEN=("${@##*/}")
 	exec_client write 0 "$@" >"$H/writers.out" 2>&1 3>&- &
 	LOAD_PID=$!
-	await_steps 100
+	await_steps "${FIRST_STEPS:-100}"
 }
 
 reexec_all() {

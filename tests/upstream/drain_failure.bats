@@ -1,0 +1,154 @@
+#!/usr/bin/env bats
+# Hosts and drives that fail while a pool moves data, under writers that never pause. The loss of a further host then
+# shows whether the redundancy was whole.
+bats_require_minimum_version 1.5.0
+# shellcheck source=integrity.bash
+. "$BATS_TEST_DIRNAME/integrity.bash"
+
+write_on() {
+	rm -f "$H"/copies/*.steps
+	FIRST_STEPS=10 PAUSE_S=0.2 start_writers "${BOXES[@]}"
+}
+
+# filled_site HOSTS: most files are never written again, so only a rebuild can keep them redundant.
+filled_site() {
+	CRT_TIMEOUT_S=10 modelled_site "$1"
+	new_box RP_2G1
+	new_box EC_2P1G1
+	new_box EC_2P1G2
+	FILES=60 PAUSE_S=0 client write 70 "${BOXES[@]}"
+	write_on
+}
+
+engines_logged() { grep -qs "$1" "$H"/*/log/engine0.log*; }
+has_version_above() { [ "$(pool_field .version)" -gt "$1" ]; }
+count_scans() { cat "$H"/*/log/engine0.log* | grep -c '/Rebuild scan leader done' || true; }
+has_scanned() { [ "$(count_scans)" -gt "$1" ]; }
+bytes_through() { ip -s -j link show "host$1" | jq '.[0].stats64 | .rx.bytes + .tx.bytes'; }
+has_passed_bytes() { [ "$(bytes_through "$1")" -gt "$2" ]; }
+
+# await_moving HOST: returns when a part of the host's data has moved. Its link gets slow, or all would move in a second.
+await_moving() {
+	local slow=(root tbf rate 8mbit burst 128k latency 200ms) scans
+	scans=$(count_scans)
+	tc qdisc add dev "host$1" "${slow[@]}"
+	in_host "$1" tc qdisc add dev eth0 "${slow[@]}"
+	wait_until 120 has_scanned "$scans"
+	wait_until 60 has_passed_bytes "$1" $(($(bytes_through "$1") + (1 << 20)))
+}
+
+# drain HOST HOST: returns when the pool drains the targets of both.
+drain() {
+	local version
+	version=$(pool_field .version)
+	dmg pool drain tank --ranks "$(rank_of "$1"),$(rank_of "$2")"
+	wait_until 60 has_version_above $((version + 3))
+}
+
+# was_down_in_drain RANK: the engine found a target down (8) that it had not marked itself, before the drain had ended.
+was_down_in_drain() { engines_logged "Skip exclude down Target.* (rank $1 idx . status 8 "; }
+
+# survives_loss_of HOST
+survives_loss_of() {
+	await_steps 10
+	stop_writers
+	read_all
+	write_on
+	moves $(($(pool_field .disabled_targets) + 2)) cut_power "$1"
+	await_steps 10
+	stop_writers
+	read_all
+}
+
+# dies_in_drain HOST: the pool excludes both drained hosts by itself.
+dies_in_drain() {
+	local rank
+	rank=$(rank_of "$1")
+	cut_power "$1"
+	expect 'POOL_UNAVAILABLE.*during their drain' health | note
+	wait_until 600 is_rebuilt tank 4
+	was_down_in_drain "$rank"
+}
+
+# a_host_beside HOST...: the last host that is none of these.
+a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
+
+@test "the first of two draining hosts dies before data moves" {
+	filled_site 6
+	drain 5 6
+	dies_in_drain 5
+	survives_loss_of 4
+}
+
+@test "the second of two draining hosts dies while data moves" {
+	filled_site 6
+	drain 5 6
+	await_moving 6
+	dies_in_drain 6
+	survives_loss_of 2
+}
+
+@test "the pool's leader dies while data moves from it and another host" {
+	local leader other
+	filled_site 6
+	leader=$(host_of "$(pool_field .svc_ldr)")
+	other=$(a_host_beside "$leader")
+	drain "$other" "$leader"
+	await_moving "$leader"
+	dies_in_drain "$leader"
+	survives_loss_of "$(a_host_beside "$leader" "$other")"
+}
+
+@test "a draining host dies, is excluded by command, and the other returns to the pool" {
+	local rank
+	filled_site 6
+	rank=$(rank_of 4)
+	drain 4 5
+	await_moving 4
+	cut_power 4
+	dmg system exclude --ranks "$rank" | note
+	wait_until 600 is_rebuilt tank 4
+	was_down_in_drain "$rank"
+	moves 2 dmg pool reintegrate tank --ranks "$(rank_of 5)"
+	survives_loss_of 6
+}
+
+@test "a draining host dies, and both hosts return to the pool" {
+	filled_site 6
+	drain 4 6
+	dies_in_drain 6
+	start_host ours 6
+	wait_until 240 all_joined 6
+	moves 0 dmg pool reintegrate tank --ranks "$(rank_of 4),$(rank_of 6)"
+	survives_loss_of 5
+}
+
+@test "a drive fails while its host and another are drained" {
+	local uuid
+	filled_site 6
+	uuid=$(device_uuids 6 '.has_sys_xs | not')
+	drain 5 6
+	dmg storage set nvme-faulty -l "$(address 6)" --uuid "$uuid" --force
+	wait_until 600 is_rebuilt tank 4
+	was_down_in_drain "$(rank_of 6)"
+	survives_loss_of 4
+}
+
+@test "a host dies during its reintegration" {
+	filled_site 5
+	moves 2 dmg pool drain tank --ranks "$(rank_of 5)"
+	dmg pool reintegrate tank --ranks "$(rank_of 5)"
+	await_moving 5
+	cut_power 5
+	wait_until 600 is_rebuilt tank 2
+	survives_loss_of 4
+}
+
+@test "a host dies while the pool is extended to it" {
+	POOL_HOSTS=4 filled_site 5
+	dmg pool extend tank --ranks "$(rank_of 5)"
+	await_moving 5
+	cut_power 5
+	wait_until 600 is_rebuilt tank 2
+	survives_loss_of 4
+}
