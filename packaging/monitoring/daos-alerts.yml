@@ -297,3 +297,57 @@ groups:
       summary: Drive {{ $labels.device }} of rank {{ $labels.rank }} on {{ $labels.instance }} is outside its temperature range.
       description: Check the cooling of the host.
       runbook_url: docs/monitoring.md#drives
+
+# These rules read many series, so they have their own group, and delay no other alert.
+- name: daos-latency
+  rules:
+  # Upstream's engine keeps a count and a sum of microseconds for each operation, size and target. Only their rates are
+  # current: the gauge is that of the last request, however old, and its mean covers the engine's whole run.
+  - record: daos:rank_requests:rate5m
+    expr: >-
+      label_replace(sum by (job, instance, rank, size) (rate(engine_io_latency_fetch_samples[5m])) > 0, "op", "fetch", "", "")
+      or label_replace(sum by (job, instance, rank, size) (rate(engine_io_latency_update_samples[5m])) > 0, "op", "update", "", "")
+      or label_replace(sum by (job, instance, rank, size) (rate(engine_io_latency_tgt_update_samples[5m])) > 0, "op", "tgt_update", "", "")
+
+  - record: daos:rank_request_microseconds:rate5m
+    expr: >-
+      label_replace(sum by (job, instance, rank, size) (rate(engine_io_latency_fetch_sum[5m])) > 0, "op", "fetch", "", "")
+      or label_replace(sum by (job, instance, rank, size) (rate(engine_io_latency_update_sum[5m])) > 0, "op", "update", "", "")
+      or label_replace(sum by (job, instance, rank, size) (rate(engine_io_latency_tgt_update_sum[5m])) > 0, "op", "tgt_update", "", "")
+
+  # An update also waits for the other replicas, so a slow rank would taint its peers. Where there are replicas, only
+  # their own writes count, which are tgt_update.
+  - record: daos:rank_latency_microseconds:mean5m
+    expr: >-
+      daos:rank_request_microseconds:rate5m / (daos:rank_requests:rate5m >= 1)
+      unless (daos:rank_requests:rate5m{op="update"} and on (job, size) daos:rank_requests:rate5m{op="tgt_update"})
+
+  # Against the median of at least three ranks. That counts as 250 microseconds or more, because requests that need no
+  # drive differ by large factors.
+  - record: daos:rank_slowdown:ratio
+    expr: >-
+      daos:rank_latency_microseconds:mean5m / on (job, op, size) group_left ()
+      (clamp_min(quantile by (job, op, size) (0.5, daos:rank_latency_microseconds:mean5m), 250)
+      and count by (job, op, size) (daos:rank_latency_microseconds:mean5m) >= 3)
+
+  - record: daos:rank:slow
+    expr: max by (job, instance, rank) (daos:rank_slowdown:ratio) > 4
+
+  - record: daos:rank_load:rate5m
+    expr: >-
+      label_replace(sum by (job, rank) (daos:rank_requests:rate5m), "unit", "requests", "", "")
+      or label_replace(sum by (job, rank) (rate(engine_pool_xferred_fetch[5m]) + rate(engine_pool_xferred_update[5m])),
+      "unit", "bytes", "", "")
+
+  # Requests queue at the busiest rank, also if it is sound. So a rank counts only if one that is not slow has its load.
+  - alert: DaosRankSlow
+    expr: >-
+      daos:rank:slow unless on (job, rank) (daos:rank_load:rate5m > on (job, unit) group_left ()
+      1.1 * max by (job, unit) (daos:rank_load:rate5m unless on (job, rank) daos:rank:slow))
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: Rank {{ $labels.rank }} on {{ $labels.instance }} takes {{ $value | printf "%.0f" }} times as long as its peers.
+      description: Check the drives, the fabric link and the processors of its host.
+      runbook_url: docs/monitoring.md#slow-ranks

@@ -274,3 +274,107 @@ tests:
   - {expr: 'sum(daos:pool_used_ratio:max)', eval_time: 40m, exp_samples: [{labels: '{}', value: 0.98}]}
   - {expr: 'sum(daos:pool_free_bytes:max)', eval_time: 40m, exp_samples: [{labels: '{}', value: 50}]}
   - {expr: 'daos:pool_used_ratio:max or daos:pool_free_bytes:max', eval_time: 50m, exp_samples: []}
+
+- name: a rank reads slowly, until the system is idle
+  interval: 1m
+  input_series:
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h0",rank="0",size="1MB"}', values: 0+6000x30 180000x20}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h0",rank="0",size="1MB"}', values: 0+5400000x30 162000000x20}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h1",rank="1",size="1MB"}', values: 0+6000x30 180000x20}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h1",rank="1",size="1MB"}', values: 0+6000000x30 180000000x20}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h2",rank="2",size="1MB"}', values: 0+6300x30 189000x20}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h2",rank="2",size="1MB"}', values: 0+50400000x30 1512000000x20}
+  alert_rule_test:
+  - alertname: DaosRankSlow
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: daos, instance: h2, rank: "2"}
+      exp_annotations:
+        summary: Rank 2 on h2 takes 8 times as long as its peers.
+        description: Check the drives, the fabric link and the processors of its host.
+        runbook_url: docs/monitoring.md#slow-ranks
+  - {alertname: DaosRankSlow, eval_time: 10m, exp_alerts: []}
+  - {alertname: DaosRankSlow, eval_time: 36m, exp_alerts: []}
+
+- name: a slow replica is named, and not the rank that waits for it
+  interval: 1m
+  input_series:
+  - {series: 'engine_io_latency_update_samples{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_update_sum{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+5400000x30}
+  - {series: 'engine_io_latency_tgt_update_samples{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_tgt_update_sum{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+300000x30}
+  - {series: 'engine_io_latency_update_samples{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_update_sum{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+360000x30}
+  - {series: 'engine_io_latency_tgt_update_samples{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_tgt_update_sum{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+300000x30}
+  - {series: 'engine_io_latency_update_samples{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_update_sum{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+360000x30}
+  - {series: 'engine_io_latency_tgt_update_samples{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_tgt_update_sum{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+5400000x30}
+  promql_expr_test:
+  - {expr: 'count by (rank) (ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{rank="2"}', value: 1}]}
+
+- name: a rank is slow in writes without replicas
+  interval: 1m
+  input_series:
+  - {series: 'engine_io_latency_update_samples{job="daos",instance="h0",rank="0",size="1MB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_update_sum{job="daos",instance="h0",rank="0",size="1MB"}', values: 0+600000x30}
+  - {series: 'engine_io_latency_update_samples{job="daos",instance="h1",rank="1",size="1MB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_update_sum{job="daos",instance="h1",rank="1",size="1MB"}', values: 0+600000x30}
+  - {series: 'engine_io_latency_update_samples{job="daos",instance="h2",rank="2",size="1MB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_update_sum{job="daos",instance="h2",rank="2",size="1MB"}', values: 0+5400000x30}
+  promql_expr_test:
+  - {expr: 'count by (rank) (ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{rank="2"}', value: 1}]}
+
+- name: a rank is slow because it has more requests
+  interval: 1m
+  input_series:
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+3000000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+3000000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+7200x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+64800000x30}
+  promql_expr_test:
+  - {expr: 'count by (rank) (daos:rank:slow)', eval_time: 30m, exp_samples: [{labels: '{rank="2"}', value: 1}]}
+  - {expr: 'max_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+
+- name: a rank is slow because it has more bytes
+  interval: 1m
+  input_series:
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+3000000x30}
+  - {series: 'engine_pool_xferred_fetch{job="daos",rank="0"}', values: 0+0x30}
+  - {series: 'engine_pool_xferred_update{job="daos",rank="0"}', values: 0+1000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+3000000x30}
+  - {series: 'engine_pool_xferred_fetch{job="daos",rank="1"}', values: 0+0x30}
+  - {series: 'engine_pool_xferred_update{job="daos",rank="1"}', values: 0+1000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+54000000x30}
+  - {series: 'engine_pool_xferred_fetch{job="daos",rank="2"}', values: 0+0x30}
+  - {series: 'engine_pool_xferred_update{job="daos",rank="2"}', values: 0+5000x30}
+  promql_expr_test:
+  - {expr: 'count by (rank) (daos:rank:slow)', eval_time: 30m, exp_samples: [{labels: '{rank="2"}', value: 1}]}
+  - {expr: 'max_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+
+- name: larger requests, rare requests and fast requests make no rank slow
+  interval: 1m
+  input_series:
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h0",rank="0",size="4KB"}', values: 0+300000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+600x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h1",rank="1",size="4KB"}', values: 0+300000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+30x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h2",rank="2",size="4KB"}', values: 0+2700000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h2",rank="2",size="1MB"}', values: 0+60x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h2",rank="2",size="1MB"}', values: 0+540000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h0",rank="0",size="256B"}', values: 0+600x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h0",rank="0",size="256B"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h1",rank="1",size="256B"}', values: 0+600x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h1",rank="1",size="256B"}', values: 0+6000x30}
+  - {series: 'engine_io_latency_fetch_samples{job="daos",instance="h2",rank="2",size="256B"}', values: 0+600x30}
+  - {series: 'engine_io_latency_fetch_sum{job="daos",instance="h2",rank="2",size="256B"}', values: 0+540000x30}
+  promql_expr_test:
+  - {expr: 'count by (rank) (daos:rank:slow)', eval_time: 30m, exp_samples: []}
+  - {expr: 'max_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
