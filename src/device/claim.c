@@ -12,6 +12,7 @@
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "late.h"
 #include "sysfs.h"
 
 #define CONTROLLER_WAIT_MS 5000
@@ -24,10 +25,16 @@ struct namespace_walk {
 };
 
 void
+dev_claim_truncate(struct dev_claim *c, size_t n)
+{
+	while (c->blocks.n > n)
+		closep(&c->blocks.v[--c->blocks.n].fd);
+}
+
+void
 dev_claim_release(struct dev_claim *c)
 {
-	vec_foreach (&c->blocks, b)
-		closep(&b->fd);
+	dev_claim_truncate(c, 0);
 	vec_fini(&c->blocks);
 }
 
@@ -120,14 +127,39 @@ claim_namespace(const struct dev_env *env, const char *block, void *arg)
 	return dev_claim_block(env, block, w->protect, w->claim, w->fault);
 }
 
-/* A controller that is still starting does not show its namespaces. */
-static bool
-has_started(void *state_path)
-{
-	char state[32];
+struct controller {
+	const struct dev_env   *env;
+	const struct dev_drive *drive;
+};
 
-	(void)dev_sysfs_read(state_path, state, sizeof(state));
-	return !str_eq(state, "new") && !str_eq(state, "resetting") && !str_eq(state, "connecting");
+static bool
+has_started(void *arg)
+{
+	const struct controller *c = arg;
+
+	return !dev_drive_is_late(c->env, c->drive);
+}
+
+/* A controller that is still starting does not show its namespaces. */
+static int
+check_started(const struct dev_env *env, const struct dev_drive *d, bool has_waited,
+	      struct fault *f)
+{
+	unsigned limit_ms = has_waited || d->ctrl[0] == '\0' ? 0 : CONTROLLER_WAIT_MS;
+
+	if (dev_sysfs_wait(has_started, &(struct controller){env, d}, limit_ms))
+		return 0;
+	(void)fault_plain(f, -EBUSY,
+			  "%s counts as in use because it cannot be checked: its controller is not "
+			  "ready",
+			  d->text);
+	fault_resolve(
+	    f,
+	    "see why in the kernel's log, and try again when the drive is ready. The next "
+	    "start of its engine prepares it, and so does " CMD(
+		"dmg storage nvme-rebind -l HOST -a " OPT_ARG),
+	    d->text);
+	return -EBUSY;
 }
 
 int
@@ -135,14 +167,13 @@ dev_claim_drive(const struct dev_env *env, const struct dev_drive *d, enum blk_p
 		struct dev_claim *c, struct fault *f)
 {
 	struct namespace_walk w = {protect, c, f};
-	char                  path[SYSFS_PATH_MAX];
 	int                   r;
 
 	if (!str_eq(d->driver, DEV_DRIVER_NVME))
 		return check_other_driver(env, d->kernel, d->driver, f);
-	(void)dev_sysfs_path(env, path, "/sys/class/nvme/%s/state", d->ctrl);
-	if (d->ctrl[0] == '\0' || !dev_sysfs_wait(has_started, path, CONTROLLER_WAIT_MS))
-		return blk_use_unknown(d->text, "its controller", -EAGAIN, f);
+	r = check_started(env, d, c->has_waited, f);
+	if (r < 0)
+		return r;
 	r = dev_drive_blocks(env, d, claim_namespace, &w);
 	return r == 0 || r == -EBUSY ? r : blk_use_unknown(d->text, "its namespaces", r, f);
 }

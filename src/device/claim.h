@@ -14,9 +14,10 @@ struct dev_claimed_block {
 	int  fd;
 };
 
-/* Starts zeroed, except for `writable`. */
+/* Starts zeroed, except for the options. */
 struct dev_claim {
 	bool writable;
+	bool has_waited; /* by dev_await_late_drives(); otherwise a claim waits briefly itself */
 	VEC(struct dev_claimed_block) blocks;
 };
 
@@ -32,6 +33,8 @@ int dev_claim_vmd(const struct dev_env *env, const struct pci_addr *vmd,
 		  const struct pci_set *named, struct dev_claim *c, struct fault *f);
 
 void dev_claim_release(struct dev_claim *c);
+/* Releases what was added since the claim had n blocks. */
+void dev_claim_truncate(struct dev_claim *c, size_t n);
 
 /* The check for a namespace in devdax mode ("dax0.0"), which cannot be claimed. */
 int dev_check_dax(const struct dev_env *env, const char *name, struct fault *f);

@@ -21,6 +21,7 @@ struct dev_env {
 	int (*run)(char *const *argv, char **ret_out);
 	/* How drives with a driver for user space are reached (session.h); NULL: not at all. */
 	const struct dev_user_ops *user;
+	unsigned                   late_wait_ms; /* for late controllers; 0: DEV_LATE_WAIT_MS */
 };
 
 /* ---- drives ---- */
@@ -51,7 +52,7 @@ int dev_nvme_prepare(const struct dev_env *env, const struct pbin_bdev_prepare_r
 int dev_nvme_firmware_query(const struct dev_env *env, const struct pbin_firmware_req *req,
 			    struct pbin_nvme_firmware_resp *resp, struct fault *f);
 /*
- * Downloads the image to each selected drive and activates it by a controller reset. Errors are a
+ * Downloads the image to all selected drives at once and activates it by a controller reset. Errors are a
  * drive's own; firmware that is staged but does not run yet is one.
  */
 int dev_nvme_firmware_update(const struct dev_env *env, const struct pbin_firmware_req *req,

@@ -12,6 +12,7 @@
 #include "claim.h"
 #include "common/advice.h"
 #include "common/str.h"
+#include "late.h"
 #include "prepare.h"
 #include "sysfs.h"
 
@@ -40,9 +41,9 @@ bus_read(const struct dev_env *env, struct bus *b, struct fault *f)
 /* Checks a drive, or a VMD if `d` is NULL. */
 static int
 check_one(const struct dev_env *env, const struct pci_addr *addr, const struct dev_drive *d,
-	  const struct pci_set *named, struct fault *f)
+	  const struct pci_set *named, bool has_waited, struct fault *f)
 {
-	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
+	_cleanup_(dev_claim_release) struct dev_claim claim = {.has_waited = has_waited};
 
 	if (d == NULL)
 		return dev_claim_vmd(env, addr, named, &claim, f);
@@ -77,7 +78,7 @@ sort_one(struct sorting *s, const struct pci_addr *addr, const struct dev_drive 
 	char         text[PCI_ADDR_TEXT_MAX], driver[32];
 	char        *sentence;
 
-	if (check_one(s->env, addr, d, &s->named, &why) == 0)
+	if (check_one(s->env, addr, d, &s->named, !s->req->reset, &why) == 0)
 		return pci_set_add(&s->unused, addr);
 	dev_driver_read(s->env, pci_addr_format(addr, text), driver, sizeof(driver));
 	if (dev_is_user_driver(driver) == s->req->reset) {
@@ -107,6 +108,11 @@ sort_drives(const struct dev_env *env, const struct pbin_bdev_prepare_req *req,
 		r = bus_read(env, &bus, f);
 	if (r == 0 && req->enable_vmd && bus.vmds.n > 0)
 		r = dev_vmd_filter(&bus.vmds, &s.allow, &s.block, &resp->vmd);
+	if (r == 0 && !req->reset) {
+		vec_fini(&bus.drives); /* their controllers and drivers may change */
+		r = dev_await_late_drives(env, &s.allow, &s.block)
+			?: dev_drives_read(env, &bus.drives);
+	}
 	for (size_t i = 0; r == 0 && resp->vmd && i < s.allow.n; i++)
 		r = sort_one(&s, &s.allow.v[i], NULL);
 	vec_foreach (&bus.drives, d) {
@@ -138,7 +144,7 @@ report_if_unbound(const struct dev_env *env, const struct pci_addr *addr, const 
 	dev_driver_read(env, pci_addr_format(addr, text), driver, sizeof(driver));
 	if (dev_is_user_driver(driver) || str_eq(driver, "igb_uio"))
 		return 0;
-	if (check_one(env, addr, d, &none, &why) == 0) {
+	if (check_one(env, addr, d, &none, false, &why) == 0) {
 		(void)fault_plain(&why, -EBUSY, "SPDK has not given it a user-space driver");
 		fault_advise(
 		    &why, ADVICE(INSPECT),
@@ -191,12 +197,12 @@ check_drive(const struct dev_env *env, const struct bus *bus, const struct pci_s
 	struct pci_addr vmd;
 
 	if (pci_addr_vmd(addr, &vmd))
-		return check_one(env, &vmd, NULL, named, f);
+		return check_one(env, &vmd, NULL, named, false, f);
 	if (pci_set_has(&bus->vmds, addr))
-		return check_one(env, addr, NULL, named, f);
+		return check_one(env, addr, NULL, named, false, f);
 	vec_foreach (&bus->drives, d) {
 		if (pci_addr_compare(&d->addr, addr) == 0)
-			return check_one(env, addr, d, named, f);
+			return check_one(env, addr, d, named, false, f);
 	}
 	return 0; /* the helper that gets the request reports a missing drive */
 }

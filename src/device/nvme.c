@@ -153,31 +153,28 @@ describe_identity(const struct dev_drive *d, const struct dev_session *c,
 }
 
 int
-dev_drive_describe(const struct dev_env *env, const struct dev_drive *d,
-		   struct pbin_nvme_ctrlr *ret, struct fault *f)
+dev_drive_describe(const struct dev_env *env, struct dev_job *j, struct pbin_nvme_ctrlr *ret)
 {
 	_cleanup_(freep) struct nvme_id_ctrl *id = calloc(1, sizeof(*id));
-	struct dev_session                    c;
-	int                                   r = id ? dev_session_open(env, d, &c, f) : -ENOMEM;
+	const struct dev_drive               *d  = j->drive;
+	const struct dev_session             *c  = &j->session;
+	int                                   r;
 
-	if (r < 0)
-		return r;
-	r = dev_identify(&c, NVME_IDENTIFY_CNS_CTRL, 0, id);
-	if (r != 0) {
-		r = fault_plain(f, -EIO, "drive %s does not identify itself: %s", d->text,
-				dev_result_text(r));
-	} else {
-		r = describe_identity(d, &c, id, ret);
-		if (r == 0)
-			r = describe_namespaces(&c, ret);
-		if (r == 0)
-			r = describe_health(env, d, &c, ret);
-		if (ret->health != NULL && le16toh(id->vid) == VENDOR_INTEL)
-			dev_intel_smart_read(&c, ret->health);
-		if (r == -EIO)
-			r = fault_plain(f, r, "drive %s does not tell its namespaces", d->text);
-	}
-	dev_session_close(&c);
+	if (id == NULL)
+		return -ENOMEM;
+	r = dev_identify(c, NVME_IDENTIFY_CNS_CTRL, 0, id);
+	if (r != 0)
+		return fault_plain(&j->fault, -EIO, "drive %s does not identify itself: %s", d->text,
+				   dev_result_text(r));
+	r = describe_identity(d, c, id, ret);
+	if (r == 0)
+		r = describe_namespaces(c, ret);
+	if (r == 0)
+		r = describe_health(env, d, c, ret);
+	if (ret->health != NULL && le16toh(id->vid) == VENDOR_INTEL)
+		dev_intel_smart_read(c, ret->health);
+	if (r == -EIO)
+		r = fault_plain(&j->fault, r, "drive %s does not tell its namespaces", d->text);
 	return r;
 }
 
@@ -308,6 +305,16 @@ check_module(const struct dev_env *env, const dev_drives *drives, struct fault *
 	return 0;
 }
 
+static int
+add_once(dev_drives *drives, const struct dev_drive *d)
+{
+	vec_foreach (drives, other) {
+		if (pci_addr_compare(&other->addr, &d->addr) == 0)
+			return 0;
+	}
+	return vec_push(drives, *d);
+}
+
 int
 dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_drives *ret,
 		  struct fault *f)
@@ -320,12 +327,12 @@ dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_d
 
 	if (r == 0)
 		r = add_behind_vmds(env, addrs, n, &all, f);
-	if (n == 0) {
-		out = all;
-		all = (dev_drives){0};
+	vec_foreach (&all, d) {
+		if (r == 0 && n == 0 && dev_drive_is_reachable(env, d))
+			r = add_once(&out, d);
 	}
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		size_t          found = out.n;
+		bool            found = false;
 		struct pci_addr want, owner;
 
 		if (pci_addr_parse(addrs[i], &want, NULL) < 0) {
@@ -336,17 +343,19 @@ dev_drives_select(const struct dev_env *env, char *const *addrs, size_t n, dev_d
 		vec_foreach (&all, d) { /* a VMD's address stands for all drives behind it */
 			if (r == 0 && (pci_addr_compare(&d->addr, &want) == 0 ||
 				       (pci_addr_vmd(&d->addr, &owner) &&
-					pci_addr_compare(&owner, &want) == 0)))
-				r = vec_push(&out, *d);
+					pci_addr_compare(&owner, &want) == 0))) {
+				found = true;
+				r     = add_once(&out, d);
+			}
 		}
 		vmd = vmd || want.behind_vmd;
-		if (found == out.n)
+		if (!found)
 			strbuf_addf(&names, "%s%s", n_missing++ > 0 ? " " : "", addrs[i]);
 	}
 	if (r == 0 && n_missing > 0)
 		r = missing(&names, n_missing, vmd, f);
 	if (r == 0)
-		r = check_module(env, &out, f);
+		r = check_module(env, n == 0 ? &all : &out, f);
 	strbuf_fini(&names);
 	vec_fini(&all);
 	if (r < 0)
@@ -365,43 +374,88 @@ count_named(const struct pbin_bdev_scan_req *req)
 	return req->devices.n > 0 && req->devices.v[0][0] == '/' ? 0 : req->devices.n;
 }
 
+static int
+scan_check_format(const struct dev_batch *b, size_t index, void *arg)
+{
+	struct dev_job *j = &b->jobs[index];
+
+	return dev_drive_check_format(b->env, j->drive, &j->fault);
+}
+
+static int
+scan_describe(const struct dev_batch *b, size_t index, void *arg)
+{
+	struct pbin_bdev_scan_resp *resp = arg;
+
+	return dev_drive_describe(b->env, &b->jobs[index], &resp->ctrlrs.v[index]);
+}
+
+/* The error of the first drive that has one. */
+static int
+first_error(const struct dev_batch *b, struct fault *f)
+{
+	for (size_t i = 0; i < b->n; i++) {
+		if (b->jobs[i].err < 0 && f != NULL)
+			*f = b->jobs[i].fault;
+		if (b->jobs[i].err < 0)
+			return b->jobs[i].err;
+	}
+	return 0;
+}
+
+/* Drops the drives that other processes have, unless they were named, and marks those that failed. */
+static int
+scan_sort_out(const struct dev_batch *b, bool are_named, struct pbin_bdev_scan_resp *resp)
+{
+	size_t n = 0;
+	int    r = 0;
+
+	for (size_t i = 0; i < b->n; i++) {
+		const struct dev_job   *j = &b->jobs[i];
+		struct pbin_nvme_ctrlr *c = &resp->ctrlrs.v[i];
+
+		if (j->err == -EBUSY && !are_named) {
+			log_debug("drive %s is left out: another process has it", j->drive->text);
+			pbin_fini(&PBIN_NVME_CTRLR, c);
+			continue;
+		}
+		if (r == 0 && j->err < 0)
+			r = j->fault.set ? dev_drive_describe_failure(j->drive, &j->fault, c) : j->err;
+		resp->ctrlrs.v[n++] = *c;
+	}
+	resp->ctrlrs.n = n;
+	return r;
+}
+
 int
 dev_nvme_scan(const struct dev_env *env, const struct pbin_bdev_scan_req *req,
 	      struct pbin_bdev_scan_resp *resp, struct fault *f)
 {
-	size_t     named = count_named(req);
-	dev_drives drives;
-	int        r = dev_drives_select(env, req->devices.v, named, &drives, f);
+	size_t           named = count_named(req);
+	struct dev_batch batch = {0};
+	dev_drives       drives;
+	int              r = dev_drives_select(env, req->devices.v, named, &drives, f);
 
 	if (r == 0 && req->for_format && named > 0)
 		r = dev_module_check(env, f);
 	if (r == 0)
-		r = vec_reserve(&resp->ctrlrs, drives.n);
-	vec_foreach (&drives, d) {
-		struct pbin_nvme_ctrlr *c;
-		struct fault            why = FAULT_INIT;
-		/* a request about one drive, or before a format, fails with that drive */
-		bool strict = req->for_format || (named > 0 && drives.n == 1);
-
-		if (r < 0)
-			break;
-		if (named == 0 && !dev_drive_is_reachable(env, d))
-			continue;
-		c  = &resp->ctrlrs.v[resp->ctrlrs.n++];
-		*c = (struct pbin_nvme_ctrlr){
-		    0}; /* filled in place: what is half there is released */
-		r = req->for_format ? dev_drive_check_format(env, d, f) : 0;
-		if (r == 0)
-			r = dev_drive_describe(env, d, c, strict ? f : &why);
-		if (r == -EBUSY && named == 0) {
-			log_debug("drive %s is left out: another process has it", d->text);
-			pbin_fini(&PBIN_NVME_CTRLR, c);
-			resp->ctrlrs.n--;
-			r = 0;
-		} else if (r < 0 && why.set) {
-			r = dev_drive_describe_failure(d, &why, c);
-		}
+		r = vec_reserve(&resp->ctrlrs, drives.n) ?: dev_batch_init(&batch, env, &drives);
+	if (r == 0 && req->for_format) {
+		dev_batch_run(&batch, "checking", scan_check_format, NULL);
+		r = first_error(&batch, f);
 	}
+	if (r == 0) {
+		while (resp->ctrlrs.n < batch.n) /* filled in place: what is half there is released */
+			resp->ctrlrs.v[resp->ctrlrs.n++] = (struct pbin_nvme_ctrlr){0};
+		dev_batch_open(&batch, DEV_ACCESS_READ);
+		dev_batch_run(&batch, "reading", scan_describe, resp);
+	}
+	/* a request about one drive, or before a format, fails with that drive */
+	if (r == 0 && (req->for_format || (named > 0 && drives.n == 1)))
+		r = first_error(&batch, f);
+	if (r == 0)
+		r = scan_sort_out(&batch, named > 0, resp);
+	dev_batch_fini(&batch);
 	vec_fini(&drives);
 	return r;
 }

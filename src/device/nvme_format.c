@@ -1,10 +1,10 @@
 /*
- * Erasing drives. Each has a thread, so that the slowest decides how long it takes.
+ * Erasing drives. They are claimed, opened, erased and shut down together, so that the slowest
+ * decides how long it takes.
  *
  * Format NVM is not used: it can outlast every caller, and on some drives it also erases namespaces
  * that are attached to other controllers, which no check on this host can see.
  */
-#include <pthread.h>
 #include <string.h>
 
 #include "claim.h"
@@ -14,14 +14,6 @@
 #include "session.h"
 
 #define DISCARD_LIMIT_S 30 /* a drive; dmg waits 5 minutes for all tiers of a host */
-
-struct job {
-	const struct dev_env   *env;
-	const struct dev_drive *drive;
-	pthread_t               thread;
-	bool                    started;
-	struct fault            fault;
-};
 
 static int
 failed(const struct dev_drive *d, const char *why, struct fault *f)
@@ -73,57 +65,60 @@ zero_ends(const struct dev_session *c, uint32_t nsid)
 	return r != 0 ? r : c->user->zero(c->ctrl, nsid, size - len, len);
 }
 
+/* The argument of both steps holds a claim for each job. */
 static int
-format_drive(const struct dev_env *env, const struct dev_drive *d, struct fault *f)
+format_claim(const struct dev_batch *b, size_t index, void *claims)
 {
-	_cleanup_(dev_claim_release) struct dev_claim   claim = {.writable = true};
-	_cleanup_(dev_session_close) struct dev_session c     = DEV_SESSION_INIT;
-	struct fault                                    why   = FAULT_INIT;
-	struct nvme_ns_list                             list  = {0};
-	size_t                                          n     = 0;
-	int r = claim_for_format(env, d, &claim, f);
+	struct dev_claim *claim = (struct dev_claim *)claims + index;
+	struct dev_job   *j     = &b->jobs[index];
 
-	if (r < 0)
-		return r;
-	if (dev_session_open(env, d, &c, &why) < 0)
-		return refused(d, &why, f);
-	r = dev_list_namespaces(&c, &list);
+	claim->writable = true;
+	return claim_for_format(b->env, j->drive, claim, &j->fault);
+}
+
+static int
+format_erase(const struct dev_batch *b, size_t index, void *claims)
+{
+	const struct dev_claim   *claim = (struct dev_claim *)claims + index;
+	const struct dev_drive   *d     = b->jobs[index].drive;
+	const struct dev_session *c     = &b->jobs[index].session;
+	struct fault             *f     = &b->jobs[index].fault;
+	struct nvme_ns_list       list  = {0};
+	size_t                    n     = 0;
+	int                       r     = dev_list_namespaces(c, &list);
+
 	while (n < ARRAY_SIZE(list.ns) && list.ns[n] != 0)
 		n++;
 	if (r == 0 && n == 0)
 		return failed(d, "it has no namespace", f);
-	if (r == 0 && c.user == NULL && claim.blocks.n < n)
+	if (r == 0 && c->user == NULL && claim->blocks.n < n)
 		return failed(d, "one of its namespaces has no block device", f);
-	for (size_t i = 0; r == 0 && c.user != NULL && i < n; i++)
-		r = zero_ends(&c, le32toh(list.ns[i]));
-	for (size_t i = 0; r == 0 && i < claim.blocks.n; i++) {
-		blk_discard(claim.blocks.v[i].fd, DISCARD_LIMIT_S / (unsigned)claim.blocks.n);
-		r = blk_zero_ends(claim.blocks.v[i].fd);
+	for (size_t i = 0; r == 0 && c->user != NULL && i < n; i++)
+		r = zero_ends(c, le32toh(list.ns[i]));
+	for (size_t i = 0; r == 0 && i < claim->blocks.n; i++) {
+		blk_discard(claim->blocks.v[i].fd, DISCARD_LIMIT_S / (unsigned)claim->blocks.n);
+		r = blk_zero_ends(claim->blocks.v[i].fd);
 	}
 	return r == 0 ? 0 : failed(d, dev_result_text(r), f);
 }
 
 /* ---- all of them ---- */
 
-static void *
-run_job(void *arg)
-{
-	struct job *j = arg;
-
-	(void)format_drive(j->env, j->drive, &j->fault); /* the fault tells */
-	return NULL;
-}
-
 /* The vector has room. */
 static int
-add_result(const struct job *j, struct pbin_bdev_format_resp *resp)
+add_result(const struct dev_job *j, struct pbin_bdev_format_resp *resp)
 {
 	struct pbin_bdev_format_result row = {.device    = strdup(j->drive->text),
-					      .formatted = !j->fault.set};
+					      .formatted = j->err == 0};
+	struct fault                   f   = j->fault;
 	int                            r   = row.device ? 0 : -ENOMEM;
 
-	if (r == 0 && j->fault.set)
-		r = pbin_fault_new(&j->fault, &row.error);
+	if (j->err < 0 && !f.set)
+		(void)failed(j->drive, strerror(-j->err), &f);
+	else if (j->err < 0 && f.code != FAULT_BDEV_FORMAT_FAILURE) /* it could not be opened */
+		(void)refused(j->drive, &j->fault, &f);
+	if (r == 0 && j->err < 0)
+		r = pbin_fault_new(&f, &row.error);
 	if (r < 0)
 		free(row.device);
 	else
@@ -131,13 +126,32 @@ add_result(const struct job *j, struct pbin_bdev_format_resp *resp)
 	return r;
 }
 
+static int
+format_all(const struct dev_env *env, const dev_drives *drives, struct pbin_bdev_format_resp *resp)
+{
+	_cleanup_(freep) struct dev_claim         *claims = calloc(drives->n, sizeof(*claims));
+	_cleanup_(dev_batch_fini) struct dev_batch batch  = {0};
+	int                                        r      = 0;
+
+	if (claims == NULL || vec_reserve(&resp->devices, drives->n) < 0 ||
+	    dev_batch_init(&batch, env, drives) < 0)
+		return -ENOMEM;
+	dev_batch_run(&batch, "checking", format_claim, claims);
+	dev_batch_open(&batch, DEV_ACCESS_WRITE);
+	dev_batch_run(&batch, "erasing", format_erase, claims);
+	for (size_t i = 0; i < batch.n; i++) {
+		dev_claim_release(&claims[i]);
+		r = r ?: add_result(&batch.jobs[i], resp);
+	}
+	return r;
+}
+
 int
 dev_nvme_format(const struct dev_env *env, const struct pbin_bdev_tier *tier,
 		struct pbin_bdev_format_resp *resp, struct fault *f)
 {
-	dev_drives  drives = {0};
-	struct job *jobs;
-	int         r;
+	dev_drives drives = {0};
+	int        r;
 
 	if (tier->devices.n == 0)
 		return 0; /* nothing named is nothing touched */
@@ -145,25 +159,8 @@ dev_nvme_format(const struct dev_env *env, const struct pbin_bdev_tier *tier,
 	r = dev_module_check(env, f);
 	if (r == 0)
 		r = dev_drives_select(env, tier->devices.v, tier->devices.n, &drives, f);
-	if (r < 0)
-		return r;
-	jobs = calloc(drives.n, sizeof(*jobs));
-	if (jobs == NULL || vec_reserve(&resp->devices, drives.n) < 0)
-		r = -ENOMEM;
-	for (size_t i = 0; r == 0 && i < drives.n; i++) {
-		jobs[i]         = (struct job){.env = env, .drive = &drives.v[i]};
-		jobs[i].started = pthread_create(&jobs[i].thread, NULL, run_job, &jobs[i]) == 0;
-		if (!jobs[i].started)
-			(void)run_job(&jobs[i]); /* no thread: one after the other */
-	}
-	for (size_t i = 0; jobs != NULL && i < drives.n; i++) {
-		if (jobs[i].started)
-			(void)pthread_join(jobs[i].thread,
-					   NULL); /* a thread of ours, joined once */
-		if (r == 0)
-			r = add_result(&jobs[i], resp);
-	}
-	free(jobs);
+	if (r == 0)
+		r = format_all(env, &drives, resp);
 	vec_fini(&drives);
 	return r;
 }

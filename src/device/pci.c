@@ -16,7 +16,6 @@
 
 #define CLASS_NVME   0x010802
 #define VENDOR_INTEL 0x8086
-#define BIND_WAIT_MS 10000
 
 static const uint16_t vmd_devices[] = {0x201d, 0x28c0, 0x467f, 0x4c3d, 0x7d0b,
 				       0x9a0b, 0xa77f, 0xad0b, 0xb06f};
@@ -176,7 +175,10 @@ dev_vfio_file(const struct dev_env *env, const char *kernel, char *buf, size_t s
 
 	dev_sysfs_link(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/iommu_group", kernel),
 		       group, sizeof(group));
-	(void)snprintf(buf, size, "vfio/%s", group);
+	if (fs_exists(dev_sysfs_path(env, path, "/dev/vfio/noiommu-%s", group)))
+		(void)snprintf(buf, size, "vfio/noiommu-%s", group);
+	else
+		(void)snprintf(buf, size, "vfio/%s", group);
 	return group[0] != '\0';
 }
 
@@ -223,65 +225,4 @@ dev_driver_read(const struct dev_env *env, const char *kernel, char *buf, size_t
 
 	dev_sysfs_link(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/driver", kernel), buf,
 		       size);
-}
-
-struct binding {
-	const struct dev_env *env;
-	const char           *kernel;
-	const char           *driver;
-};
-
-static bool
-is_bound(void *arg)
-{
-	const struct binding *b = arg;
-	char                  now[32];
-
-	dev_driver_read(b->env, b->kernel, now, sizeof(now));
-	return str_eq(now, b->driver);
-}
-
-static int
-load_driver(const struct dev_env *env, const char *driver)
-{
-	char  path[SYSFS_PATH_MAX];
-	char *argv[] = {(char *)(uintptr_t) "modprobe", (char *)(uintptr_t)driver, NULL};
-
-	if (fs_exists(dev_sysfs_path(env, path, "/sys/bus/pci/drivers/%s", driver)))
-		return 0;
-	(void)dev_run(env, argv, NULL); /* whether the driver is there now is what counts */
-	return fs_exists(path) ? 0 : -ENODEV;
-}
-
-int
-dev_bind(const struct dev_env *env, const char *kernel, const char *driver, struct fault *f)
-{
-	struct binding b = {env, kernel, driver};
-	char           path[SYSFS_PATH_MAX];
-	int            r = 0;
-
-	if (is_bound(&b))
-		return 0;
-	if (driver[0] != '\0' && load_driver(env, driver) < 0) {
-		r = fault_plain(f, -ENODEV, "the kernel has no driver %s for %s", driver, kernel);
-		fault_resolve(f, "load the kernel module %s (modprobe %s)", driver, driver);
-		return r;
-	}
-	(void)dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/driver/unbind", kernel);
-	if (fs_exists(path))
-		r = dev_sysfs_write(path, kernel);
-	if (r == 0 && driver[0] != '\0') {
-		(void)dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/driver_override", kernel);
-		/* the driver that the kernel would choose needs no override: a newline clears it */
-		r = dev_sysfs_write(path, str_eq(driver, DEV_DRIVER_NVME) ? "\n" : driver);
-		if (r == 0)
-			r = dev_sysfs_write(dev_sysfs_path(env, path, "/sys/bus/pci/drivers_probe"),
-					    kernel);
-		if (r == 0 && !dev_sysfs_wait(is_bound, &b, BIND_WAIT_MS))
-			r = -ETIMEDOUT;
-	}
-	if (r < 0)
-		return fault_plain(f, r, "cannot give PCI device %s to driver %s: %s", kernel,
-				   driver[0] ? driver : "none", strerror(-r));
-	return 0;
 }

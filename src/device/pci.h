@@ -41,6 +41,3 @@ bool dev_set_covers(const struct pci_set *set, const struct pci_addr *a);
 void dev_driver_read(const struct dev_env *env, const char *kernel, char *buf, size_t size);
 /* The file of a PCI device's IOMMU group below /dev ("vfio/7"); false when it has no group. */
 bool dev_vfio_file(const struct dev_env *env, const char *kernel, char *buf, size_t size);
-
-/* Gives a drive to a driver by name; "" only takes it from the one it has. Waits for the result. */
-int dev_bind(const struct dev_env *env, const char *kernel, const char *driver, struct fault *f);

@@ -10,9 +10,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "bind.h"
 #include "claim.h"
 #include "common/fs.h"
 #include "common/str.h"
+#include "iommu.h"
+#include "late.h"
 #include "module.h"
 #include "nvme.h"
 #include "owner.h"
@@ -34,6 +37,9 @@ struct request {
 	bool                                vmd; /* the lists name VMDs */
 	dev_drives                          drives;
 	struct passwd                       user;
+	/* One for all devices: two controllers can lead to the same namespace. */
+	struct dev_claim claim;
+	dev_bindings     bindings;
 };
 
 /* ---- what the request is about ---- */
@@ -126,30 +132,28 @@ clean(const struct request *q, struct pbin_bdev_prepare_resp *resp, struct fault
 
 /* ---- drivers ---- */
 
-static bool
-has_iommu(const struct dev_env *env)
+static int
+add_binding(struct request *q, const char *kernel, const char *driver, bool is_vmd)
 {
-	char           path[SYSFS_PATH_MAX];
-	DIR           *dir = opendir(dev_sysfs_path(env, path, "/sys/class/iommu"));
-	struct dirent *e;
-	bool           found = false;
+	struct dev_binding b = {.driver = driver, .is_vmd = is_vmd};
 
-	while (dir != NULL && !found && (e = readdir(dir)) != NULL)
-		found = e->d_name[0] != '.';
-	if (dir != NULL)
-		(void)closedir(dir); /* nothing is left to do when it fails */
-	return found;
+	(void)snprintf(b.kernel, sizeof(b.kernel), "%s", kernel);
+	return vec_push(&q->bindings, b);
 }
 
-/* Drives stay with the kernel's driver; one that has none, plugged in a moment ago, is given to it. */
+/*
+ * Drives stay with the kernel's driver; one that has none, plugged in a moment ago, is given to it.
+ * A reset does that behind its VMDs, where an interrupted prepare leaves such drives.
+ */
 static int
-adopt_orphans(const struct request *q, struct fault *f)
+plan_orphans(struct request *q)
 {
 	int r = 0;
 
 	vec_foreach (&q->drives, d) {
-		if (r == 0 && d->driver[0] == '\0' && is_wanted(q, &d->addr))
-			r = dev_bind(q->env, d->kernel, DEV_DRIVER_NVME, f);
+		if (r == 0 && d->driver[0] == '\0' && is_wanted(q, &d->addr) &&
+		    (q->req->keep_driver || d->addr.behind_vmd))
+			r = add_binding(q, d->kernel, DEV_DRIVER_NVME, false);
 	}
 	return r;
 }
@@ -185,17 +189,17 @@ change_owner(const struct dev_env *env, const char *name, void *arg)
 	return q->user.pw_uid == 0 ? 0 : dev_owner_set(env, name, q->user.pw_uid, q->user.pw_gid);
 }
 
-/* Changes the driver of a drive, or of a VMD (`d` NULL), and the owner of its VFIO group. */
+/* Claims a drive, or a VMD (`d` NULL), and chooses its driver. */
 static int
-bind_one(struct request *q, const struct pci_addr *addr, const struct dev_drive *d, struct fault *f)
+plan_one(struct request *q, const struct pci_addr *addr, const struct dev_drive *d, struct fault *f)
 {
-	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
-	struct fault     why = FAULT_INIT;
-	char             text[PCI_ADDR_TEXT_MAX], now[32], group[64];
+	struct fault     why       = FAULT_INIT;
+	size_t           n_claimed = q->claim.blocks.n;
+	char             text[PCI_ADDR_TEXT_MAX], now[32];
 	enum blk_protect protect =
 	    pci_set_has(&q->named, addr) ? BLK_PROTECT_VOLUMES : BLK_PROTECT_ALL;
 	const char *driver =
-	    q->req->disable_vfio || !has_iommu(q->env) ? DEV_DRIVER_UIO : DEV_DRIVER_VFIO;
+	    q->req->disable_vfio || !dev_vfio_is_usable(q->env) ? DEV_DRIVER_UIO : DEV_DRIVER_VFIO;
 	int r;
 
 	if (q->req->reset)
@@ -203,30 +207,61 @@ bind_one(struct request *q, const struct pci_addr *addr, const struct dev_drive 
 	dev_driver_read(q->env, pci_addr_format(addr, text), now, sizeof(now));
 	if (q->req->reset && str_eq(now, driver))
 		return 0;
-	r = d ? dev_claim_drive(q->env, d, protect, &claim, &why)
-	      : dev_claim_vmd(q->env, addr, &q->named, &claim, &why);
-	if (r < 0)
+	r = d ? dev_claim_drive(q->env, d, protect, &q->claim, &why)
+	      : dev_claim_vmd(q->env, addr, &q->named, &q->claim, &why);
+	if (r < 0) {
+		dev_claim_truncate(&q->claim, n_claimed);
 		return str_eq(now, driver) ? 0 : skip(q, d ? "drive" : "VMD", text, now, &why);
+	}
 	r = q->req->reset ? 0 : dev_module_check(q->env, f);
-	if (r == 0)
-		r = dev_bind(q->env, text, driver, f);
-	if (r == 0 && !str_eq(driver, DEV_DRIVER_UIO) &&
-	    dev_vfio_file(q->env, text, group, sizeof(group)))
-		r = owner_fault(group, change_owner(q->env, group, q), f);
-	return r;
+	return r < 0 ? r : add_binding(q, text, driver, d == NULL);
 }
 
 /* VMDs, or drives that are not behind one, are given to a driver; drives behind a VMD go with it. */
 static int
-bind_all(struct request *q, struct fault *f)
+plan_all(struct request *q, struct fault *f)
+{
+	int r = q->req->reset ? plan_orphans(q) : 0;
+
+	for (size_t i = 0; q->vmd && r == 0 && i < q->allow.n; i++)
+		r = plan_one(q, &q->allow.v[i], NULL, f);
+	vec_foreach (&q->drives, d) {
+		if (r == 0 && !q->vmd && !d->addr.behind_vmd && is_wanted(q, &d->addr))
+			r = plan_one(q, &d->addr, d, f);
+	}
+	return r;
+}
+
+/* Changes the drivers, and the owners of the VFIO groups. Each binding keeps its own result. */
+static int
+change_drivers(struct request *q, struct fault *f)
+{
+	char group[64];
+	int  r = q->req->keep_driver ? plan_orphans(q) : plan_all(q, f);
+
+	if (r == 0)
+		r = dev_bind_all(q->env, &q->bindings, f);
+	dev_claim_release(&q->claim);
+	vec_foreach (&q->bindings, b) {
+		if (r == 0 && b->err == 0 && !q->req->keep_driver &&
+		    !str_eq(b->driver, DEV_DRIVER_UIO) &&
+		    dev_vfio_file(q->env, b->kernel, group, sizeof(group)))
+			b->err = owner_fault(group, change_owner(q->env, group, q), &b->fault);
+	}
+	return r;
+}
+
+/* One fault that names every device whose binding has failed. */
+static int
+report_failures(const struct request *q, struct fault *f)
 {
 	int r = 0;
 
-	for (size_t i = 0; q->vmd && r == 0 && i < q->allow.n; i++)
-		r = bind_one(q, &q->allow.v[i], NULL, f);
-	vec_foreach (&q->drives, d) {
-		if (r == 0 && !q->vmd && !d->addr.behind_vmd && is_wanted(q, &d->addr))
-			r = bind_one(q, &d->addr, d, f);
+	vec_foreach (&q->bindings, b) {
+		if (b->err < 0 && r == 0)
+			r = fault_plain(f, b->err, "%s", b->fault.description);
+		else if (b->err < 0)
+			fault_wrap(f, "%s", b->fault.description);
 	}
 	return r;
 }
@@ -267,7 +302,7 @@ change_drive_owner(struct request *q, const struct dev_drive *d, struct fault *f
 static int
 give_drive(struct request *q, const struct dev_drive *d, struct fault *f)
 {
-	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
+	_cleanup_(dev_claim_release) struct dev_claim claim = {.has_waited = true};
 	struct fault                                  why   = FAULT_INIT;
 
 	if (dev_claim_drive(q->env, d, BLK_PROTECT_NOTHING, &claim, &why) < 0)
@@ -355,32 +390,35 @@ run(struct request *q, struct pbin_bdev_prepare_resp *resp, struct fault *f)
 		return clean(q, resp, f);
 	resp->vmd_prepared = q->vmd;
 	r                  = find_user(q, buf, sizeof(buf), f);
+	if (r == 0 && !q->req->reset)
+		r = dev_await_late_drives(q->env, &q->allow, &q->block);
 	if (r == 0)
 		r = dev_drives_read(q->env, &q->drives);
 	if (r == 0 && q->req->reset)
 		r = restore_owners(q, f);
 	if (r == 0)
-		r = q->req->keep_driver ? adopt_orphans(q, f) : bind_all(q, f);
+		r = change_drivers(q, f);
 	if (r == 0)
 		r = settle(q);
 	if (r < 0)
 		return r;
 	if (q->req->reset)
-		return dev_huge_release(q->env, f);
-	r = allocate(q, f);
-	return r < 0 ? r : give_all(q, f);
+		return report_failures(q, f) ?: dev_huge_release(q->env, f);
+	r = allocate(q, f) ?: give_all(q, f);
+	return r < 0 ? r : report_failures(q, f);
 }
 
 int
 dev_nvme_prepare(const struct dev_env *env, const struct pbin_bdev_prepare_req *req,
 		 struct pbin_bdev_prepare_resp *resp, struct fault *f)
 {
-	struct request q = {.env = env, .req = req, .resp = resp};
+	struct request q = {.env = env, .req = req, .resp = resp, .claim.has_waited = true};
 	int            r = run(&q, resp, f);
 
 	pci_set_fini(&q.named);
 	pci_set_fini(&q.allow);
 	pci_set_fini(&q.block);
 	vec_fini(&q.drives);
+	vec_fini(&q.bindings);
 	return r;
 }

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "claim.h"
 #include "common/str.h"
 #include "module.h"
 #include "sysfs.h"
@@ -58,20 +57,8 @@ dev_session_open(const struct dev_env *env, const struct dev_drive *d, struct de
 	int  r;
 
 	*s = (struct dev_session)DEV_SESSION_INIT;
-	if (!dev_drive_is_reachable(env, d))
+	if (d->ctrl[0] == '\0')
 		return unreachable(d, f);
-	if (d->ctrl[0] == '\0') {
-		const struct dev_user_ops *user;
-
-		r = dev_user(env, &user, f);
-		if (r < 0)
-			return r;
-		dev_spdk_lock_remove_stale(env, d->text);
-		r = user->open(d, &s->ctrl, f);
-		if (r == 0)
-			s->user = user;
-		return r;
-	}
 	s->fd = open(dev_sysfs_path(env, path, "/dev/%s", d->ctrl), O_RDWR | O_CLOEXEC);
 	if (s->fd >= 0)
 		return 0;
@@ -84,7 +71,7 @@ void
 dev_session_close(struct dev_session *s)
 {
 	if (s->user != NULL)
-		s->user->close(s->ctrl);
+		s->user->detach(s->ctrl);
 	closep(&s->fd);
 	*s = (struct dev_session)DEV_SESSION_INIT;
 }
@@ -188,18 +175,11 @@ dev_firmware_commit(const struct dev_session *s, enum nvme_fw_commit_ca action)
 }
 
 int
-dev_controller_reset(const struct dev_drive *d, struct dev_session *s)
+dev_controller_reset(const struct dev_session *s)
 {
-	const struct dev_user_ops *user = s->user;
-	int                        r;
-
-	if (user == NULL)
-		return ioctl(s->fd, NVME_IOCTL_RESET, NULL) == 0 ? 0 : -errno;
-	dev_session_close(s);
-	r = user->open(d, &s->ctrl, NULL); /* attaching disables and enables the controller */
-	if (r == 0)
-		s->user = user;
-	return r;
+	if (s->user != NULL)
+		return s->user->reset(s->ctrl);
+	return ioctl(s->fd, NVME_IOCTL_RESET, NULL) == 0 ? 0 : -errno;
 }
 
 uint64_t

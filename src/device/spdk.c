@@ -5,13 +5,12 @@
  *
  * The environment is set up with the first drive and stays until the process ends. Only drives that are asked
  * for are attached; SPDK's lock of a drive keeps those of running engines out of reach.
+ * SPDK attaches and detaches on one thread only, so those steps are started for all drives and then polled.
  */
 #include <fcntl.h>
-#include <pthread.h>
 #include <spdk/env.h>
 #include <spdk/log.h>
 #include <spdk/nvme.h>
-#include <spdk/pci_ids.h>
 #include <spdk/vmd.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,13 +22,28 @@
 #define POLL_NS       50000
 #define IO_TIMEOUT_MS 60000
 #define ZERO_BYTES    (128 * KIB)
-#define VMD_DOMAIN    0x10000 /* domains from here on are addresses of VMDs */
 #define TO_DRIVE      1
 #define FROM_DRIVE    2
 
-/* Held while drives come and go: threads format their drives at the same time. */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static bool            env_ready, vmd_ready;
+struct drive {
+	struct spdk_nvme_ctrlr_opts opts;
+	struct spdk_nvme_probe_ctx *probe; /* while it starts */
+	bool                        is_opened;
+	struct spdk_nvme_ctrlr     *ctrl;
+	/* One for all writes: some cloud drives lose completions on a second queue. */
+	struct spdk_nvme_qpair *qpair;
+};
+
+static bool                         env_ready, vmd_ready;
+static struct spdk_nvme_detach_ctx *detaching;
+
+static void
+pause_polling(void)
+{
+	const struct timespec step = {.tv_nsec = POLL_NS};
+
+	(void)nanosleep(&step, NULL); /* an early return only asks sooner */
+}
 
 /* ---- the environment ---- */
 
@@ -83,6 +97,13 @@ struct search {
 	int                   err;
 };
 
+/* SPDK lists only NVMe drives with this type, and leaves their class 0. */
+static bool
+is_behind_vmd(const struct spdk_pci_device *dev)
+{
+	return str_eq(spdk_pci_device_get_type(dev), "vmd");
+}
+
 static void
 add_behind_vmd(void *arg, struct spdk_pci_device *dev)
 {
@@ -90,8 +111,7 @@ add_behind_vmd(void *arg, struct spdk_pci_device *dev)
 	struct dev_drive d = {.numa_node = MAX(spdk_pci_device_get_numa_id(dev), 0)};
 	struct pci_addr  vmd;
 
-	if (s->err < 0 || dev->addr.domain < VMD_DOMAIN ||
-	    dev->id.class_id != SPDK_PCI_CLASS_NVME ||
+	if (s->err < 0 || !is_behind_vmd(dev) ||
 	    spdk_pci_addr_fmt(d.text, sizeof(d.text), &dev->addr) != 0 ||
 	    pci_addr_parse(d.text, &d.addr, NULL) < 0 || !pci_addr_vmd(&d.addr, &vmd) ||
 	    !pci_set_has(s->vmds, &vmd))
@@ -104,10 +124,8 @@ static int
 find(const struct pci_set *vmds, dev_drives *drives, struct fault *f)
 {
 	struct search s = {.vmds = vmds, .drives = drives};
-	int           r;
+	int           r = start_env(vmds->v, vmds->n, f);
 
-	(void)pthread_mutex_lock(&lock);
-	r = start_env(vmds->v, vmds->n, f);
 	if (r == 0 && !vmd_ready) {
 		r         = spdk_vmd_init();
 		vmd_ready = r == 0;
@@ -118,11 +136,10 @@ find(const struct pci_set *vmds, dev_drives *drives, struct fault *f)
 	}
 	if (r == 0)
 		spdk_pci_for_each_device(&s, add_behind_vmd);
-	(void)pthread_mutex_unlock(&lock);
 	return r < 0 ? r : s.err;
 }
 
-/* ---- a drive ---- */
+/* ---- attaching and detaching ---- */
 
 /* The process that has the drive, by the lock that SPDK takes; 0: none. */
 static pid_t
@@ -135,54 +152,138 @@ owner(const struct dev_drive *d)
 	return fd >= 0 && fcntl(fd, F_GETLK, &l) == 0 && l.l_type != F_UNLCK ? l.l_pid : 0;
 }
 
-static int
-attach(const struct dev_drive *d, void **ret_ctrl, struct fault *f)
+static struct spdk_nvme_transport_id
+transport_id(const struct dev_drive *d)
 {
-	struct spdk_nvme_transport_id trid = {0};
-	struct spdk_nvme_ctrlr       *ctrl;
-	int                           r = start_env(&d->addr, 1, f);
+	struct spdk_nvme_transport_id id = {0};
 
-	if (r < 0)
-		return r;
-	spdk_nvme_trid_populate_transport(&trid, SPDK_NVME_TRANSPORT_PCIE);
-	(void)snprintf(trid.traddr, sizeof(trid.traddr), "%s", d->text); /* fits */
-	ctrl = spdk_nvme_connect(&trid, NULL, 0);
-	if (ctrl != NULL) {
-		*ret_ctrl = ctrl;
-		return 0;
-	}
-	r = fault_set(f, FAULT_SPDK_BINDING_FAILED, "SPDK cannot attach drive %s (driver %s)",
-		      d->text, d->driver);
-	fault_resolve(f,
-		      "end what else uses the drive, or give it back to the kernel: " CMD(
-			  "daos_server nvme reset " ARG),
-		      d->text);
-	return r;
+	spdk_nvme_trid_populate_transport(&id, SPDK_NVME_TRANSPORT_PCIE);
+	(void)snprintf(id.traddr, sizeof(id.traddr), "%s", d->text); /* fits */
+	return id;
+}
+
+/* SPDK passes the options of spdk_nvme_connect_async() as the context. */
+static void
+attached(void *context, const struct spdk_nvme_transport_id *id, struct spdk_nvme_ctrlr *ctrl,
+	 const struct spdk_nvme_ctrlr_opts *opts)
+{
+	container_of(context, struct drive, opts)->ctrl = ctrl;
 }
 
 static int
-open_drive(const struct dev_drive *d, void **ret_ctrl, struct fault *f)
+attach_begin(struct dev_attachment *a, enum dev_access access)
 {
-	pid_t pid = owner(d);
-	int   r;
+	struct spdk_nvme_transport_id id  = transport_id(a->drive);
+	pid_t                         pid = owner(a->drive);
+	struct drive                 *d;
 
 	if (pid != 0) {
-		r = fault_plain(f, -EBUSY, "drive %s is in use by process %d", d->text, (int)pid);
-		fault_resolve(f, "stop the engine or program that has it");
-		return r;
+		(void)fault_plain(a->fault, -EBUSY, "drive %s is in use by process %d",
+				  a->drive->text, (int)pid);
+		fault_resolve(a->fault, "stop the engine or program that has it");
+		return -EBUSY;
 	}
-	(void)pthread_mutex_lock(&lock);
-	r = attach(d, ret_ctrl, f);
-	(void)pthread_mutex_unlock(&lock);
+	d = calloc(1, sizeof(*d));
+	if (d == NULL)
+		return -ENOMEM;
+	spdk_nvme_ctrlr_get_default_ctrlr_opts(&d->opts, sizeof(d->opts));
+	d->opts.no_shn_notification = access == DEV_ACCESS_READ;
+	d->probe                    = spdk_nvme_connect_async(&id, &d->opts, attached);
+	d->is_opened                = d->probe != NULL;
+	a->ctrl                     = d;
+	return 0;
+}
+
+/* Whether the drive is still starting. SPDK fails it after the time that the drive itself names. */
+static bool
+attach_poll(struct drive *d)
+{
+	if (d != NULL && d->probe != NULL && spdk_nvme_probe_poll_async(d->probe) != -EAGAIN)
+		d->probe = NULL;
+	return d != NULL && d->probe != NULL;
+}
+
+/*
+ * A device that could not be opened gets a second try after the others: a process that has just
+ * ended can lose its locks before VFIO has released its devices. The drive has seen nothing of the first.
+ */
+static int
+attach_end(struct dev_attachment *a)
+{
+	struct spdk_nvme_transport_id id = transport_id(a->drive);
+	struct drive                 *d  = a->ctrl;
+	int                           r;
+
+	if (!d->is_opened)
+		d->ctrl = spdk_nvme_connect(&id, &d->opts, sizeof(d->opts));
+	if (d->ctrl != NULL)
+		return 0;
+	free(TAKE_PTR(a->ctrl));
+	r = fault_set(a->fault, FAULT_SPDK_BINDING_FAILED, "SPDK cannot attach drive %s (driver %s)",
+		      a->drive->text, a->drive->driver);
+	fault_resolve(a->fault,
+		      "end what else uses the drive or its IOMMU group, or give it back to the "
+		      "kernel: " CMD("daos_server nvme reset " ARG),
+		      a->drive->text);
 	return r;
 }
 
 static void
-close_drive(void *ctrl)
+attach(struct dev_attachment *drives, size_t n, enum dev_access access)
 {
-	(void)pthread_mutex_lock(&lock);
-	(void)spdk_nvme_detach(ctrl); /* fails for drives of secondary processes only */
-	(void)pthread_mutex_unlock(&lock);
+	struct fault why         = FAULT_INIT;
+	int          r           = start_env(&drives[0].drive->addr, 1, &why);
+	bool         is_starting = true;
+
+	for (size_t i = 0; i < n; i++) {
+		if (r < 0)
+			*drives[i].fault = why;
+		drives[i].err = r ?: attach_begin(&drives[i], access);
+	}
+	while (is_starting) {
+		is_starting = false;
+		for (size_t i = 0; i < n; i++)
+			is_starting |= attach_poll(drives[i].ctrl);
+		pause_polling();
+	}
+	for (size_t i = 0; i < n; i++)
+		drives[i].err = drives[i].err ?: attach_end(&drives[i]);
+}
+
+/* SPDK frees the queue too. */
+static void
+detach(void *drive)
+{
+	struct drive *d = drive;
+
+	if (spdk_nvme_detach_async(d->ctrl, &detaching) != 0)
+		(void)spdk_nvme_detach(d->ctrl); /* without memory, only the process's end remains */
+	free(d);
+}
+
+static void
+await_detached(void)
+{
+	while (detaching != NULL && spdk_nvme_detach_poll_async(detaching) == -EAGAIN)
+		pause_polling();
+	detaching = NULL;
+}
+
+/* As spdk_nvme_ctrlr_reset(), which would spin in the thread of each drive. */
+static int
+reset(void *drive)
+{
+	struct spdk_nvme_ctrlr *ctrl = ((struct drive *)drive)->ctrl;
+	int                     r    = spdk_nvme_ctrlr_disconnect(ctrl);
+
+	if (r != 0)
+		return -EIO;
+	while (spdk_nvme_ctrlr_process_admin_completions(ctrl) != -ENXIO)
+		pause_polling();
+	spdk_nvme_ctrlr_reconnect_async(ctrl);
+	while ((r = spdk_nvme_ctrlr_reconnect_poll_async(ctrl)) == -EAGAIN)
+		pause_polling();
+	return r == 0 ? 0 : -EIO;
 }
 
 /* ---- commands ---- */
@@ -239,8 +340,7 @@ static int
 wait_for(struct spdk_nvme_ctrlr *ctrl, struct spdk_nvme_qpair *qpair, struct command *c,
 	 unsigned timeout_ms)
 {
-	const struct timespec step = {.tv_nsec = POLL_NS};
-	uint64_t              end  = now_ms() + timeout_ms;
+	uint64_t end = now_ms() + timeout_ms;
 
 	for (;;) {
 		int r = qpair ? spdk_nvme_qpair_process_completions(qpair, 0)
@@ -252,13 +352,14 @@ wait_for(struct spdk_nvme_ctrlr *ctrl, struct spdk_nvme_qpair *qpair, struct com
 			return -EIO;
 		if (now_ms() > end)
 			return -ETIMEDOUT;
-		(void)nanosleep(&step, NULL); /* an early return only asks sooner */
+		pause_polling();
 	}
 }
 
 static int
-admin(void *ctrl, struct nvme_passthru_cmd *cmd)
+admin(void *drive, struct nvme_passthru_cmd *cmd)
 {
+	struct spdk_nvme_ctrlr *ctrl = ((struct drive *)drive)->ctrl;
 	struct spdk_nvme_cmd own = {
 	    .opc   = cmd->opcode,
 	    .nsid  = cmd->nsid,
@@ -317,27 +418,25 @@ write_zeros(struct spdk_nvme_ctrlr *ctrl, struct spdk_nvme_qpair *qpair, struct 
 }
 
 static int
-zero(void *ctrl, uint32_t nsid, uint64_t at_bytes, uint64_t len_bytes)
+zero(void *drive, uint32_t nsid, uint64_t at_bytes, uint64_t len_bytes)
 {
-	struct spdk_nvme_ns    *ns    = spdk_nvme_ctrlr_get_ns(ctrl, nsid);
-	struct spdk_nvme_qpair *qpair = ns ? spdk_nvme_ctrlr_alloc_io_qpair(ctrl, NULL, 0) : NULL;
-	int                     r;
+	struct drive        *d  = drive;
+	struct spdk_nvme_ns *ns = spdk_nvme_ctrlr_get_ns(d->ctrl, nsid);
 
-	if (qpair == NULL)
+	if (d->qpair == NULL)
+		d->qpair = spdk_nvme_ctrlr_alloc_io_qpair(d->ctrl, NULL, 0);
+	if (ns == NULL || d->qpair == NULL)
 		return -EIO;
-	r = write_zeros(ctrl, qpair, ns, at_bytes, len_bytes);
-	(void)spdk_nvme_ctrlr_free_io_qpair(qpair); /* nothing is left to do when it fails */
-	return r;
+	return write_zeros(d->ctrl, d->qpair, ns, at_bytes, len_bytes);
 }
 
 static const char *
-led(void *ctrl)
+led(void *drive)
 {
-	struct spdk_pci_device *dev = spdk_nvme_ctrlr_get_pci_device(ctrl);
+	struct spdk_pci_device *dev = spdk_nvme_ctrlr_get_pci_device(((struct drive *)drive)->ctrl);
 	enum spdk_vmd_led_state state;
 
-	if (dev == NULL || dev->addr.domain < VMD_DOMAIN ||
-	    spdk_vmd_get_led_state(dev, &state) != 0)
+	if (dev == NULL || !is_behind_vmd(dev) || spdk_vmd_get_led_state(dev, &state) != 0)
 		return "NA";
 	switch (state) {
 	case SPDK_VMD_LED_STATE_OFF:
@@ -355,10 +454,12 @@ led(void *ctrl)
 
 extern const struct dev_user_ops dev_spdk; /* DEV_MODULE_SYMBOL */
 const struct dev_user_ops        dev_spdk = {
-	   .find  = find,
-	   .open  = open_drive,
-	   .admin = admin,
-	   .zero  = zero,
-	   .led   = led,
-	   .close = close_drive,
+	   .find           = find,
+	   .attach         = attach,
+	   .admin          = admin,
+	   .zero           = zero,
+	   .reset          = reset,
+	   .led            = led,
+	   .detach         = detach,
+	   .await_detached = await_detached,
 };

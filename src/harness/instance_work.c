@@ -15,6 +15,7 @@
 #include "harness/starts.h"
 #include "loop/job.h"
 #include "storage/absent.h"
+#include "storage/drivers.h"
 #include "storage/replacement.h"
 #include "storage/storage.h"
 
@@ -72,6 +73,19 @@ clean_up(const struct har_work *w)
 		log_debug("engine %u: clean-up: %s", w->idx, fault_format(&f, text, sizeof(text)));
 }
 
+/* A drive may have been late or in use when the server started. The engine decides whether it needs it. */
+static void
+prepare_drives(const struct har_work *w)
+{
+	struct fault f = FAULT_INIT;
+	char         text[1200];
+	int          r = stor_engine_prepare_drives(w->storage, w->idx, &f);
+
+	if (r < 0)
+		log_error("engine %u: NVMe drives are not prepared: %s", w->idx,
+			  f.set ? fault_format(&f, text, sizeof(text)) : strerror(-r));
+}
+
 /* A missing one is no error. */
 static int
 read_superblock(struct har_work *w)
@@ -93,6 +107,7 @@ run_prepare(struct har_work *w)
 	/* The launch writes there on the loop. If that would hang, this thread waits instead. */
 	(void)fs_check_failed(w->socket_dir);
 	clean_up(w);
+	prepare_drives(w);
 	r = stor_engine_mount(w->storage, w->idx, &w->f);
 	if (r == 0)
 		r = read_superblock(w);

@@ -17,12 +17,16 @@
 
 #include "common/foreign_phrases.h"
 #include "common/fs.h"
+#include "common/log.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "envelope.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
+#include "pbin/progress.h"
 #include "pbin/user.h"
+
+#define REPORT_MS 10000
 
 extern char **environ;
 
@@ -37,7 +41,10 @@ struct run {
 	const char   *left;  /* of the request */
 	struct strbuf out;
 	struct strbuf words;
-	uint64_t      deadline_ms;
+	const char   *method;
+	char          progress[PBIN_PROGRESS_MAX]; /* the helper's latest */
+	uint64_t      begin_ms;
+	uint64_t      limit_ms;
 };
 
 static uint64_t
@@ -97,14 +104,19 @@ static char **
 helper_environment(void)
 {
 	static char marks[] = PBIN_MARKS_ENV "=1";
+	static char progress[] = PBIN_PROGRESS_ENV "=1";
 	size_t      n       = 0;
 	char      **env;
 
 	while (environ != NULL && environ[n] != NULL)
 		n++;
-	env = calloc(n + 2, sizeof(*env));
-	for (size_t i = 0; env != NULL && i <= n; i++)
-		env[i] = i < n ? environ[i] : marks_enabled() ? marks : NULL;
+	env = calloc(n + 3, sizeof(*env));
+	if (env == NULL)
+		return NULL;
+	for (size_t i = 0; i < n; i++)
+		env[i] = environ[i];
+	env[n]     = progress;
+	env[n + 1] = marks_enabled() ? marks : NULL;
 	return env;
 }
 
@@ -234,14 +246,21 @@ exchange(struct run *run)
 			     {run->from, POLLIN, 0},
 			     {run->err, POLLIN, 0},
 			     {run->pidfd, POLLIN, 0}};
+	uint64_t      report_ms = REPORT_MS;
 
 	while (p[1].fd >= 0 || p[2].fd >= 0 || p[3].fd >= 0) {
-		uint64_t now = now_ms();
+		uint64_t spent_ms = now_ms() - run->begin_ms;
 		int      n;
 
-		if (now >= run->deadline_ms)
+		if (spent_ms >= run->limit_ms)
 			return -ETIMEDOUT;
-		n = poll(p, ARRAY_SIZE(p), (int)MIN(run->deadline_ms - now, 60000));
+		if (spent_ms >= report_ms) {
+			log_info("the helper has worked on %s for %u s%s%s", run->method,
+				 (unsigned)(spent_ms / 1000), run->progress[0] ? ": " : "",
+				 run->progress);
+			report_ms = spent_ms + REPORT_MS;
+		}
+		n = poll(p, ARRAY_SIZE(p), (int)(MIN(run->limit_ms, report_ms) - spent_ms));
 		if (n < 0 && errno != EINTR)
 			return -errno;
 		if (n <= 0)
@@ -255,6 +274,7 @@ exchange(struct run *run)
 			p[1].fd = -1;
 		if (p[2].revents != 0 && !take(run->err, &run->words))
 			p[2].fd = -1;
+		pbin_progress_take(&run->words, run->progress);
 		if (p[3].revents != 0)
 			p[3].fd = -1;
 	}
@@ -360,7 +380,9 @@ pbin_call(const struct pbin_opts *o, const char *method, const struct pbin_messa
 	if (r < 0)
 		return r;
 	run.left        = text;
-	run.deadline_ms = now_ms() + (o->timeout_ms ? o->timeout_ms : PBIN_TIMEOUT_MS);
+	run.method      = method;
+	run.begin_ms    = now_ms();
+	run.limit_ms    = o->timeout_ms ? o->timeout_ms : PBIN_TIMEOUT_MS;
 	r               = start(&run);
 	started         = run.pid > 0;
 	r               = r < 0 ? r : exchange(&run);

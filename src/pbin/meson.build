@@ -3,6 +3,7 @@ room_sources = files(
   'codec.c',
   'envelope.c',
   'messages.c',
+  'progress.c',
   'serve.c',
   'user.c',
 )

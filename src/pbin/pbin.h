@@ -23,6 +23,7 @@ struct pbin_opts {
 };
 
 #define PBIN_TIMEOUT_MS 120000
+#define PBIN_NO_TIMEOUT UINT64_MAX
 
 /*
  * BLOCKING, any thread. Runs the helper for one request. *resp is filled and owns its memory

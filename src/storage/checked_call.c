@@ -10,6 +10,8 @@
 
 #include "common/str.h"
 #include "device/in_use.h"
+#include "device/iommu.h"
+#include "device/late.h"
 #include "storage_private.h"
 
 #define NEEDS_OUR_HELPER                                                                           \
@@ -103,7 +105,7 @@ static int
 check(const struct pbin_in_use_req *req, struct pbin_in_use_resp *resp, struct fault *f)
 {
 	_cleanup_(freep) char *ours = pbin_find_in_libexec(PBIN_HELPER);
-	struct pbin_opts       opts = {.program = ours};
+	struct pbin_opts opts = {.program = ours, .timeout_ms = PBIN_TIMEOUT_MS + DEV_LATE_WAIT_MS};
 
 	if (ours == NULL)
 		return check_here(req, resp, f);
@@ -187,6 +189,12 @@ prepare_unused(const struct pbin_opts *o, const struct pbin_bdev_prepare_req *re
 	return r;
 }
 
+static bool
+binds_for_spdk(const struct pbin_bdev_prepare_req *req)
+{
+	return !req->reset && !req->keep_driver && !req->clean_hugepages && !req->clean_lockfiles;
+}
+
 static int
 helper_is_ours(const struct pbin_opts *o, bool *ret, struct fault *f)
 {
@@ -221,6 +229,8 @@ stor_checked_call(const struct pbin_opts *o, const char *method,
 		r = prepare_unused(o, req, &found, resp, f);
 	else if (r == 0)
 		r = pbin_call(o, method, req_type, req, resp_type, resp, f);
+	if (r == 0 && at_risk.prepare != NULL && binds_for_spdk(at_risk.prepare))
+		dev_iommu_warn(NULL, at_risk.prepare->allow_list ?: "");
 	if (r == -EREMOTEIO && f != NULL && str_eq(method, PBIN_BDEV_SCAN) &&
 	    helper_is_ours(o, &is_ours, NULL) == 0 && !is_ours)
 		explain_missing_drives(req, f);

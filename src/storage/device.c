@@ -286,6 +286,38 @@ stor_nvme_prepare(struct stor_host *h, struct fault *f)
 		r = prepare(h, false, strbuf_str(&drives), &vmd, f);
 	if (h->prep.spdk && vmd)
 		h->prep.vmd_prepared = true;
+	if (h->prep.spdk)
+		stor_warn_of_shared_groups(h);
+	return r;
+}
+
+/* One at a time: upstream's helper runs SPDK's script, which sets the hugepages of the whole host. */
+static pthread_mutex_t late_prepare_lock = PTHREAD_MUTEX_INITIALIZER;
+
+int
+stor_engine_prepare_drives(const struct stor_host *h, unsigned idx, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf list                      = STRBUF_INIT;
+	bool                                 engines[STOR_MAX_ENGINES] = {false};
+	struct pbin_bdev_scan_req            drives                    = {0};
+	bool                                 vmd; /* as it was at the start */
+	int                                  r;
+
+	if (h->no_hugepages)
+		return 0;
+	engines[idx] = true;
+	r            = configured(h, engines, &drives);
+	vec_foreach (&drives.devices, d) {
+		if (stor_drive_is_unprepared(h, *d))
+			strbuf_addf(&list, "%s%s", list.len > 0 ? " " : "", *d);
+	}
+	vec_fini(&drives.devices);
+	r = r ?: strbuf_error(&list);
+	if (r < 0 || list.len == 0)
+		return r;
+	(void)pthread_mutex_lock(&late_prepare_lock);
+	r = h->prep.spdk ? bind_drives(h, list.s, &vmd, f) : prepare(h, false, list.s, &vmd, f);
+	(void)pthread_mutex_unlock(&late_prepare_lock);
 	return r;
 }
 

@@ -3,7 +3,9 @@
 
 #include <unistd.h>
 
+#include "common/log.h"
 #include "common/str.h"
+#include "device/iommu.h"
 #include "device/pci.h"
 #include "storage_private.h"
 
@@ -96,4 +98,73 @@ stor_drive_is_unprepared(const struct stor_host *h, const char *pci_addr)
 	if (!h->prep.spdk)
 		return hw_nvme_each_block(h->hw, pci_addr, check_access, NULL) == -EACCES;
 	return is_present(h, pci_addr) && !stor_has_user_driver(h, pci_addr);
+}
+
+/* ---- IOMMU groups ---- */
+
+/* Adds the devices that get vfio-pci for an engine. Without memory, a notice may be missing. */
+static void
+add_endpoints(const struct stor_host *h, unsigned idx, struct pci_set *out)
+{
+	struct pci_addr endpoint;
+
+	for (size_t i = 0; !h->prep.disable_vfio && i < h->engines[idx].n_bdevs; i++) {
+		const struct stor_tier *t = &h->engines[idx].bdevs[i];
+
+		for (size_t d = 0; t->class == STOR_CLASS_NVME && d < t->n_devices; d++)
+			if (parse_endpoint(t->devices[d], &endpoint))
+				(void)pci_set_add(out, &endpoint);
+	}
+}
+
+static void
+compare_groups(const struct stor_host *h, unsigned first, unsigned second)
+{
+	_cleanup_(pci_set_fini) struct pci_set firsts = PCI_SET_INIT, seconds = PCI_SET_INIT;
+	struct dev_env                         env = env_of(h);
+	char                                   a[PCI_ADDR_TEXT_MAX], b[PCI_ADDR_TEXT_MAX];
+
+	add_endpoints(h, first, &firsts);
+	add_endpoints(h, second, &seconds);
+	vec_foreach (&seconds, y) {
+		int64_t group = dev_iommu_group(&env, pci_addr_format(y, b));
+
+		vec_foreach (&firsts, x) {
+			if (group < 0 || dev_iommu_group(&env, pci_addr_format(x, a)) != group)
+				continue;
+			log_notice(
+			    "engines %u and %u cannot both start: %s and %s are in IOMMU group "
+			    "%lld, which only one process can open; put both into the "
+			    "bdev_list of one engine, or enable ACS in the firmware",
+			    first, second, a, b, (long long)group);
+			break;
+		}
+	}
+}
+
+void
+stor_warn_of_shared_groups(const struct stor_host *h)
+{
+	for (unsigned second = 1; second < h->n_engines; second++)
+		for (unsigned first = 0; first < second; first++)
+			compare_groups(h, first, second);
+}
+
+void
+stor_warn_of_foreign_members(const struct stor_host *h, unsigned idx)
+{
+	_cleanup_(pci_set_fini) struct pci_set own = PCI_SET_INIT, all = PCI_SET_INIT;
+	struct dev_env                         env = env_of(h);
+	char                                   text[PCI_ADDR_TEXT_MAX];
+
+	add_endpoints(h, idx, &own);
+	for (unsigned i = 0; i < h->n_engines; i++)
+		add_endpoints(h, i, &all);
+	vec_foreach (&own, endpoint) {
+		struct fault f = FAULT_INIT;
+
+		if (dev_iommu_check(&env, pci_addr_format(endpoint, text), &all, &f) < 0)
+			log_notice("engine %u may not start: %s; %s", idx, f.description,
+				   f.resolution);
+	}
 }

@@ -22,6 +22,7 @@
 #include "common/str.h"
 #include "ops.h"
 #include "path.h"
+#include "pbin/messages.h"
 #include "pbin/pbin.h"
 #include "storage/checked_call.h"
 
@@ -377,6 +378,9 @@ sys_helper(const struct stor_ops *o, const char *name, const char *method,
 {
 	struct pbin_opts opts = {.name = name, .timeout_ms = HELPER_TIMEOUT_MS};
 
+	/* An update that is cut short can leave a device unusable. */
+	if (str_eq(method, PBIN_NVME_FIRMWARE_UPDATE) || str_eq(method, PBIN_SCM_FIRMWARE_UPDATE))
+		opts.timeout_ms = PBIN_NO_TIMEOUT;
 	return stor_checked_call(&opts, method, req_type, req, resp_type, resp, f);
 }
 

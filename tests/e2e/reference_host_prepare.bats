@@ -29,3 +29,30 @@ teardown() { end_reference_host; }
 	await_entries 2 helper reply BdevPrepare
 	no_violations
 }
+
+@test "a boot waits for drives that are late, and prepares their VMDs" {
+	new_reference_system vmd
+	reboot_host
+	hold kernel.ready
+	machine late "${DRIVES[3]}" 100
+	machine late "${DRIVES[12]}" 120
+	step boot
+	launch_server
+	wait_until 60 grep -q 'until the kernel has started 2 drives' "$H/log/server.out"
+	[ "$(count helper action bind)" = 0 ]
+	release kernel.ready
+	await_entries 2 engine reply SetUp
+	[ "$(grep -c 'not prepared' "$H/log/server.out")" = 0 ]
+	no_violations
+}
+
+@test "the start of an engine prepares those of its drives that lack their driver" {
+	new_reference_system
+	dmg system stop --force
+	machine bind "${DRIVES[2]}" nvme
+	step start
+	dmg system start
+	await_ranks 2
+	[ "$(entries helper action bind | jq -r '.data.devices[]')" = "${DRIVES[2]}" ]
+	no_violations
+}

@@ -15,6 +15,7 @@
 #include "server/host/directory.h"
 #include "server/host/ports.h"
 #include "server/host/preflight.h"
+#include "storage/drivers.h"
 #include "storage/nvme_conf_compare.h"
 #include "storage/predict.h"
 #include "storage/storage.h"
@@ -183,6 +184,22 @@ check_format(const struct cfg_server *cfg, const struct stor_host *storage, stru
 	}
 }
 
+/* The embedded engine leaves its drives with the kernel. */
+static void
+check_iommu_groups(const struct cfg_server *cfg, const struct stor_host *storage)
+{
+	bool uses_spdk = false;
+
+	for (unsigned i = 0; i < cfg->n_engines; i++) {
+		if (find_program(cfg, &cfg->engines[i], NULL) == PROGRAM_EMBEDDED)
+			continue;
+		uses_spdk = true;
+		stor_warn_of_foreign_members(storage, i);
+	}
+	if (uses_spdk)
+		stor_warn_of_shared_groups(storage);
+}
+
 static int
 check_engines(const struct cfg_server *cfg, bool passed, struct report *report)
 {
@@ -202,6 +219,7 @@ check_engines(const struct cfg_server *cfg, bool passed, struct report *report)
 		if (stor_nvme_conf_compare(storage, i, &cfg->engines[i], &f) < 0)
 			add_engine_error(report, i, &f);
 	}
+	check_iommu_groups(cfg, storage);
 	if (passed && report->n == 0)
 		check_format(cfg, storage, report);
 	(void)stor_host_free(storage); /* always NULL */

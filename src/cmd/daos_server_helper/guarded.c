@@ -213,6 +213,7 @@ update_firmware(const struct pbin_firmware_req *req, bool nvme, void *resp,
 
 	if (fd < 0)
 		return fd;
+	(void)alarm(0); /* an update that is cut short can leave a device unusable */
 	own.path = path_of_fd(fd, path);
 	r        = nvme ? dev_nvme_firmware_update(NULL, &own, resp, f)
 			: dev_pmem_firmware_update(NULL, &own, resp, f);

@@ -3,6 +3,8 @@
  * root's with the set-user-id bit, so everything that comes from the caller but the request is put
  * aside first: environment, umask, limits of time.
  */
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +16,13 @@
 #include "common/str.h"
 #include "common/user_file.h"
 #include "methods.h"
+#include "pbin/progress.h"
 #include "pbin/user.h"
 
 #define PATH                  "/usr/sbin:/usr/bin:/sbin:/bin"
 #define LOG_FILE_ENV          "DAOS_HELPER_LOG_FILE"
 #define FIRMWARE_LOG_FILE_ENV "DAOS_FIRMWARE_LOG_FILE"
-/* A server that cannot kill us has given up by then. */
+/* A server that cannot kill us has given up by then. A firmware update cancels it. */
 #define TIME_LIMIT_S 900
 
 /* The log belongs to the user who asks for it: it is opened with that user's rights. */
@@ -49,6 +52,12 @@ firmware_is_enabled(void)
 	       (link.st_uid == 0 || link.st_uid == self.st_uid);
 }
 
+/* Unlike SIG_IGN, a handler is not inherited by the programs that the helper runs. */
+static void
+ignore_signal(int number)
+{
+}
+
 int
 main(int argc, char **argv)
 {
@@ -73,6 +82,7 @@ main(int argc, char **argv)
 
 	fd_open_standard();
 	marks_enable(getenv(PBIN_MARKS_ENV) != NULL);
+	pbin_progress_enable(getenv(PBIN_PROGRESS_ENV) != NULL);
 	if (str_eq(name, PBIN_FIRMWARE_HELPER)) {
 		if (!firmware_is_enabled()) {
 			(void)fprintf(stderr, "ERROR: root has not installed %s beside %s\n", name,
@@ -91,6 +101,12 @@ main(int argc, char **argv)
 	open_log(log);
 	if (clearenv() != 0 || setenv("PATH", PATH, 1) != 0 || setenv("LC_ALL", "C", 1) != 0)
 		return 1;
+	/* What a library prints must not get into the answer. */
+	opts.out = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	if (opts.out < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+		return 1;
+	/* If the server has died, a line of progress must not end the work halfway. */
+	(void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = ignore_signal}, NULL);
 	(void)umask(022);
 	(void)alarm(TIME_LIMIT_S);
 	/* programs such as ipmctl look at the real user */

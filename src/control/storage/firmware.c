@@ -7,7 +7,8 @@
 #include "control/control_private.h"
 #include "ctl/ctl.pb-c.h"
 
-#define DEVICES_MAX 1024
+#define DEVICES_MAX     1024
+#define UPDATE_LIMIT_MS (60 * 60 * 1000ULL) /* unless the caller has set a timeout */
 
 /* ---- answers ---- */
 
@@ -129,6 +130,7 @@ ask(struct daosctl *c, const struct daosctl_firmware_req *req, char **devices, s
 {
 	Ctl__FirmwareQueryReq  query  = CTL__FIRMWARE_QUERY_REQ__INIT;
 	Ctl__FirmwareUpdateReq update = CTL__FIRMWARE_UPDATE_REQ__INIT;
+	int                    r;
 
 	query.queryscm      = req->scm;
 	query.querynvme     = req->nvme;
@@ -139,9 +141,14 @@ ask(struct daosctl *c, const struct daosctl_firmware_req *req, char **devices, s
 	query.n_deviceids = update.n_deviceids = n;
 	query.modelid = update.modelid = text(req->model);
 	query.firmwarerev = update.firmwarerev = text(req->revision);
-	return ctl_hosts_sync(c, req->path ? "FirmwareUpdate" : "FirmwareQuery",
-			      &ctl__ctl_svc__descriptor, req->path ? &update.base : &query.base,
-			      NULL, 0, take_host, fold, e);
+	if (req->path == NULL)
+		return ctl_hosts_sync(c, "FirmwareQuery", &ctl__ctl_svc__descriptor, &query.base,
+				      NULL, 0, take_host, fold, e);
+	c->slow_cause = "the update has not ended; the server's log on each host shows its progress";
+	r = ctl_hosts_sync_within(c, c->timeout_ms ?: UPDATE_LIMIT_MS, "FirmwareUpdate",
+				  &ctl__ctl_svc__descriptor, &update.base, NULL, 0, take_host, fold, e);
+	c->slow_cause = NULL;
+	return r;
 }
 
 int

@@ -64,6 +64,7 @@ class Drives:
             if slot is None or not self.spdk.attach(slot):
                 raise lab.Refusal(f"failed to init bdevs: cannot attach {drive['traddr']}")
             self.devices.append(Device(slot, int(drive["name"].split("_")[-1])))
+            lab.spend(hardware.READY_SECONDS)
 
         # engine/srv.c, dss_sys_db_init: with MD-on-SSD, the table of drives is beside the configuration.
         self.md_on_ssd = any(device.roles & META for device in self.devices)

@@ -22,6 +22,7 @@ HUGEPAGE_KIB = 2048
 ROOT_BUS = (0x30, 0xb0)  # of each socket
 
 MODEL, FIRMWARE, DRIVE_BYTES = "INTEL SSDPF2KX076TZ", "JCV10300", 7681501126656
+READY_SECONDS, SHUTDOWN_SECONDS = 2, 14  # of a drive; upstream measured the latter for 16 TB (DAOS-10174)
 PMEM_BYTES = 1 << 30
 
 # address is SPDK's and the configuration's. endpoint is the device that gets a user-space driver: the drive or its VMD.

@@ -52,7 +52,7 @@ def prepare(request):
     return {"VMDPrepared": with_vmd}
 
 
-def probe(addresses, with_vmd):
+def probe(addresses, with_vmd, shuts_down=False):
     """lib/spdk/spdk.go, sanitizeAllowList: a drive behind a VMD stands for that whole VMD. No address means all."""
     lab.record("action", "spdk", addresses)
     environment = spdk.Environment(with_vmd)
@@ -60,6 +60,8 @@ def probe(addresses, with_vmd):
     found = [slot for slot in hardware.SLOTS.values() if slot.endpoint in endpoints and environment.attach(slot)]
     lab.pass_gate("spdk")
     lab.take_time()
+    # lib/spdk/src/nvme_control_common.c: all drives start together. Only a format detaches them, also together.
+    lab.spend(hardware.READY_SECONDS + shuts_down * hardware.SHUTDOWN_SECONDS)
     for slot in found:
         environment.detach(slot)
     return found
@@ -88,7 +90,7 @@ def scan(request):
 
 def format_nvme(addresses, with_vmd):
     """backend.go, formatNvme: it wipes what SPDK finds, and fails only if that is nothing."""
-    found = probe(addresses, with_vmd)
+    found = probe(addresses, with_vmd, shuts_down=True)
     if not found:
         raise lab.Refusal(f"spdk format {' '.join(addresses)}: no controllers found")
     lab.record("action", "wipe", [slot.address for slot in found])

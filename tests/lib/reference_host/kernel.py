@@ -146,7 +146,19 @@ def set_driver_link(address, driver):
         link(f"/sys/bus/pci/drivers/{driver}/{address}", f"{PCI}/{address}")
 
 
+def state_path(slot):
+    return f"/sys/class/nvme/nvme{slot.number}/state"
+
+
+def unbind_seconds(endpoint):
+    """Linux, nvme_remove: it shuts the drive down. vmd_remove does that for one drive after another."""
+    drives = sum(driver_of(slot.kernel_address) == "nvme" for slot in hardware.slots_of(endpoint))
+    return drives * hardware.SHUTDOWN_SECONDS
+
+
 def unbind(endpoint):
+    while any(lab.read(state_path(slot)) == "connecting" for slot in hardware.slots_of(endpoint)):
+        lab.take_time()  # Linux, nvme_remove: it waits for the start of the controller
     if driver_of(endpoint) == "vfio-pci":
         try:
             open_group(endpoint).close()

@@ -63,3 +63,8 @@ def pass_gate(name):
 def take_time():
     """Hardware is not instant. Without this, requests that were sent together would seldom meet."""
     time.sleep(float(read(f"{LAB}/latency", "0.005")))
+
+
+def spend(seconds):
+    """Waits for a drive, by a clock that runs a thousand times as fast unless the test sets another scale."""
+    time.sleep(seconds * float(read(f"{LAB}/time-scale", "0.001")))

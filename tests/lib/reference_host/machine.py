@@ -88,6 +88,20 @@ def health(address, counter, value):
     hardware.set_drive(hardware.SLOTS[address], drive)
 
 
+def late(address, seconds):
+    """Returns at once. The controller shows its namespace only when it has started."""
+    slot = hardware.SLOTS[address]
+    lab.write(kernel.state_path(slot), "connecting")
+    os.unlink(f"/dev/nvme{slot.number}n1")
+    if os.fork() == 0:
+        os.closerange(0, 256)
+        lab.who = "kernel"
+        lab.spend(float(seconds))
+        lab.pass_gate("ready")
+        lab.write(kernel.state_path(slot), "live")
+        os.symlink(hardware.media_path(slot), f"/dev/nvme{slot.number}n1")
+
+
 def fail(address):
     health(address, "bio_write_errs", "1000")
 
@@ -96,5 +110,5 @@ if __name__ == "__main__":
     if os.uname().nodename != "reference" or not os.path.isdir(lab.LAB):
         sys.exit("this runs only on the reference host")
     os.umask(0o022)
-    commands = init, boot, configure, pull, insert, health, fail, kernel.bind
+    commands = init, boot, configure, pull, insert, health, fail, late, kernel.bind
     {command.__name__: command for command in commands}[sys.argv[1]](*sys.argv[2:])

@@ -29,6 +29,10 @@ def probe_driver(addresses, driver):
     changing = [address for address in addresses if kernel.driver_of(address) != driver]
     if changing:
         lab.record("action", "bind", {"driver": driver or "none", "devices": changing})
+    # configure_linux_pci: drives are unbound together, and VMDs in turn.
+    times = {address: kernel.unbind_seconds(address) for address in changing}
+    lab.spend(max((times[address] for address in times if address not in hardware.VMDS), default=0)
+              + sum(times[address] for address in times if address in hardware.VMDS))
     for address in changing:
         kernel.bind(address, driver)
 

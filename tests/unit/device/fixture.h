@@ -28,6 +28,7 @@ struct machine {
 	pthread_t      kernel;
 	int            stop[2];
 	int            fifo[2]; /* unbind of every driver, drivers_probe */
+	const char *_Atomic refuses; /* this device takes only the kernel's driver */
 };
 
 static char *
@@ -126,12 +127,23 @@ mac_bind(struct machine *m, const char *addr, bool bind)
 	_cleanup_(freep) char *text = NULL;
 	_cleanup_(freep) char *to   = NULL;
 
-	(void)unlink(link);
+	if (!bind)
+		(void)unlink(link);
 	if (!bind || fs_read_file(over, 64, &text, NULL) < 0)
 		return;
 	text[strcspn(text, "\n")] = '\0';
 	to = str_format("%s/sys/bus/pci/drivers/%s", m->root, text[0] ? text : "nvme");
-	(void)!symlink(to, link); /* a test that waits for it tells */
+	if (m->refuses == NULL || !str_eq(m->refuses, addr) || text[0] == '\0')
+		(void)!symlink(to, link); /* fails if the device has a driver */
+}
+
+/* Each line of a FIFO has an address. */
+static void
+mac_bind_lines(struct machine *m, char *lines, ssize_t len, bool bind)
+{
+	lines[MAX(len, 0)] = '\0';
+	for (char *addr; (addr = strsep(&lines, "\n")) != NULL && addr[0] != '\0';)
+		mac_bind(m, addr, bind);
 }
 
 static void *
@@ -142,18 +154,15 @@ mac_kernel(void *arg)
 	      {m->stop[0], POLLIN, 0}, {m->fifo[0], POLLIN, 0}, {m->fifo[1], POLLIN, 0}};
 
 	for (;;) {
+		char    probes[4096], unbinds[4096];
+		ssize_t len;
+
 		if (poll(p, 3, -1) < 0 || p[0].revents != 0)
 			return NULL;
-		for (int i = 1; i < 3; i++) { /* an unbind that came first is done first */
-			char    addr[64];
-			ssize_t n =
-			    p[i].revents & POLLIN ? read(p[i].fd, addr, sizeof(addr) - 1) : 0;
-
-			if (n <= 0)
-				continue;
-			addr[n] = '\0';
-			mac_bind(m, addr, i == 2);
-		}
+		/* an unbind that came before a probe is done before it */
+		len = read(m->fifo[1], probes, sizeof(probes) - 1);
+		mac_bind_lines(m, unbinds, read(m->fifo[0], unbinds, sizeof(unbinds) - 1), false);
+		mac_bind_lines(m, probes, len, true);
 	}
 }
 
@@ -180,6 +189,7 @@ mac_init(struct machine *m)
 	mac_write(m, "/proc/swaps", "");
 	mac_write(m, "/proc/meminfo", "Hugepagesize:       2048 kB\n");
 	mac_write(m, "/run/x", "");
+	mac_write(m, "/sys/module/vfio_iommu_type1/x", "");
 	mac_write(m, "/sys/bus/pci/devices/x", "");
 	for (size_t i = 0; i < ARRAY_SIZE(drivers); i++) {
 		_cleanup_(freep) char *file = str_format("/sys/bus/pci/drivers/%s/x", drivers[i]);

@@ -369,7 +369,8 @@ a_query_leaves_out_what_is_absent(void **state)
 
 static struct {
 	int      open_error;
-	int      opened, closed, searches;
+	int      opened, closed, awaited, resets, searches;
+	enum dev_access access;
 	uint64_t zeroed[2]; /* where */
 	size_t   n_zeroed;
 } played;
@@ -386,14 +387,25 @@ played_find(const struct pci_set *vmds, dev_drives *drives, struct fault *f)
 	return vec_push(drives, d);
 }
 
-static int
-played_open(const struct dev_drive *d, void **ret_ctrl, struct fault *f)
+static void
+played_attach(struct dev_attachment *drives, size_t n, enum dev_access access)
 {
-	if (played.open_error != 0)
-		return fault_plain(f, played.open_error, "drive %s is in use by process 7",
-				   d->text);
-	*ret_ctrl = &played;
-	played.opened++;
+	played.access = access;
+	for (struct dev_attachment *a = drives; a < drives + n; a++) {
+		if (played.open_error != 0) {
+			a->err = fault_plain(a->fault, played.open_error,
+					     "drive %s is in use by process 7", a->drive->text);
+			continue;
+		}
+		a->ctrl = &played;
+		played.opened++;
+	}
+}
+
+static int
+played_reset(void *ctrl)
+{
+	played.resets++;
 	return 0;
 }
 
@@ -422,17 +434,26 @@ played_led(void *ctrl)
 }
 
 static void
-played_close(void *ctrl)
+played_detach(void *ctrl)
 {
 	played.closed++;
 }
 
-static const struct dev_user_ops played_ops = {.find  = played_find,
-					       .open  = played_open,
-					       .admin = played_admin,
-					       .zero  = played_zero,
-					       .led   = played_led,
-					       .close = played_close};
+static void
+played_await_detached(void)
+{
+	assert_int_equal(played.closed, played.opened);
+	played.awaited++;
+}
+
+static const struct dev_user_ops played_ops = {.find           = played_find,
+					       .attach         = played_attach,
+					       .admin          = played_admin,
+					       .zero           = played_zero,
+					       .reset          = played_reset,
+					       .led            = played_led,
+					       .detach         = played_detach,
+					       .await_detached = played_await_detached};
 
 /* One drive of the kernel, one for user space, one behind a VMD that is for user space. */
 static void
@@ -504,6 +525,44 @@ scan_one(struct machine *m, const char *addr)
 	assert_int_equal(resp.ctrlrs.v[0].namespaces.n, 1);
 	assert_int_equal(resp.ctrlrs.v[0].namespaces.v[0].size, NS_SIZE);
 	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+}
+
+static void
+a_scan_attaches_each_drive_once_and_waits_once(void **state)
+{
+	char *list[] = {TEXT(USER_ADDR), TEXT(VMD_ADDR), TEXT(BEHIND), TEXT(USER_ADDR)};
+	struct pbin_bdev_scan_req  req  = {.devices = {.v = list, .n = ARRAY_SIZE(list)}};
+	struct pbin_bdev_scan_resp resp = {0};
+	struct machine             m;
+
+	init_played(&m);
+	assert_int_equal(dev_nvme_scan(&m.env, &req, &resp, NULL), 0);
+	assert_int_equal(resp.ctrlrs.n, 2);
+	assert_int_equal(played.opened, 2);
+	assert_int_equal(played.awaited, 1);
+	assert_int_equal(played.access, DEV_ACCESS_READ);
+	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+	mac_fini(&m);
+}
+
+static void
+a_failed_attachment_names_the_device_that_closes_the_group(void **state)
+{
+	char                      *list[] = {TEXT(USER_ADDR)};
+	struct pbin_bdev_scan_req  req    = {.devices = {.v = list, .n = 1}};
+	struct pbin_bdev_scan_resp resp   = {0};
+	struct fault               f      = FAULT_INIT;
+	struct machine             m;
+
+	init_played(&m);
+	played.open_error = -EIO;
+	mac_write(&m, "/sys/kernel/iommu_groups/7/devices/" USER_ADDR, "");
+	mac_write(&m, "/sys/kernel/iommu_groups/7/devices/" ADDR, "");
+	mac_link(&m, "/sys/kernel/iommu_groups/7", "/sys/bus/pci/devices/" USER_ADDR "/iommu_group");
+	assert_int_equal(dev_nvme_scan(&m.env, &req, &resp, &f), -EIO);
+	assert_non_null(strstr(f.description, "group 7 also holds " ADDR ", which has the driver nvme"));
+	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+	mac_fini(&m);
 }
 
 static void
@@ -608,8 +667,10 @@ spdk_updates_firmware(void **state)
 	assert_int_equal(resp.results.n, 1);
 	assert_string_equal(resp.results.v[0].error, "");
 	assert_int_equal(drive.commits, 1);
-	assert_int_equal(played.opened, 3); /* to select it, to update it, to reset it */
-	assert_int_equal(played.closed, 3);
+	assert_int_equal(played.resets, 1);
+	assert_int_equal(played.opened, 1);
+	assert_int_equal(played.closed, 1);
+	assert_int_equal(played.access, DEV_ACCESS_WRITE);
 	free(req.path);
 	pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &resp);
 	mac_fini(&m);
@@ -629,6 +690,8 @@ main(void)
 	    cmocka_unit_test(a_broken_drive_does_not_hide_the_others),
 	    cmocka_unit_test(a_query_leaves_out_what_is_absent),
 	    cmocka_unit_test(spdk_reaches_what_the_kernel_does_not),
+	    cmocka_unit_test(a_scan_attaches_each_drive_once_and_waits_once),
+	    cmocka_unit_test(a_failed_attachment_names_the_device_that_closes_the_group),
 	    cmocka_unit_test(spdk_gets_only_the_vmds_of_the_request),
 	    cmocka_unit_test(only_a_stale_lock_file_is_removed),
 	    cmocka_unit_test(a_drive_with_nvme_1_0_is_scanned_and_erased),

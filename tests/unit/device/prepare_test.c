@@ -1,4 +1,5 @@
 /* Drivers of drives: which change, and which are left alone. */
+#include "device/pci.h"
 #include "fixture.h"
 
 #define PAGES   "/sys/devices/system/node/node0/hugepages/hugepages-2048kB/nr_hugepages"
@@ -158,6 +159,90 @@ lockfiles_of_named_drives_are_removed(void **state)
 	}
 }
 
+static void
+no_iommu_mode_uses_vfio_and_its_group_file(void **state)
+{
+	struct pbin_bdev_prepare_req req = {.allow_list = TEXT("0000:81:00.0")};
+	struct machine               m;
+	char                         file[64];
+
+	make_machine(&m);
+	mac_write(&m, "/sys/module/vfio/parameters/enable_unsafe_noiommu_mode", "Y\n");
+	assert_int_equal(ask(&m, &req, NULL), 0);
+	mac_driver_is(&m, "0000:81:00.0", "vfio-pci");
+	mac_assert(&m, "/sys/bus/pci/devices/0000:81:00.0/driver_override", "\n");
+	mac_link(&m, "/sys/kernel/iommu_groups/3", "/sys/bus/pci/devices/0000:81:00.0/iommu_group");
+	mac_write(&m, "/dev/vfio/noiommu-3", "");
+	assert_true(dev_vfio_file(&m.env, "0000:81:00.0", file, sizeof(file)));
+	assert_string_equal(file, "vfio/noiommu-3");
+	mac_fini(&m);
+}
+
+static unsigned n_iommu_loads;
+
+static int
+count_iommu_loads(char *const *argv, char **ret_out)
+{
+	n_iommu_loads += str_eq(argv[0], "modprobe") && str_eq(argv[1], "vfio_iommu_type1");
+	return -EIO;
+}
+
+static void
+the_iommu_backend_of_vfio_is_loaded_if_it_is_missing(void **state)
+{
+	struct pbin_bdev_prepare_req req    = {0};
+	_cleanup_(freep) char       *module = NULL;
+	struct machine               m;
+
+	make_machine(&m);
+	m.env.run = count_iommu_loads;
+	mac_write(&m, "/sys/class/iommu/dmar0/x", "");
+	assert_int_equal(ask(&m, &req, NULL), 0);
+	assert_int_equal(n_iommu_loads, 0);
+	module = mac_path(&m, "/sys/module/vfio_iommu_type1");
+	assert_int_equal(fs_remove_tree(module), 0);
+	assert_int_equal(ask(&m, &req, NULL), 0);
+	assert_int_equal(n_iommu_loads, 1);
+	mac_fini(&m);
+}
+
+static void
+a_drive_that_refuses_its_driver_does_not_stop_the_others(void **state)
+{
+	struct pbin_bdev_prepare_req req = {.huge_nodes = TEXT("nodes_hp[0]=128")};
+	struct fault                 f   = FAULT_INIT;
+	struct machine               m;
+
+	make_machine(&m);
+	m.refuses = "0000:81:00.0";
+	assert_int_equal(ask(&m, &req, &f), -ETIMEDOUT);
+	assert_non_null(strstr(f.description, "cannot give PCI device 0000:81:00.0"));
+	mac_driver_is(&m, "0000:82:00.0", "uio_pci_generic");
+	mac_driver_is(&m, "0000:83:00.0", "uio_pci_generic");
+	mac_assert(&m, PAGES, "128");
+	mac_fini(&m);
+}
+
+static void
+a_drive_that_stays_late_is_left_with_advice(void **state)
+{
+	struct pbin_bdev_prepare_req  req  = {0};
+	struct pbin_bdev_prepare_resp resp = {0};
+	struct machine                m;
+
+	make_machine(&m);
+	m.env.late_wait_ms = 1;
+	mac_write(&m, "/sys/class/nvme/nvme1/state", "connecting\n");
+	assert_int_equal(dev_nvme_prepare(&m.env, &req, &resp, NULL), 0);
+	assert_int_equal(resp.skipped.n, 1);
+	assert_non_null(strstr(resp.skipped.v[0], "its controller is not ready"));
+	assert_non_null(strstr(resp.skipped.v[0], "nvme-rebind -l HOST -a 0000:82:00.0"));
+	mac_driver_is(&m, "0000:81:00.0", "uio_pci_generic");
+	mac_driver_is(&m, "0000:82:00.0", "nvme");
+	pbin_fini(&PBIN_BDEV_PREPARE_RESP, &resp);
+	mac_fini(&m);
+}
+
 static bool second_cleanup;
 
 int __real_unlinkat(int dir, const char *name, int flags);
@@ -195,6 +280,10 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(only_what_is_named_changes_its_driver),
 	    cmocka_unit_test(a_missing_driver_is_named),
+	    cmocka_unit_test(no_iommu_mode_uses_vfio_and_its_group_file),
+	    cmocka_unit_test(the_iommu_backend_of_vfio_is_loaded_if_it_is_missing),
+	    cmocka_unit_test(a_drive_that_refuses_its_driver_does_not_stop_the_others),
+	    cmocka_unit_test(a_drive_that_stays_late_is_left_with_advice),
 	    cmocka_unit_test(bad_requests_change_nothing),
 	    cmocka_unit_test(a_cleanup_goes_on_if_another_removes_a_file_first),
 	    cmocka_unit_test(lockfiles_of_named_drives_are_removed),

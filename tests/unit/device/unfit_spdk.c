@@ -13,5 +13,5 @@ spdk_removed_function(void *ctrl)
 }
 #else
 extern const struct dev_user_ops dev_spdk;
-const struct dev_user_ops        dev_spdk = {.close = spdk_removed_function};
+const struct dev_user_ops        dev_spdk = {.detach = spdk_removed_function};
 #endif

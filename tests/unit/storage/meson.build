@@ -5,6 +5,7 @@ unit_tests = [
   'format',
   'format_resume',
   'gate',
+  'helper_limit',
   'host_config',
   'leftovers',
   'mountinfo',
@@ -15,3 +16,4 @@ unit_tests = [
   'serve',
   'usable',
 ]
+unit_wraps = {'helper_limit': ['pbin_call']}
