@@ -334,7 +334,8 @@ parse_item(const char *item, size_t n, struct items *items, struct fault *f)
 	if (n >= sizeof(text))
 		return fault_plain(f, -EINVAL, "\"%.*s…\" is not a rank or range of ranks", 40,
 				   item);
-	(void)snprintf(text, sizeof(text), "%.*s", (int)n, item);
+	memcpy(text, item, n);
+	text[n] = '\0';
 	dash = strchr(text, '-');
 	if (dash != NULL)
 		*dash++ = '\0';
