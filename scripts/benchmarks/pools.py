@@ -2,13 +2,14 @@
 import os
 import re
 import signal
+import statistics
 import subprocess
 import tempfile
 import time
 
 from .bench import OURS, UPSTREAM, Bench, measures
 from .cluster import Cluster, Host, on_all_sides
-from .process import BenchError, idle_percent, memory_mib, seconds_of, wait_until
+from .process import BenchError, figures, idle_percent, memory_mib, output, seconds_of, wait_until
 from .table import Floor, samples
 
 SUSPICION = Floor("suspicion time", 20)
@@ -110,6 +111,39 @@ def create(bench: Bench) -> None:
             cluster.dmg("pool", "destroy", "bench")
     bench.table.time("pool create on 4 ranks", seconds, "s", "dmg, minus the time to reserve the space",
                      bench.floors.fsync)
+
+
+@measures("choosing ranks")
+def choose_ranks(bench: Bench) -> None:
+    runs = [figures(output([bench.tool("choice_bench")])) for _ in range(bench.runs)]
+    how, limit = "CPU time, beside 500 pools of 64 ranks", Floor("limit", 5e-3)
+    bench.table.time("choosing ranks, 64 of 2,048", [run["known"] for run in runs], "ms", how, limit, at_most=1)
+    bench.table.time("choosing ranks, a leader's first time", [run["from_records"] for run in runs], "ms", how, limit)
+
+
+def logged_calls(cluster: Cluster, method: str) -> int:
+    return sum(host.logged(method) for host in cluster.hosts)
+
+
+@measures("pool create with --nranks")
+def create_with_choice(bench: Bench) -> None:
+    """The reference is the same pool with its ranks named, for which the leader chooses nothing."""
+    seconds = samples()
+    with Cluster(bench, 4, "ec:P-256", replicas=3, log_mask="TRACE") as cluster:
+        add_pools(cluster, 0, 20)
+        ranks = cluster.response("pool", "create", "--size=32MiB", "--nranks=2", "--dry-run", "job")["tgt_ranks"]
+        options = {"chosen": "--nranks=2", "named": "--ranks=" + ",".join(map(str, ranks))}
+        for _ in range(10 * bench.runs):
+            for name, option in options.items():
+                seconds[name].append(seconds_of(lambda: cluster.dmg("pool", "create", "--size=32MiB", option, "job")))
+                cluster.dmg("pool", "destroy", "job")
+        scans = logged_calls(cluster, "StorageScan") + logged_calls(cluster, "SmdQuery")
+        cluster.dmg("storage", "query", "usage")
+        if logged_calls(cluster, "StorageScan") <= scans:
+            raise BenchError("the servers do not log their scans")
+    bench.table.time("pool create with --nranks", seconds["chosen"], "s", "dmg; 2 of 4 ranks, beside 20 pools",
+                     Floor("with --ranks", statistics.median(seconds["named"])), at_most=1.1)
+    bench.table.value("pool create with --nranks, scans", [scans], "lines", "in the servers' logs", at_most=0)
 
 
 @measures("death of an engine noticed", "idle engine")

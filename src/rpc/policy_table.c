@@ -161,6 +161,7 @@ const struct rpc_policy rpc_policies[] = {
 	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
 	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_stop_ranks")),
 
+	PLAN(PoolCreatePlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("replica_add")),

@@ -13,6 +13,7 @@ room_sources = files(
   'pool_left.c',
   'pool_lock.c',
   'pool_name.c',
+  'pool_plan.c',
   'pool_progress.c',
   'pool_prop.c',
   'pool_ranks.c',

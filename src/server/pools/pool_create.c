@@ -9,17 +9,12 @@
 #include "common/der.h"
 #include "common/error_cause.h"
 #include "common/log.h"
-#include "common/pool_prop.h"
 #include "common/ranks.h"
-#include "common/sysprop.h"
 #include "embedded/pool_ext.h"
 #include "rpc/message.h"
 #include "server/db/pause.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
-
-#define PROP_LABEL  1
-#define PROP_RD_FAC 11
 
 /* What is known of the pool with the request's UUID. It decides which steps apply. */
 enum progress {
@@ -39,86 +34,18 @@ struct srv_create {
 	const char           *prefix; /* of a limited caller, or NULL; it lives as long as the call */
 	struct uuid           pool;
 	struct srv_queue_entry turn;
-	bool                  has_lock;
-	uint64_t              term; /* in which it began */
-	enum progress         progress;
-	struct rpc_status     refusal; /* to report once the record is removed */
-	Mgmt__PoolCreateResp *resp;
+	bool                   has_lock;
+	uint64_t               term; /* in which it began */
+	enum progress          progress;
+	uint64_t               choice;  /* the key of the ranks that the leader chose, or 0 */
+	struct rpc_status      refusal; /* to report once the record is removed */
+	Mgmt__PoolCreateResp  *resp;
 };
-
-/* ---- what the request lacks ---- */
-
-static const Mgmt__PoolProperty *
-find_property(const Mgmt__PoolCreateReq *req, uint32_t number)
-{
-	for (size_t i = 0; i < req->n_properties; i++) {
-		if (req->properties[i]->number == number)
-			return req->properties[i];
-	}
-	return NULL;
-}
-
-/* "" if the request has none. */
-static const char *
-label_of(const Mgmt__PoolCreateReq *req)
-{
-	const Mgmt__PoolProperty *p = find_property(req, PROP_LABEL);
-
-	return p != NULL && p->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL ? p->strval : "";
-}
 
 static struct srv_pool_name
 name_of(const struct srv_create *c)
 {
-	return srv_pool_name_of(c->req->uuid, label_of(c->req));
-}
-
-static int
-add_property(Mgmt__PoolCreateReq *req, const struct pool_prop *prop, const char *value)
-{
-	_cleanup_(freep) Mgmt__PoolProperty *p = calloc(1, sizeof(*p));
-	Mgmt__PoolProperty                 **list;
-	int                                  r;
-
-	if (p == NULL)
-		return -ENOMEM;
-	r = srv_pool_prop_make(prop, value, p);
-	if (r < 0)
-		return r;
-	list = realloc(req->properties, (req->n_properties + 1) * sizeof(*list));
-	if (list == NULL)
-		return -ENOMEM;
-	list[req->n_properties++] = TAKE_PTR(p);
-	req->properties           = list;
-	return 0;
-}
-
-/* New pools begin with the properties the system has for all, unless the request has others. */
-static int
-add_system_properties(struct srv_create *c)
-{
-	const struct sysprop *sys;
-
-	for (size_t i = 0; (sys = sysprop_at(i)) != NULL; i++) {
-		const struct pool_prop *prop = srv_pool_prop_of(sys->key);
-		int                     r;
-
-		if (prop == NULL || find_property(c->req, prop->number) != NULL)
-			continue;
-		r = add_property(c->req, prop, srv_system_property(c->s->database, sys));
-		if (r < 0)
-			return r;
-	}
-	return 0;
-}
-
-static int
-reserve_label(struct srv_create *c, struct fault *f)
-{
-	if (str_empty(label_of(c->req)))
-		return fault_set(f, FAULT_SERVER_POOL_NO_LABEL,
-				 "cannot create a pool without a pool label");
-	return srv_pool_reserve_free_label(c->s, &c->pool, label_of(c->req), f);
+	return srv_pool_name_of(c->req->uuid, srv_pool_label_of(c->req));
 }
 
 static int
@@ -134,78 +61,22 @@ parse_uuid(const char *text, struct uuid *ret, struct fault *f)
 			   strlen(text));
 }
 
-static int
-find_usable_ranks(const struct srv_create *c, struct rank_set *ret, struct fault *f)
-{
-	struct sys_members ms = sys_db_members(c->op.db);
-
-	for (size_t i = 0; i < ms.n; i++) {
-		int r;
-
-		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) == 0)
-			continue;
-		r = rank_set_add(ret, ms.v[i]->rank);
-		if (r < 0)
-			return r;
-	}
-	return c->s->admit(SRV_POOL_PLACE_ANYWHERE, ret, f, c->s->admit_arg);
-}
-
-static int
-choose_ranks(struct srv_create *c, struct fault *f)
-{
-	_cleanup_(rank_set_fini) struct rank_set up  = RANK_SET_INIT;
-	Mgmt__PoolCreateReq                     *req = c->req;
-	int                                      r;
-
-	r = srv_pool_admit(c->s, SRV_POOL_PLACE, req->ranks, req->n_ranks, f);
-	if (r < 0)
-		return r;
-	r = find_usable_ranks(c, &up, f);
-	if (r < 0)
-		return r;
-	return srv_pool_choose_ranks(req, &up, f);
-}
-
 /* ---- the request as the engine wants it, and the record ---- */
 
 static int
 complete_request(struct srv_create *c, struct fault *f)
 {
-	const struct cfg_server *cfg = c->s->cfg;
-	struct srv_size_env      env = {.has_engines = cfg->n_engines > 0};
-	Mgmt__PoolCreateReq     *req = c->req;
-	int                      r;
+	int r = srv_pool_check_identity(c->s, &c->pool, c->req, f);
 
-	r = reserve_label(c, f);
 	if (r < 0)
 		return r;
-	r = srv_pool_check_new_uuid(c->s, &c->pool, f);
+	r = srv_pool_reserve_label(c->s, &c->pool, srv_pool_label_of(c->req), f);
 	if (r < 0)
 		return r;
-	r = srv_set_text(&req->uuid, c->pool.s);
+	r = srv_set_text(&c->req->uuid, c->pool.s);
 	if (r < 0)
 		return r;
-	r = add_system_properties(c);
-	if (r < 0)
-		return r;
-	r = choose_ranks(c, f);
-	if (r < 0)
-		return r;
-
-	free(TAKE_PTR(req->fault_domains));
-	req->n_fault_domains = 0;
-	r = sys_domain_compress(sys_db_domains(c->op.db), req->ranks, req->n_ranks,
-				&req->fault_domains, &req->n_fault_domains, f);
-	if (r < 0)
-		return r;
-
-	if (env.has_engines) {
-		env.has_bdevs = cfg_engine_has_bdevs(&cfg->engines[0]);
-		env.md_on_ssd = cfg_engine_md_on_ssd(&cfg->engines[0]);
-		env.targets   = (uint32_t)cfg->engines[0].targets;
-	}
-	return srv_pool_size(&env, req, f);
+	return srv_pool_complete_request(c->s, c->req, &c->choice, f);
 }
 
 static int
@@ -227,7 +98,7 @@ make_record(const struct srv_create *c, struct sys_pool *ret)
 		ret->creator_incarnation = har_instance_incarnation(engine);
 	}
 	memcpy(ret->tier_bytes, c->req->tier_bytes, sizeof(ret->tier_bytes));
-	ret->label = strdup(label_of(c->req));
+	ret->label = strdup(srv_pool_label_of(c->req));
 	ret->ranks = rank_set_wire_text(&ranks);
 	return ret->label != NULL && ret->ranks != NULL ? 0 : -ENOMEM;
 }
@@ -260,7 +131,7 @@ create_enter_queue(void *arg)
 	if (c->req == NULL)
 		return -ENOMEM;
 	c->turn = (struct srv_queue_entry){
-	    .label = label_of(c->req), .uuid = c->pool.s, .owner = c};
+	    .label = srv_pool_label_of(c->req), .uuid = c->pool.s, .owner = c};
 	(void)uuid_read(c->req->uuid, &c->pool); /* create_lock() refuses a bad one */
 	r = rank_set_add_array(&c->turn.ranks, c->req->ranks, c->req->n_ranks);
 	if (r == 0)
@@ -532,18 +403,14 @@ create_call_engine(void *arg)
 static void
 explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp, struct fault *f)
 {
-	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext    = NULL;
-	const Mgmt__PoolProperty                          *rd_fac = find_property(req, PROP_RD_FAC);
-	/* The tree is one word of flags, three for the root and for each domain, then the ranks. */
-	size_t n_domains = (req->n_fault_domains - 1 - req->n_ranks) / 3 - 1;
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
 
 	if (pool_ext_read(&resp->base, &ext) == 0 && ext != NULL)
 		(void)fault_plain(f, -EREMOTEIO, "%s", ext->reason);
 	else if (resp->status == -DER_NO_HDL)
 		(void)fault_plain(f, -EREMOTEIO, SRV_POOL_FAULTY_DRIVE_HINT);
-	else if (resp->status == -DER_INVAL && rd_fac != NULL &&
-		 rd_fac->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL)
-		(void)pool_prop_check_rd_fac(rd_fac->numval, n_domains, f); /* f tells */
+	else if (resp->status == -DER_INVAL)
+		(void)srv_pool_check_rd_fac(req, f); /* f tells */
 }
 
 static int
@@ -564,6 +431,9 @@ create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 		return srv_pool_step_fail_call(c->s, &c->op, outcome);
 	if (resp->status != 0) {
 		c->progress = POOL_REFUSED;
+		if (c->choice != 0 && resp->status != -DER_INVAL) /* other ranks may take it */
+			c->s->refused =
+			    (struct srv_refused_choice){c->choice, c->s->refused.count + 1};
 		explain_refusal(c->req, resp, &why);
 		rpc_status_from_daos_reason(&c->refusal, resp->status, why.description);
 		return SRV_STEP_NEXT;

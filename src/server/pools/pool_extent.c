@@ -114,6 +114,27 @@ srv_pools_note_probe(struct srv_pools *s, const struct uuid *pool, struct health
 		(void)sys_db_prune_former_domains(srv_db_get(s->database), pool, &x->ranks);
 }
 
+/* A record is read once. One whose list is damaged must not prevent all creations. */
+const struct rank_set *
+srv_pool_known_ranks(struct srv_pools *s, const struct sys_pool *record)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	struct srv_pool_extent                  *x     = find_or_add(s, &record->uuid);
+
+	if (x == NULL)
+		return NULL;
+	if (x->is_whole || x->has_record)
+		return &x->ranks;
+	if (rank_set_parse(&ranks, record->ranks ?: "", NULL) == -ENOMEM ||
+	    rank_set_merge(&ranks, &x->ranks) < 0)
+		return NULL;
+	rank_set_fini(&x->ranks);
+	x->ranks      = ranks;
+	x->has_record = true;
+	ranks         = (struct rank_set)RANK_SET_INIT;
+	return &x->ranks;
+}
+
 /* A map does not tell this: an extension that fails leaves shards on ranks outside of it. */
 const struct rank_set *
 srv_pool_shard_ranks(const struct srv_pools *s, const struct uuid *pool)

@@ -130,35 +130,55 @@ srv_pool_check_new_uuid(const struct srv_pools *s, const struct uuid *pool, stru
 	return 0;
 }
 
+static int
+check_unreserved(const struct srv_pools *s, const struct uuid *pool, const char *label,
+		 struct fault *f)
+{
+	int r = check_spelling(s, pool, label, f);
+
+	if (r < 0)
+		return r;
+	vec_foreach (&s->locks, other)
+		if (!str_eq(other->pool.s, pool->s) && !str_empty(label) &&
+		    str_eq(other->label, label))
+			return refuse_label(label, f);
+	return 0;
+}
+
 int
 srv_pool_reserve_label(struct srv_pools *s, const struct uuid *pool, const char *label,
 		       struct fault *f)
 {
 	struct srv_pool_lock *own = find(s, pool);
-	int                   r   = check_spelling(s, pool, label, f);
+	int                   r   = check_unreserved(s, pool, label, f);
 
 	assert(own != NULL);
 	if (r < 0)
 		return r;
 	if (SYS_HAS_DEFECT(LABEL_UNRESERVED))
 		return 0;
-	vec_foreach (&s->locks, other)
-		if (other != own && !str_empty(label) && str_eq(other->label, label))
-			return refuse_label(label, f);
 	/* Engines and the database refuse a longer one. */
 	(void)snprintf(own->label, sizeof(own->label), "%s", label);
 	return 0;
 }
 
 int
-srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
-			    struct fault *f)
+srv_pool_check_free_label(const struct srv_pools *s, const struct uuid *pool, const char *label,
+			  struct fault *f)
 {
 	const struct sys_pool *holder = sys_db_pool_by_label(srv_db_get(s->database), label);
 
 	if (holder != NULL && !str_eq(holder->uuid.s, pool->s))
 		return refuse_label(label, f);
-	return srv_pool_reserve_label(s, pool, label, f);
+	return check_unreserved(s, pool, label, f);
+}
+
+int
+srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
+			    struct fault *f)
+{
+	return srv_pool_check_free_label(s, pool, label, f)
+		   ?: srv_pool_reserve_label(s, pool, label, f);
 }
 
 void

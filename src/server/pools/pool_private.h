@@ -19,6 +19,7 @@
 #include "server/request/create_queue.h"
 #include "server/request/message.h"
 #include "server/request/pool_scope.h"
+#include "server/request/rank_choice.h"
 
 /* Of one dRPC that pool services are given, and of what the leader starts by itself. */
 #define SRV_POOL_TIME_MS   (5 * 60 * 1000ULL)
@@ -40,6 +41,7 @@ struct srv_pool_extent {
 	bool            is_whole; /* otherwise `ranks` may have only those of extensions */
 	uint64_t created_ms;      /* when this leader asked an engine to create it; 0: it has not */
 	bool     has_all_shards;  /* created in this term, so no other rank was given a shard */
+	bool     has_record;      /* `ranks` has those of the record */
 };
 
 /* Notices whether anybody locks a pool, without keeping them from it. */
@@ -63,8 +65,9 @@ struct srv_pools {
 	struct srv_poolquery    *poolquery;
 
 	VEC(struct srv_pool_lock) locks;
-	struct srv_pool_watch *watches;
-	struct srv_queue       creates;
+	struct srv_pool_watch    *watches;
+	struct srv_queue          creates;
+	struct srv_refused_choice refused;
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
@@ -106,6 +109,8 @@ void srv_pool_note_extension(struct srv_pools *s, const struct uuid *pool, const
 			     size_t n);
 /* Every rank that may have a shard of the pool, borrowed. NULL if that can be any rank. */
 const struct rank_set *srv_pool_shard_ranks(const struct srv_pools *s, const struct uuid *pool);
+/* The ranks of the record, and those that this leader has seen since. Borrowed; NULL without memory. */
+const struct rank_set *srv_pool_known_ranks(struct srv_pools *s, const struct sys_pool *record);
 /* A loop_fn on the module: another leader may have extended the pools. */
 void srv_pool_forget_extents(void *arg);
 
@@ -131,6 +136,9 @@ int srv_pool_refuse_held(const struct sys_pool *p, struct fault *f);
 /* srv_pool_reserve_label(), but also fault 609 if another pool is listed with the label. */
 int srv_pool_reserve_free_label(struct srv_pools *s, const struct uuid *pool, const char *label,
 				struct fault *f);
+/* Only the checks of that, for which the pool need not be locked. */
+int srv_pool_check_free_label(const struct srv_pools *s, const struct uuid *pool, const char *label,
+			      struct fault *f);
 /* Fault 609 if the label of another pool spells the UUID, which would make that label ambiguous. */
 int srv_pool_check_new_uuid(const struct srv_pools *s, const struct uuid *pool, struct fault *f);
 /* For a read that may take long, and whose result needs the lock. w is in use until it is ended. */
@@ -316,14 +324,29 @@ void srv_pool_set_prop(struct rpc_call *call, const ProtobufCMessage *req, void 
 /* Handles that are to be ended are collected for a moment, one dRPC a pool. */
 void srv_pool_evict(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
-/* ---- pool_create.c, pool_size.c ---- */
+/* ---- pool_create.c, pool_plan.c, pool_size.c ---- */
 
 void srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* A loop_fn on the module, for a pause: the clients of the queued creations repeat them. */
 void srv_pool_return_creations(void *arg);
 
-/* Checks the ranks that a request names, or fills them in from those that are up. */
-int srv_pool_choose_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f);
+void srv_pool_create_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+/* "" if the request has none. */
+const char *srv_pool_label_of(const Mgmt__PoolCreateReq *req);
+/* Whether a new pool may have this UUID and the request's label. It reserves nothing. */
+int srv_pool_check_identity(const struct srv_pools *s, const struct uuid *pool,
+			    const Mgmt__PoolCreateReq *req, struct fault *f);
+/*
+ * Adds the system's properties, the ranks, their fault domains and the bytes for each. *ret_choice gets
+ * the key of srv_rank_choice_make(), and is written only if the leader had a choice.
+ */
+int srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, uint64_t *ret_choice,
+			      struct fault *f);
+/* For a complete request: whether an engine accepts its rd_fac. */
+int srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f);
+
+/* Checks and sorts the ranks that a request has. One without ranks gets all that are up. */
+int srv_pool_check_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f);
 
 /* What the size of a pool depends on besides the request: the first engine of this host. */
 struct srv_size_env {

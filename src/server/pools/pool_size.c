@@ -1,8 +1,7 @@
 /*
- * How much a new pool takes of each rank (ms-pools.md §4), and which ranks it gets.
+ * How much a new pool takes of each rank (ms-pools.md §4), and whether it can have its ranks.
  */
 #include <string.h>
-#include <sys/random.h>
 
 #include "common/foreign_phrases.h"
 #include "common/size.h"
@@ -112,14 +111,6 @@ srv_pool_size(const struct srv_size_env *env, Mgmt__PoolCreateReq *req, struct f
 #define SVC_REPLICAS_MAX 9
 
 static int
-compare_ranks(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
-static int
 compare_texts(const void *a, const void *b)
 {
 	return strcmp(a, b);
@@ -175,45 +166,30 @@ take_named(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
 	return r;
 }
 
-/* All that are up, or so many of them at random. */
 static int
-take_any(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
+take_all(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
 {
 	uint32_t *list = NULL;
-	size_t    n, want;
+	size_t    n;
 	int       r = rank_set_array(up, &list, &n);
 
 	if (r < 0)
 		return r;
-	want = req->num_ranks > 0 ? req->num_ranks : n;
-	if (want > n) {
+	if (req->num_ranks > n) {
 		free(list);
 		return fault_set(f, FAULT_SERVER_POOL_INVALID_NUM_RANKS,
 				 "pool request contains invalid number of ranks (requested: %u, "
 				 "available: %zu)",
 				 req->num_ranks, n);
 	}
-	for (size_t i = 0; want < n && i < want; i++) {
-		uint64_t draw;
-		size_t   other;
-		uint32_t rank = list[i];
-
-		if (getrandom(&draw, sizeof(draw), 0) != (ssize_t)sizeof(draw))
-			break; /* the first ones are as good */
-		other       = i + draw % (n - i);
-		list[i]     = list[other];
-		list[other] = rank;
-	}
-	if (list != NULL)
-		qsort(list, want, sizeof(*list), compare_ranks);
 	free(req->ranks);
 	req->ranks   = list;
-	req->n_ranks = want;
+	req->n_ranks = n;
 	return 0;
 }
 
 int
-srv_pool_choose_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
+srv_pool_check_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
 {
 	size_t replicas_max;
 	int    r;
@@ -221,7 +197,7 @@ srv_pool_choose_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struc
 	if (req->n_ranks > 0)
 		r = take_named(req, up, f);
 	else
-		r = take_any(req, up, f);
+		r = take_all(req, up, f);
 	if (r < 0)
 		return r;
 	if (req->n_ranks == 0)

@@ -1,0 +1,52 @@
+/*
+ * Chooses some of the ranks for a new pool: as many fault domains as possible, equally many ranks from
+ * each, and then the emptiest ranks. It asks no host, so the emptiest rank is the one of which the
+ * pools have taken the least. Equal input gives an equal choice.
+ */
+#pragma once
+
+#include "common/ranks.h"
+#include "system/member.h"
+#include "system/pool.h"
+
+struct srv_candidate;
+
+struct srv_rank_choice {
+	struct srv_candidate *v; /* by rank, and one more as the end */
+	size_t                n;
+};
+
+/*
+ * The latest choice that the engines refused. A rank can be smaller than the others, or have a faulty
+ * drive. It then stays the emptiest, so that choice is not repeated while nothing has changed.
+ */
+struct srv_refused_choice {
+	uint64_t key;
+	uint64_t count; /* of all refusals; it seeds the draw that replaces the choice */
+};
+
+struct srv_rank_demand {
+	size_t n_ranks;               /* at most as many as there are candidates */
+	double bytes[SYS_POOL_TIERS]; /* the pool's size in each tier */
+};
+
+/* The candidates are the members that `usable` has. Their fault domains are borrowed. -ENOMEM. */
+int  srv_rank_choice_init(struct srv_rank_choice *c, const struct sys_members *members,
+			  const struct rank_set *usable);
+void srv_rank_choice_fini(struct srv_rank_choice *c);
+/* Counts the sizes of the record on each of these ranks. */
+void srv_rank_choice_add_pool(struct srv_rank_choice *c, const struct sys_pool *pool,
+			      const struct rank_set *ranks);
+/*
+ * Writes demand->n_ranks ranks, in no order. Afterwards c can only be released. Returns the key to
+ * store in `refused` if the engines refuse the pool.
+ */
+uint64_t srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
+			      const struct srv_refused_choice *refused, uint32_t *ret);
+
+/* What a pool takes of a tier on each rank. With MD-on-SSD, the first tier is the ramdisk. */
+static inline double
+srv_tier_share(size_t tier, double bytes, float mem_ratio)
+{
+	return tier == 0 && mem_ratio > 0 && mem_ratio < 1 ? bytes * mem_ratio : bytes;
+}

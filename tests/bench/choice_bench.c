@@ -1,0 +1,96 @@
+/*
+ * Times the leader's choice of 64 among 2,048 ranks, two on each host, beside 500 pools that were
+ * chosen in the same way. A new leader's first choice also reads the ranks of the pools' records.
+ */
+#include <stdio.h>
+#include <time.h>
+
+#include "server/request/rank_choice.h"
+
+#define RANKS  2048
+#define POOLS  500
+#define CHOSEN 64
+#define TURNS  200
+
+static struct sys_member        members[RANKS];
+static const struct sys_member *table[RANKS];
+static char                     domains[RANKS][24];
+static struct sys_pool          pools[POOLS];
+static struct rank_set          extents[POOLS], usable;
+
+static void
+check(bool ok)
+{
+	if (!ok) {
+		(void)fputs("choice_bench: out of memory\n", stderr);
+		exit(1);
+	}
+}
+
+static void
+choose(size_t n_pools, bool is_known, uint32_t *ret)
+{
+	const struct srv_rank_demand demand = {CHOSEN, {6e11, 94e11}};
+	struct srv_rank_choice       c;
+
+	check(srv_rank_choice_init(&c, &(struct sys_members){table, RANKS}, &usable) == 0);
+	for (size_t i = 0; i < n_pools; i++) {
+		check(is_known || rank_set_parse(&extents[i], pools[i].ranks, NULL) == 0);
+		srv_rank_choice_add_pool(&c, &pools[i], &extents[i]);
+	}
+	(void)srv_rank_choice_make(&c, &demand, &(struct srv_refused_choice){0}, ret);
+	srv_rank_choice_fini(&c);
+}
+
+static void
+make_system(void)
+{
+	uint32_t ranks[CHOSEN];
+
+	for (uint32_t rank = 0; rank < RANKS; rank++) {
+		(void)snprintf(domains[rank], sizeof(domains[0]), "/rack%u/node%04u", rank / 64,
+			       rank / 2);
+		members[rank] = (struct sys_member){.rank = rank, .fault_domain = domains[rank]};
+		table[rank]   = &members[rank];
+	}
+	check(rank_set_add_range(&usable, 0, RANKS - 1) == 0);
+	for (size_t i = 0; i < POOLS; i++) {
+		uint64_t size = (1 + i * 7 % 10) * GIB;
+
+		choose(i, true, ranks);
+		check(rank_set_add_array(&extents[i], ranks, CHOSEN) == 0);
+		pools[i] = (struct sys_pool){.ranks      = rank_set_wire_text(&extents[i]),
+					     .tier_bytes = {6 * size, 94 * size},
+					     .n_tiers    = SYS_POOL_TIERS};
+		check(pools[i].ranks != NULL);
+	}
+}
+
+static double
+cpu_ms(void)
+{
+	struct timespec t;
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
+}
+
+static void
+measure(const char *name, bool is_known)
+{
+	uint32_t ranks[CHOSEN];
+	double   begin_ms = cpu_ms();
+
+	for (int i = 0; i < TURNS; i++)
+		choose(POOLS, is_known, ranks);
+	(void)printf("%s\t%.4f\tms\n", name, (cpu_ms() - begin_ms) / TURNS);
+}
+
+int
+main(void)
+{
+	make_system();
+	measure("known", true);
+	measure("from_records", false);
+	return 0;
+}

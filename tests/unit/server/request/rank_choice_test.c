@@ -1,0 +1,395 @@
+/* The choice of a new pool's ranks, in small examples and in seeded systems. */
+#include "server/request/rank_choice.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define DOMAINS_MAX  12
+#define DOMAIN_RANKS 4 /* ranks in a domain */
+#define RANKS_MAX    (DOMAINS_MAX * DOMAIN_RANKS)
+#define SYSTEMS      1000
+
+/* Rank numbers have gaps, and say nothing about the domain. */
+struct system {
+	struct sys_member         members[RANKS_MAX];
+	const struct sys_member  *table[RANKS_MAX];
+	size_t                    domain[RANKS_MAX]; /* these two by the index of the member */
+	uint64_t                  taken[RANKS_MAX][SYS_POOL_TIERS];
+	char                      names[DOMAINS_MAX][8];
+	size_t                    n_ranks;
+	struct rank_set           usable;
+	struct srv_refused_choice refused;
+	uint64_t                  key; /* of the latest choice */
+};
+
+static uint64_t seed;
+
+static size_t
+draw(size_t n)
+{
+	seed = seed * 6364136223846793005ULL + 1442695040888963407ULL;
+	return (size_t)(seed >> 33) % n;
+}
+
+static void
+add_rank(struct system *s, uint32_t rank, size_t domain, bool is_usable)
+{
+	size_t i = s->n_ranks++;
+
+	(void)snprintf(s->names[domain], sizeof(s->names[0]), "/h%u", (unsigned)(domain % 100));
+	s->members[i] = (struct sys_member){.rank = rank, .fault_domain = s->names[domain]};
+	s->table[i]   = &s->members[i];
+	s->domain[i]  = domain;
+	if (is_usable)
+		assert_int_equal(rank_set_add(&s->usable, rank), 0);
+}
+
+/* One digit for each rank: its domain. */
+static void
+make_system(struct system *s, const char *domains)
+{
+	*s = (struct system){0};
+	for (uint32_t rank = 0; domains[rank] != '\0'; rank++)
+		add_rank(s, rank, (size_t)(domains[rank] - '0'), true);
+}
+
+/* Domains of one size have all their ranks. Of the others, a tenth is not usable. */
+static void
+make_seeded_system(struct system *s, bool is_uniform)
+{
+	size_t   n_domains = 2 + draw(DOMAINS_MAX - 1), size = 1 + draw(DOMAIN_RANKS);
+	size_t   slots[RANKS_MAX], n                         = 0;
+	uint32_t rank = 0;
+
+	*s = (struct system){0};
+	for (size_t d = 0; d < n_domains; d++)
+		for (size_t i = is_uniform ? size : 1 + draw(DOMAIN_RANKS); i > 0; i--)
+			slots[n++] = d;
+	for (; n > 0; n--) {
+		size_t pick = draw(n);
+
+		rank += 1 + (draw(4) == 0 ? (uint32_t)draw(50) : 0);
+		add_rank(s, rank, slots[pick], is_uniform || s->n_ranks < 2 || draw(10) > 0);
+		slots[pick] = slots[n - 1];
+	}
+}
+
+static bool
+is_usable(const struct system *s, size_t i)
+{
+	return rank_set_has(&s->usable, s->members[i].rank);
+}
+
+/* What each rank holds is passed as one pool. */
+static struct rank_set
+choose(struct system *s, size_t n, double scm, double nvme)
+{
+	struct rank_set        chosen = RANK_SET_INIT;
+	struct srv_rank_choice c;
+	uint32_t               ranks[RANKS_MAX];
+
+	assert_int_equal(
+	    srv_rank_choice_init(&c, &(struct sys_members){s->table, s->n_ranks}, &s->usable), 0);
+	for (size_t i = 0; i < s->n_ranks; i++) {
+		struct rank_range range = {s->members[i].rank, s->members[i].rank};
+		struct sys_pool   pool  = {.tier_bytes = {s->taken[i][0], s->taken[i][1]},
+					   .n_tiers    = SYS_POOL_TIERS};
+
+		srv_rank_choice_add_pool(&c, &pool, &(struct rank_set){&range, 1, 1});
+	}
+	s->key =
+	    srv_rank_choice_make(&c, &(struct srv_rank_demand){n, {scm, nvme}}, &s->refused, ranks);
+	srv_rank_choice_fini(&c);
+	assert_int_equal(rank_set_add_array(&chosen, ranks, n), 0);
+	assert_int_equal(rank_set_count(&chosen), n);
+	return chosen;
+}
+
+static void
+assert_ranks(struct rank_set ranks, const char *expected)
+{
+	_cleanup_(freep) char *text = rank_set_text(&ranks);
+
+	rank_set_fini(&ranks);
+	assert_string_equal(text, expected);
+}
+
+/* ---- examples ---- */
+
+static void
+test_fault_domains_come_before_space(void **state)
+{
+	struct system s;
+
+	make_system(&s, "00112233");
+	assert_ranks(choose(&s, 4, 1, 0), "0,2,4,6");
+	s.taken[0][0] = 5;
+	s.taken[6][0] = 9;
+	s.taken[7][0] = 8;
+	assert_ranks(choose(&s, 4, 1, 0), "1-2,4,7");
+	assert_ranks(choose(&s, 3, 1, 0), "1-2,4");
+	assert_ranks(choose(&s, 6, 1, 0), "1-5,7");
+	rank_set_fini(&s.usable);
+}
+
+static void
+test_the_fuller_of_the_pools_tiers_counts(void **state)
+{
+	struct system s;
+
+	make_system(&s, "012");
+	s.taken[0][0] = 50;
+	s.taken[1][0] = 6;
+	s.taken[1][1] = 94;
+	s.taken[2][0] = 1;
+	s.taken[2][1] = 500;
+	assert_ranks(choose(&s, 1, 6, 94), "1");
+	assert_ranks(choose(&s, 1, 6, 0), "2");
+	rank_set_fini(&s.usable);
+}
+
+static uint32_t
+emptiest(const struct sys_pool *pools, size_t n)
+{
+	struct system          s;
+	struct srv_rank_choice c;
+	uint32_t               rank;
+
+	make_system(&s, "0123");
+	assert_int_equal(srv_rank_choice_init(&c, &(struct sys_members){s.table, 4}, &s.usable), 0);
+	for (size_t i = 0; i < n; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+		assert_int_equal(rank_set_parse(&ranks, pools[i].ranks, NULL), 0);
+		srv_rank_choice_add_pool(&c, &pools[i], &ranks);
+	}
+	(void)srv_rank_choice_make(&c, &(struct srv_rank_demand){1, {1, 0}}, &s.refused, &rank);
+	srv_rank_choice_fini(&c);
+	rank_set_fini(&s.usable);
+	return rank;
+}
+
+static void
+test_a_pool_counts_if_its_size_is_known(void **state)
+{
+	struct sys_pool pool = {.ranks = TEXT("0-1,3-9"), .tier_bytes = {10}, .n_tiers = 2};
+
+	assert_int_equal(emptiest(&pool, 1), 2);
+	pool.n_tiers = 0;
+	assert_int_equal(emptiest(&pool, 1), 0);
+}
+
+static void
+test_metadata_counts_as_far_as_it_is_in_memory(void **state)
+{
+	const struct sys_pool pools[] = {
+	    {.ranks = TEXT("0-2"), .tier_bytes = {60}, .n_tiers = 2, .mem_ratio = 1},
+	    {.ranks = TEXT("3"), .tier_bytes = {100}, .n_tiers = 2, .mem_ratio = 0.5F}};
+
+	assert_int_equal(emptiest(pools, 2), 3);
+}
+
+/* Rank 0 refuses every pool, so it stays the emptiest. */
+static void
+test_a_repetition_gets_past_a_rank_that_refuses(void **state)
+{
+	struct system s;
+	bool          is_refused = true;
+
+	make_system(&s, "00112233");
+	for (int attempt = 0; is_refused; attempt++) {
+		struct rank_set chosen = choose(&s, 4, 1, 0);
+
+		assert_true(attempt < 20);
+		for (uint32_t rank = 0; rank < 8; rank += 2)
+			assert_true(rank_set_has(&chosen, rank) != rank_set_has(&chosen, rank + 1));
+		is_refused = rank_set_has(&chosen, 0);
+		assert_true(is_refused || attempt > 0);
+		s.refused = (struct srv_refused_choice){s.key, s.refused.count + 1};
+		rank_set_fini(&chosen);
+	}
+	rank_set_fini(&s.usable);
+}
+
+static void
+test_a_refusal_is_forgotten_for_another_size_and_when_space_was_freed(void **state)
+{
+	struct system s;
+
+	make_system(&s, "0123456789");
+	for (size_t i = 0; i < s.n_ranks; i++)
+		s.taken[i][0] = 10 + i;
+	assert_ranks(choose(&s, 3, 100, 0), "0-2");
+	s.refused = (struct srv_refused_choice){s.key, 1};
+	assert_ranks(choose(&s, 3, 50, 0), "0-2");
+	s.taken[1][0] = 0;
+	assert_ranks(choose(&s, 3, 100, 0), "0-2");
+	rank_set_fini(&s.usable);
+}
+
+/* ---- seeded systems ---- */
+
+static void
+count_by_domain(const struct system *s, const struct rank_set *ranks, size_t ret[DOMAINS_MAX])
+{
+	memset(ret, 0, DOMAINS_MAX * sizeof(*ret));
+	for (size_t i = 0; i < s->n_ranks; i++)
+		ret[s->domain[i]] += rank_set_has(ranks, s->members[i].rank);
+}
+
+/* A pool with the most domains that its size allows fits every rd_fac that any choice would. */
+static void
+check_spread(const struct system *s, const struct rank_set *chosen)
+{
+	size_t has[DOMAINS_MAX], got[DOMAINS_MAX], n_has = 0, n_got = 0, most = 0, sum = 0;
+
+	count_by_domain(s, &s->usable, has);
+	count_by_domain(s, chosen, got);
+	for (size_t d = 0; d < DOMAINS_MAX; d++) {
+		n_has += has[d] > 0;
+		n_got += got[d] > 0;
+		most = MAX(most, got[d]);
+		sum += got[d];
+	}
+	assert_int_equal(sum, rank_set_count(chosen));
+	assert_int_equal(n_got, MIN(n_has, sum));
+	for (size_t d = 0; d < DOMAINS_MAX; d++)
+		assert_true(got[d] == has[d] || got[d] + 1 >= most);
+	for (size_t i = 0; i < s->n_ranks; i++) {
+		if (!rank_set_has(chosen, s->members[i].rank))
+			continue;
+		assert_true(is_usable(s, i));
+		for (size_t k = 0; k < s->n_ranks; k++)
+			if (s->domain[k] == s->domain[i] && is_usable(s, k) &&
+			    !rank_set_has(chosen, s->members[k].rank))
+				assert_true(s->taken[i][0] <= s->taken[k][0]);
+	}
+}
+
+static void
+test_no_pool_lacks_a_fault_domain_that_it_could_have(void **state)
+{
+	for (uint64_t number = 0; number < SYSTEMS; number++) {
+		struct system s;
+
+		seed = number;
+		make_seeded_system(&s, false);
+		for (size_t i = 0; i < s.n_ranks; i++)
+			s.taken[i][0] = draw(4) * draw(1000);
+		for (size_t n = 1; n <= rank_set_count(&s.usable); n++) {
+			struct rank_set chosen = choose(&s, n, 1, 0);
+
+			check_spread(&s, &chosen);
+			rank_set_fini(&chosen);
+		}
+		rank_set_fini(&s.usable);
+	}
+}
+
+/* Each pool takes one byte of n ranks. Returns how many are created before a rank is full. */
+static size_t
+fill(struct system *s, size_t n, uint64_t capacity)
+{
+	for (size_t n_pools = 0;; n_pools++) {
+		struct rank_set chosen  = choose(s, n, (double)n, 0);
+		bool            is_full = false;
+
+		for (size_t i = 0; i < s->n_ranks; i++)
+			if (rank_set_has(&chosen, s->members[i].rank))
+				is_full |= ++s->taken[i][0] > capacity;
+		rank_set_fini(&chosen);
+		if (is_full)
+			return n_pools;
+	}
+}
+
+/* An upper limit: whether the free space allows so many pools that are spread evenly over the domains. */
+static bool
+could_fit(const struct system *s, size_t n, uint64_t capacity, size_t n_pools)
+{
+	size_t has[DOMAINS_MAX], shards[DOMAINS_MAX] = {0}, each = 0, dealt = 0, total = 0;
+
+	count_by_domain(s, &s->usable, has);
+	for (; dealt < n; each++)
+		for (size_t d = 0; d < DOMAINS_MAX; d++)
+			dealt += has[d] > each;
+	for (size_t i = 0; i < s->n_ranks; i++)
+		if (is_usable(s, i))
+			shards[s->domain[i]] += MIN(n_pools, (size_t)(capacity - s->taken[i][0]));
+	for (size_t d = 0; d < DOMAINS_MAX; d++) {
+		if (shards[d] < MIN(has[d], each - 1) * n_pools)
+			return false;
+		total += MIN(shards[d], MIN(has[d], each) * n_pools);
+	}
+	return total >= n * n_pools;
+}
+
+struct fill_result {
+	size_t made, possible;
+	double worst;
+};
+
+/* With `is_used`, other pools have taken up to half of each rank. */
+static struct fill_result
+fill_systems(bool is_uniform, bool is_used)
+{
+	struct fill_result result = {.worst = 1};
+
+	for (uint64_t number = 0; number < SYSTEMS; number++) {
+		struct system s;
+		uint64_t      capacity;
+		size_t        n, made, possible = 0;
+
+		seed = number;
+		make_seeded_system(&s, is_uniform);
+		capacity = 5 + draw(26);
+		n        = 1 + draw(rank_set_count(&s.usable) - 1);
+		for (size_t i = 0; is_used && i < s.n_ranks; i++)
+			s.taken[i][0] = draw(capacity / 2);
+		while (could_fit(&s, n, capacity, possible + 1))
+			possible++;
+		made = fill(&s, n, capacity);
+		assert_true(made <= possible);
+		result.made += made * n;
+		result.possible += possible * n;
+		result.worst = MIN(result.worst, (double)made / (double)possible);
+		rank_set_fini(&s.usable);
+	}
+	print_message("%s domains, %s ranks: %.1f %% of a perfect choice, at worst %.1f %%\n",
+		      is_uniform ? "equal" : "unequal", is_used ? "used" : "empty",
+		      100 * (double)result.made / (double)result.possible, 100 * result.worst);
+	return result;
+}
+
+static void
+test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does(void **state)
+{
+	for (unsigned kind = 0; kind < 4; kind++) {
+		struct fill_result result = fill_systems(kind < 2, kind % 2 != 0);
+
+		/* With both kinds of inequality, the emptiest ranks are not always the best. */
+		assert_true(kind == 3 || result.made == result.possible);
+		assert_true(100 * result.made >= 95 * result.possible);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_fault_domains_come_before_space),
+	    cmocka_unit_test(test_the_fuller_of_the_pools_tiers_counts),
+	    cmocka_unit_test(test_a_pool_counts_if_its_size_is_known),
+	    cmocka_unit_test(test_metadata_counts_as_far_as_it_is_in_memory),
+	    cmocka_unit_test(test_a_repetition_gets_past_a_rank_that_refuses),
+	    cmocka_unit_test(test_a_refusal_is_forgotten_for_another_size_and_when_space_was_freed),
+	    cmocka_unit_test(test_no_pool_lacks_a_fault_domain_that_it_could_have),
+	    cmocka_unit_test(test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
