@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "health/drain.h"
 #include "health/health_private.h"
 #include "health/pool_space.h"
 #include "health/steps.h"
@@ -236,7 +237,8 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 			"copy the containers to a pool on other ranks, and destroy the originals"));
 		return;
 	}
-	if (needs_eviction(run, pool, ranks) && !health_check_eviction(run, REFUSED, pool, stop))
+	if (stop->hosts != NULL && needs_eviction(run, pool, ranks) &&
+	    !health_check_eviction(run, REFUSED, pool, stop))
 		return;
 	health_note_error(run, health_used_among(status, ranks, &leaving));
 	if (!rank_set_empty(&leaving) && !health_check_data_movement(run, REFUSED, pool, stop))
@@ -316,6 +318,26 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 				  (struct health_finding){
 				      .summary = "no rank would remain",
 				      .fix = FIX(INSPECT, "keep a host, or first add another")});
+}
+
+int
+health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		   struct health_report *ret)
+{
+	/* No host stops, so no pool has to evict the ranks. */
+	const struct health_stop stop = {
+	    .ranks = *ranks, .purpose = HEALTH_FOR_DRAIN, .is_final = true};
+	struct health_run run;
+	int               r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	health_note_error(&run, health_ranks_remove(&run.reserved_ranks, ranks));
+	for (size_t i = 0; i < facts->n_pools; i++)
+		if (health_stop_judges(&stop, facts->pools[i]))
+			check_pool_drain(&run, facts->pools[i], &stop);
+	health_check_unlisted(&run, REFUSED, ranks);
+	return health_run_finish(&run, ret);
 }
 
 /* ---- progress ---- */

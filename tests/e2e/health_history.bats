@@ -41,9 +41,14 @@ pool_map() {
 	health_has '[ERROR] POOL_RD_FAC_EXCEEDED (pool tank, ranks 2)'
 	run -1 dmg pool acknowledge pond
 	run -1 dmg pool acknowledge "$U2"
+	run -1 dmg pool acknowledge
+	run -1 dmg pool acknowledge tank --all
+	health_has POOL_RD_FAC_EXCEEDED
 	dmg_json pool acknowledge tank | jq -e .response.acknowledged
 	wait_until 20 dmg system health
 	[[ $(dmg pool acknowledge "$U1") == *"no failure"* ]]
+	run -1 --separate-stderr dmg_json pool acknowledge tank "$U1" pond tank
+	jq -e ".cause == \"no-such-pool\" and [.response.pools[].id] == [\"tank\", \"$U1\"]" <<<"$output"
 }
 
 # on_terminal ANSWER ARGUMENT...

@@ -121,6 +121,8 @@ verdicts() { cut -d' ' -f1,2 "$@"; }
 	changes slurm "$uuid"
 	call PoolEvict "\"id\": \"job-1\", \"handles\": [\"$NEW\"]"
 	refused pool create --scm-size 32M Job-2
+	refused pool create --scm-size 32M Job-2 --dry-run
+	slurm pool create --scm-size 32M job-2 --dry-run
 	refused pool set-prop job-1 label:tank
 	refused pool exclude job-1 --ranks 0
 	refused system cleanup host

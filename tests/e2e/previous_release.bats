@@ -582,3 +582,18 @@ format_unused_host_while_stopped() {
 	is_reserved ''
 	dmg system rolling-restart --drain --max-hosts 2 --dry-run
 }
+
+@test "0.9.0: the dry runs change nothing, and that of a creation is refused" {
+	use_release 0.9.0
+	new_previous_system 3 3
+	run -1 dmg pool create --size 96MiB --nranks 2 --dry-run never
+	[[ $output == *'does not support a dry run'* ]]
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	dmg system drain --ranks 2 --dry-run | grep 'Would drain rank 2 from 1 pool'
+	dmg system remove "$NET.3" --dry-run | grep 'could be removed'
+	run -1 dmg system erase --dry-run
+	[[ $output == *'Would erase'*'to be stopped'* ]]
+	dmg pool acknowledge --all
+	dmg_json pool list | jq -e '[.response.pools[] | [.label, .disabled_targets]] == [["tank", 0]]'
+	all_joined 3
+}

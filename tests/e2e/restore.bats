@@ -186,11 +186,9 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	dmg pool import "$new_pond" --label lake
 	leads_to lake "$new_pond"
 	dmg pool destroy --force --recursive pond
-	dmg pool acknowledge tank
-	dmg pool acknowledge staging
+	dmg pool acknowledge tank staging
 	wait_until 20 health_says 'POOL_UNCHECKED.*dmg pool acknowledge lake'
-	dmg pool acknowledge lake
-	dmg pool acknowledge late
+	dmg_json pool acknowledge --all | jq -e '[.response.pools[] | select(.acknowledged).id] | sort == ["lake", "late"]'
 	wait_until 20 health_says '^OK'
 }
 

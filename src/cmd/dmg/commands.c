@@ -201,6 +201,21 @@ static const struct cli_option drain_options[] = {
     RANKS_OPTION,
     RANK_HOSTS_OPTION,
     REBUILD_WAIT_OPTION(struct dmg_system_args),
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_system_args, dry_run),
+     .help = "Only list the pools, and name those that cannot spare the ranks"},
+    CLI_OPTIONS_END,
+};
+
+static const struct cli_option reintegrate_options[] = {
+    RANKS_OPTION,
+    RANK_HOSTS_OPTION,
+    REBUILD_WAIT_OPTION(struct dmg_system_args),
+    CLI_OPTIONS_END,
+};
+
+static const struct cli_option erase_options[] = {
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_system_args, dry_run),
+     .help = "Only list the pools and ranks that would be lost"},
     CLI_OPTIONS_END,
 };
 
@@ -462,7 +477,7 @@ const struct cli_command dmg_commands[] = {
      .addition  = true,
      .options   = dmg_remove_options,
      .words     = dmg_maintenance_words,
-     .args_size = sizeof(struct daosctl_maintenance_req),
+     .args_size = sizeof(struct dmg_remove_args),
      .run       = dmg_system_remove},
     {.path      = "system certificates",
      .help      = "Show the CAs and certificates that each server uses",
@@ -507,7 +522,7 @@ const struct cli_command dmg_commands[] = {
 	    struct dmg_system_args, dmg_system_clear_exclude, NULL),
     COMMAND("system drain", NULL, "Move the data of all pools off some ranks", drain_options,
 	    struct dmg_system_args, dmg_system_drain, NULL),
-    COMMAND("system reintegrate", "reint", "Take ranks back into all pools", drain_options,
+    COMMAND("system reintegrate", "reint", "Take ranks back into all pools", reintegrate_options,
 	    struct dmg_system_args, dmg_system_reintegrate, NULL),
     {.path      = "system extend",
      .help      = "Extend all or some pools to further ranks",
@@ -515,9 +530,8 @@ const struct cli_command dmg_commands[] = {
      .options   = dmg_extend_options,
      .args_size = sizeof(struct dmg_extend_args),
      .run       = dmg_system_extend},
-    {.path = "system erase",
-     .help = "Erase the whole system (destroys all data)",
-     .run  = dmg_system_erase},
+    COMMAND("system erase", NULL, "Erase the whole system (destroys all data)", erase_options,
+	    struct dmg_system_args, dmg_system_erase, NULL),
     COMMAND("system list-pools", NULL, "List pools", pool_list_options, struct dmg_pool_list_args,
 	    dmg_pool_list, NULL),
     {.path      = "system cleanup",
@@ -595,6 +609,7 @@ const struct cli_command dmg_commands[] = {
     {.path      = "pool acknowledge",
      .help      = "Clear the health problems about a pool's past failures",
      .addition  = true,
+     .options   = dmg_acknowledge_options,
      .words     = dmg_acknowledge_words,
      .args_size = sizeof(struct dmg_acknowledge_args),
      .run       = dmg_pool_acknowledge},

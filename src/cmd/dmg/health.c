@@ -8,9 +8,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "admin/reports.pb-c.h"
 #include "common/error_cause.h"
 #include "common/escape.h"
 #include "control/health/health_notes.h"
+#include "control/pool/pool_acknowledge.h"
+#include "control/request.h"
 #include "show/message_json.h"
 
 #define WATCH_INTERVAL_S 2
@@ -37,11 +40,17 @@ const struct cli_option dmg_ok_to_stop_options[] = {
     CLI_OPTIONS_END,
 };
 
+const struct cli_option dmg_acknowledge_options[] = {
+    {0, "all", CLI_BOOL, offsetof(struct dmg_acknowledge_args, all),
+     .help = "Every pool of the system"},
+    CLI_OPTIONS_END,
+};
+
 const struct cli_word dmg_acknowledge_words[] = {
     {.name       = "pool",
-     .offset     = offsetof(struct dmg_acknowledge_args, pool),
-     .required   = true,
-     .help       = "The pool's label or UUID",
+     .offset     = offsetof(struct dmg_acknowledge_args, pools),
+     .rest       = true,
+     .help       = "Labels or UUIDs of pools",
      .value_name = "POOL",
      .complete   = dmg_complete_pool},
     {0},
@@ -352,36 +361,53 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
+/* Of all pools, those without a failure are only counted. */
 static void
-write_acknowledged(struct cli_json *j, const void *data)
+describe_acknowledged(const Admin__AcknowledgedPools *result, bool all, struct strbuf *out)
 {
-	cli_json_object(j);
-	cli_json_set_bool(j, "acknowledged", *(const bool *)data);
-	cli_json_object_end(j);
+	size_t n_others = 0;
+
+	for (size_t i = 0; i < result->n_pools; i++) {
+		const Admin__AcknowledgedPool *pool = result->pools[i];
+
+		if (pool->acknowledged)
+			escape_addf(
+			    out,
+			    "Health no longer reports the past failures of pool %s. Its data "
+			    "and containers are unchanged.\n",
+			    pool->id);
+		else if (all)
+			n_others++;
+		else
+			escape_addf(out, "Pool %s has no failure to acknowledge.\n", pool->id);
+	}
+	if (all && (n_others > 0 || result->n_pools == 0)) {
+		dmg_add_count(out, n_others, "pool");
+		strbuf_add(out, " had no failure to acknowledge.\n");
+	}
 }
 
 int
 dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_acknowledge_args   *a   = args;
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	struct daosctl_error                 error;
-	bool                                 any;
-	int                                  r = cli_refuse_extra(call, e);
+	const struct dmg_acknowledge_args           *a      = args;
+	_cleanup_(ctl_reply_freep) ProtobufCMessage *result = NULL;
+	_cleanup_(strbuf_fini) struct strbuf         out    = STRBUF_INIT;
+	struct daosctl_error                         error;
+	int                                          r, printed;
 
-	if (r < 0)
-		return r;
-	r = daosctl_pool_acknowledge(dmg_control(call), a->pool, &any, &error);
-	if (r != 0)
+	if (a->all && a->pools.n > 0)
+		return cli_error_set(e, -EINVAL, "--all may not be mixed with the names of pools");
+	if (!a->all && a->pools.n == 0)
+		return cli_error_set(e, -EINVAL, "name the pools to acknowledge, or give --all");
+	r = ctl_pools_acknowledge(dmg_control(call), a->all ? NULL : a->pools.v, a->pools.n,
+				  &result, &error);
+	if (result == NULL)
 		return request_failed(call, r, &error, e);
-	if (any)
-		escape_addf(&out,
-			    "Health no longer reports the past failures of pool %s. Its data and "
-			    "containers are unchanged.\n",
-			    a->pool);
-	else
-		escape_addf(&out, "Pool %s has no failure to acknowledge.\n", a->pool);
-	r = dmg_print_text(call, &out, e);
-	cli_print_envelope(call, write_acknowledged, &any, e);
-	return r;
+	describe_acknowledged((const Admin__AcknowledgedPools *)result, a->all, &out);
+	printed = dmg_print_text(call, &out, e);
+	if (r != 0 && printed == 0)
+		(void)request_failed(call, r, &error, e);
+	cli_print_envelope(call, show_message_json, result, e);
+	return printed ?: r;
 }

@@ -18,12 +18,14 @@ struct dmg_ok_to_stop_args {
 };
 
 struct dmg_acknowledge_args {
-	const char *pool;
+	struct cli_words pools;
+	bool             all;
 };
 
 extern const struct cli_option dmg_health_options[];
 extern const struct cli_option dmg_ok_to_stop_options[];
 extern const struct cli_word   dmg_ok_to_stop_words[];
+extern const struct cli_option dmg_acknowledge_options[];
 extern const struct cli_word   dmg_acknowledge_words[];
 
 int dmg_system_health(struct cli_call *call, void *args, struct cli_error *e);

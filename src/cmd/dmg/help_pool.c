@@ -28,11 +28,15 @@ const struct cli_page dmg_pool_help[] = {
 	 "--scm-size and --nvme-size, or with --meta-size and --data-size if the engines keep "
 	 "their metadata on SSDs. By default the pool spans all available ranks, and belongs "
 	 "to you. A notice names the hosts that are left out because of a maintenance.\n"
+	 "With --nranks, the pool gets as many fault domains as possible, equally many ranks "
+	 "from each, and then the ranks of which other pools have taken the least.\n"
 	 "The property rd_fac is the number of failed hosts that the pool's containers "
 	 "tolerate by default. It needs at least one host more than that. The embedded engine "
 	 "always keeps one copy.",
      .examples = "# Use 80% of the free space, and tolerate one failed host\n"
 		 "dmg pool create tank --size 80% --properties rd_fac:1\n"
+		 "# See which four ranks a pool would get\n"
+		 "dmg pool create job7 --size 2TB --nranks 4 --dry-run\n"
 		 "# Allocate these sizes on each of eight ranks\n"
 		 "dmg pool create scratch --scm-size 100GB --nvme-size 2TB --ranks 0-7"},
     {.path = "pool extend",
@@ -151,8 +155,11 @@ const struct cli_page dmg_pool_help[] = {
      .description =
 	 "After a pool has lost ranks or risked its data, or after a restore or an import, "
 	 "`dmg system health` asks you to check the pool. Run this command when you have done "
-	 "so. It only clears the report, and changes nothing in the pool.",
-     .examples = "dmg pool acknowledge tank"},
+	 "so. It only clears the report, and changes nothing in the pool.\n"
+	 "Name the pools, or give --all.",
+     .examples = "dmg pool acknowledge tank scratch\n"
+		 "# After a restore, when you have checked every pool\n"
+		 "dmg pool acknowledge --all"},
     {.path = "pool import",
      .description =
 	 "Use this when `dmg system health` reports POOL_UNLISTED, as after the restore of an "

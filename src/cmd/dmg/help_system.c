@@ -116,7 +116,8 @@ const struct cli_page dmg_system_help[] = {
 	 "Remove a dead host after its pools have rebuilt.\n"
 	 "The ranks are gone for good: the hosts can join again only after a format that "
 	 "destroys what is on their storage.",
-     .examples = "dmg system remove node4 --reason 'end of lease'"},
+     .examples = "dmg system remove node4 --dry-run\n"
+		 "dmg system remove node4 --reason 'end of lease'"},
 
     {.heading = "Stop, start and repair ranks"},
     {.path = "system stop",
@@ -151,8 +152,9 @@ const struct cli_page dmg_system_help[] = {
 	 "the background; `dmg pool query` shows the progress. The engines keep running. The "
 	 "embedded engine moves nothing, and refuses ranks that hold values.\n"
 	 "`dmg system maintenance enter --drain` and `dmg system remove` also check the space "
-	 "and the redundancy first.",
-     .examples = "dmg system drain --hosts node4 --wait=2h"},
+	 "and the redundancy first. Here, only --dry-run checks them.",
+     .examples = "dmg system drain --hosts node4 --dry-run\n"
+		 "dmg system drain --hosts node4 --wait=2h"},
     {.path = "system extend",
      .description =
 	 "Give --ranks or --hosts. Each pool takes as much space on a new rank as on its "
@@ -324,7 +326,9 @@ const struct cli_page dmg_system_help[] = {
 	 "stopped. Afterwards, the hosts wait for `dmg storage format`.\n"
 	 "Each host first saves its copy of the database, but not the pool data. That stays "
 	 "on the storage until the next format, so this is not a secure erase.",
-     .examples = "# Only to discard the whole system, with all its data\n"
+     .examples = "# See what would be lost\n"
+		 "dmg system erase --dry-run\n"
+		 "# Only to discard the whole system, with all its data\n"
 		 "dmg system erase"},
     {0},
 };

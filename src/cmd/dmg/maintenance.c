@@ -105,7 +105,10 @@ const struct cli_option dmg_maintenance_plan_options[] = {
 };
 
 const struct cli_option dmg_remove_options[] = {
-    {0, "reason", CLI_STRING, AT(reason), .help = "Why; recorded in the event history"},
+    {0, "reason", CLI_STRING, AT(reason), .help = "Why; recorded in the event history",
+     .is_kept = true},
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_remove_args, dry_run),
+     .help = "Only check whether the hosts could be removed now"},
     CLI_OPTIONS_END,
 };
 
@@ -159,6 +162,7 @@ failed(const struct cli_call *call, int r, const struct daosctl_error *error, st
 struct outcome {
 	const char                  *hosts;
 	struct daosctl_health_report reasons; /* of a refusal, or the conditions of a success */
+	bool                         dry_run;
 };
 
 static void
@@ -168,6 +172,8 @@ write_outcome(struct cli_json *j, const void *data)
 	bool                  has_conditions = o->reasons.status == DAOSCTL_HEALTH_WARN;
 
 	cli_json_object(j);
+	if (o->dry_run)
+		cli_json_set_bool(j, "dry_run", true);
 	cli_json_set_string(j, "hosts", o->hosts);
 	dmg_json_problems(j, "reasons",
 			  has_conditions ? &(struct daosctl_health_report){0} : &o->reasons);
@@ -311,13 +317,18 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 int
 dmg_system_remove(struct cli_call *call, void *args, struct cli_error *e)
 {
-	struct daosctl_maintenance_req *req = with_output(call, args);
-	struct outcome                  o   = {.hosts = req->hosts};
+	struct dmg_remove_args         *a   = args;
+	struct daosctl_maintenance_req *req = with_output(call, &a->req);
+	struct outcome                  o   = {.hosts = req->hosts, .dry_run = a->dry_run};
 	struct daosctl_error            error;
 	int                             r = cli_refuse_extra(call, e);
 
 	if (r != 0)
 		return r;
+	if (a->dry_run) {
+		r = ctl_removal_check(dmg_control(call), req, &o.reasons, &error);
+		return finish(call, r, &error, &o, "could be removed; nothing was changed", e);
+	}
 	say_at_interrupt_of_stop("removal", req->hosts);
 	r = daosctl_system_remove(dmg_control(call), req, &o.reasons, &error);
 	return finish(call, r, &error, &o,

@@ -11,6 +11,11 @@ struct dmg_enter_args {
 	bool                           degrade, allow_unavailable, dry_run;
 };
 
+struct dmg_remove_args {
+	struct daosctl_maintenance_req req;
+	bool                           dry_run;
+};
+
 struct dmg_restart_args {
 	struct daosctl_rolling_restart_req req;
 	bool                               degrade, drain, force;

@@ -57,6 +57,7 @@ struct dmg_pool_create_args {
 	uint32_t                 n_svc;
 	const char              *user, *group, *ranks, *acl_file, *label;
 	struct dmg_texts         properties;
+	bool                     dry_run;
 };
 /* Each checked and kept as text. */
 int dmg_parse_size(const char *value, void *target, struct strbuf *why);

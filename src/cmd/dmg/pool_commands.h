@@ -132,7 +132,7 @@ static const struct cli_option pool_create_options[] = {
     CREATE_TEXT('t', "tier-ratio", size.tier_ratio, "ratios", dmg_parse_ratios,
 		"With --size: the percentages of SCM and NVMe (default: 6,94)"),
     {'k', "nranks", CLI_U32, offsetof(struct dmg_pool_create_args, size.n_ranks), .kind = "number",
-     .help = "Number of ranks, with --size"},
+     .help = "With --size: this many ranks, spread over the fault domains"},
     CREATE_TEXT('r', "ranks", ranks, "rank set", dmg_parse_nonempty_ranks,
 		"Ranks of the pool, as in 0-3,7"),
     CREATE_TEXT('s', "scm-size", size.scm_size, "size", dmg_parse_size, "SCM on each engine"),
@@ -152,6 +152,8 @@ static const struct cli_option pool_create_options[] = {
     {'P', "properties", CLI_CUSTOM, offsetof(struct dmg_pool_create_args, properties), .bare = true,
      .parse = dmg_parse_new_pool_settings, .help = "Properties, KEY:VALUE[,...]; may be repeated",
      .accumulates = true, .complete = dmg_complete_pool_settings},
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_pool_create_args, dry_run),
+     .help = "Only show the ranks, the sizes and the rd_fac that the pool would get"},
     CLI_OPTIONS_END,
 };
 

@@ -8,8 +8,12 @@
 #include "common/acl.h"
 #include "common/error_cause.h"
 #include "common/pool_prop.h"
+#include "control/pool/pool_plan.h"
+#include "control/request.h"
+#include "plan/plan.pb-c.h"
 #include "pool.h"
 #include "pool_left_out.h"
+#include "show/message_json.h"
 
 /* ---- options ---- */
 
@@ -108,7 +112,6 @@ describe_tiers(const struct daosctl_pool_created *p, uint64_t total, struct cli_
 {
 	size_t n = MIN(p->n_tiers, (size_t)FACTS_MAX - 6);
 
-	strbuf_add(title, "Pool created with ");
 	for (size_t i = 0; i < n; i++) {
 		double share = total > 0 ? 100 * (double)p->tier_bytes[i] / (double)total : 0;
 
@@ -125,27 +128,22 @@ describe_tiers(const struct daosctl_pool_created *p, uint64_t total, struct cli_
 	return n;
 }
 
+/* Prints the n facts in v, which it frees, and then the pool's ranks and sizes. */
 static int
-print_pool(struct cli_call *call, const struct daosctl_pool_created *p, struct cli_error *e)
+print_facts(struct cli_call *call, const struct daosctl_pool_created *p, const char *verb,
+	    struct cli_fact v[FACTS_MAX], size_t n, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf title = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf out   = STRBUF_INIT;
-	struct cli_fact                      v[FACTS_MAX];
 	char                                 names[FACTS_MAX][32];
 	uint64_t                             total = 0;
-	size_t                               n     = 0;
 	bool                                 whole = true;
 
-	if (p->n_tiers == 0 || p->n_ranks == 0)
-		return cli_error_set(e, -EBADMSG, "create response had 0 %s",
-				     p->n_tiers == 0 ? "storage tiers" : "target ranks");
 	for (size_t i = 0; i < p->n_tiers; i++)
 		total += p->tier_bytes[i];
-	v[n++] = (struct cli_fact){"UUID", strdup(p->uuid)};
-	v[n++] = (struct cli_fact){"Service Leader", str_format("%u", p->svc_leader)};
-	v[n++] = (struct cli_fact){"Service Ranks", dmg_ranks_text(p->svc_ranks, p->n_svc_ranks)};
 	v[n++] = (struct cli_fact){"Storage Ranks", dmg_ranks_text(p->ranks, p->n_ranks)};
 	v[n++] = (struct cli_fact){"Total Size", strdup(dmg_size(total * p->n_ranks))};
+	strbuf_addf(&title, "Pool %s with ", verb);
 	n += describe_tiers(p, total, &v[n], names, &title);
 	if (p->md_on_ssd)
 		v[n++] =
@@ -158,6 +156,61 @@ print_pool(struct cli_call *call, const struct daosctl_pool_created *p, struct c
 		free(v[i].value);
 	strbuf_add_char(&out, '\n');
 	return whole ? dmg_print_text(call, &out, e) : cli_error_set(e, -ENOMEM, "out of memory");
+}
+
+static int
+print_pool(struct cli_call *call, const struct daosctl_pool_created *p, struct cli_error *e)
+{
+	struct cli_fact v[FACTS_MAX];
+	size_t          n = 0;
+
+	if (p->n_tiers == 0 || p->n_ranks == 0)
+		return cli_error_set(e, -EBADMSG, "create response had 0 %s",
+				     p->n_tiers == 0 ? "storage tiers" : "target ranks");
+	v[n++] = (struct cli_fact){"UUID", strdup(p->uuid)};
+	v[n++] = (struct cli_fact){"Service Leader", str_format("%u", p->svc_leader)};
+	v[n++] = (struct cli_fact){"Service Ranks", dmg_ranks_text(p->svc_ranks, p->n_svc_ranks)};
+	return print_facts(call, p, "created", v, n, e);
+}
+
+/* ---- the dry run ---- */
+
+static int
+print_members(struct cli_call *call, const Plan__PoolPlan *plan, struct cli_error *e)
+{
+	static const char *const                     titles[] = {"Rank", "Host", "Fault Domain"};
+	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+
+	if (t == NULL)
+		return cli_error_set(e, -ENOMEM, "out of memory");
+	for (size_t i = 0; i < plan->n_members; i++) {
+		const Plan__PlannedRank *m    = plan->members[i];
+		_cleanup_(freep) char   *name = dmg_host_name(m->addr);
+
+		cli_table_row(t);
+		cli_table_cell(t, 0, "%u", m->rank);
+		cli_table_cell(t, 1, "%s", name ?: m->addr);
+		cli_table_cell(t, 2, "%s", m->fault_domain);
+	}
+	return dmg_print_table(
+	    call, t, "\nNothing was changed, and the free space of the ranks was not checked.\n", e);
+}
+
+static int
+print_plan(struct cli_call *call, const Plan__PoolPlan *plan, struct cli_error *e)
+{
+	const struct daosctl_pool_created pool = {.ranks          = plan->tgt_ranks,
+						  .n_ranks        = plan->n_tgt_ranks,
+						  .tier_bytes     = plan->tier_bytes,
+						  .n_tiers        = plan->n_tier_bytes,
+						  .mem_file_bytes = plan->mem_file_bytes,
+						  .md_on_ssd      = plan->md_on_ssd_active};
+	struct cli_fact                   v[FACTS_MAX];
+
+	v[0] = (struct cli_fact){
+	    "rd_fac", str_format("%u%s", plan->rd_fac,
+				 plan->single_copy ? " (the embedded engine keeps one copy)" : "")};
+	return print_facts(call, &pool, "would be created", v, 1, e) ?: print_members(call, plan, e);
 }
 
 /* ---- the command ---- */
@@ -250,6 +303,34 @@ warn_of_unused_nsvc(const struct dmg_pool_create_args *a)
 }
 
 static int
+explain_failure(struct cli_call *call, const struct dmg_pool_create_args *a,
+		const struct daosctl_pool_create_req *req, int r, const struct daosctl_error *error,
+		struct cli_error *e)
+{
+	(void)dmg_error(e, r, error);
+	dmg_explain_left_out(call, req, error, has_property(&a->properties, "rd_fac"), e);
+	if (call->json && e->cause == NULL &&
+	    dmg_creation_awaits_ranks(call, req, error, given_rd_fac(&a->properties)))
+		e->cause = CAUSE_POOL_WAITING;
+	return r;
+}
+
+static int
+dry_run(struct cli_call *call, const struct dmg_pool_create_args *a,
+	const struct daosctl_pool_create_req *req, struct cli_error *e)
+{
+	_cleanup_(ctl_reply_freep) ProtobufCMessage *plan = NULL;
+	struct daosctl_error                         error;
+	int r = ctl_pool_create_plan(dmg_control(call), req, &plan, &error);
+
+	if (r != 0)
+		return explain_failure(call, a, req, r, &error, e);
+	warn_of_unused_nsvc(a);
+	cli_print_envelope(call, show_message_json, plan, NULL);
+	return call->json ? 0 : print_plan(call, (const Plan__PoolPlan *)plan, e);
+}
+
+static int
 create(struct cli_call *call, const struct dmg_pool_create_args *a,
        const struct pool_size_request *size, const struct daosctl_pool_create_req *req,
        struct cli_error *e)
@@ -265,14 +346,8 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 		announce(call, size, true);
 	if (notice != NULL && (r == 0 || !cli_errors_on_terminal()))
 		cli_print_notice(notice);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		dmg_explain_left_out(call, req, &error, has_rd_fac, e);
-		if (call->json && e->cause == NULL &&
-		    dmg_creation_awaits_ranks(call, req, &error, given_rd_fac(&a->properties)))
-			e->cause = CAUSE_POOL_WAITING;
-		return r;
-	}
+	if (r != 0)
+		return explain_failure(call, a, req, r, &error, e);
 	warn_of_unused_nsvc(a);
 	dmg_note_left_out(call, req, &created, has_rd_fac);
 	r = call->json ? 0 : print_pool(call, &created, e);
@@ -323,11 +398,13 @@ dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e)
 	r                   = pool_size_request_make(&a->size, &size, &f);
 	if (r != 0)
 		return cli_error_from_fault(e, r, &f);
-	announce(call, &size, false);
 	set_sizes(&req, &size);
 	req.properties   = a->properties.v;
 	req.n_properties = a->properties.n;
 	req.acl          = (const char *const *)acl.entries.v;
 	req.n_acl        = acl.entries.n;
+	if (a->dry_run)
+		return dry_run(call, a, &req, e);
+	announce(call, &size, false);
 	return create(call, a, &size, &req, e);
 }

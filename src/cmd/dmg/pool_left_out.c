@@ -9,10 +9,9 @@
 #include "common/der.h"
 #include "common/host_names.h"
 #include "common/hostlist.h"
+#include "common/pool_prop.h"
 #include "common/ranks.h"
 #include "common/vec.h"
-
-#define DEFAULT_RD_FAC 3 /* of upstream's engine, which lowers it to the fault domains minus one */
 
 struct left_out {
 	char  *hosts, *ranks;
@@ -133,7 +132,7 @@ dmg_note_left_out(struct cli_call *call, const struct daosctl_pool_create_req *r
 	if (!str_empty(req->ranks) || !find_left_out(c, pool->ranks, pool->n_ranks, &x))
 		return;
 	possible = MIN(x.n_domains, req->n_ranks > 0 ? (size_t)req->n_ranks : SIZE_MAX) - 1;
-	possible = MIN(possible, (uint64_t)DEFAULT_RD_FAC);
+	possible = MIN(possible, (uint64_t)POOL_RD_FAC_DEFAULT);
 	is_lower = !has_rd_fac && read_rd_fac(c, pool->uuid, &rd_fac) && rd_fac < possible;
 	/* With --nranks, the pool has as many ranks as were asked for. */
 	if (req->n_ranks == 0 || is_lower)

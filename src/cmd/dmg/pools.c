@@ -10,6 +10,7 @@
 #include "common/foreign_phrases.h"
 #include "common/name_list.h"
 #include "control/system/reintegration.h"
+#include "dry_runs.h"
 #include "interrupt.h"
 #include "pool.h"
 #include "pool_values.h"
@@ -91,8 +92,12 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 		r = cli_error_set(e, -EINVAL, "no ranks or hosts specified");
 	if (r == 0 && reintegrate)
 		r = dmg_confirm_reintegration(call, NULL, filter, e);
+	if (r == 0 && a->dry_run)
+		r = dmg_preview_drain(call, filter, e);
 	if (r != 0)
 		return failed(e, r, NULL, what);
+	if (a->dry_run)
+		return 0;
 	dmg_fold_pool_warnings(call, &warnings);
 	dmg_say_at_interrupt("the pools that received the request go on moving their data, but "
 			     "others may not have received it; " MARK_FIX "to reach all pools, repeat the command. " MARK_FIX

@@ -11,6 +11,7 @@
 #include "common/ranks.h"
 #include "control/system/exclude.h"
 #include "dmg.h"
+#include "dry_runs.h"
 #include "show/message_json.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */
@@ -187,6 +188,8 @@ dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error        error;
 	int                         r;
 
+	if (((const struct dmg_system_args *)args)->dry_run)
+		return dmg_preview_erase(call, e);
 	r = daosctl_system_erase(dmg_control(call), &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);

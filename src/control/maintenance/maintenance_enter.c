@@ -208,29 +208,40 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 	return daosctl_maintenance_enter_with(c, req, 0, ret_reasons, e);
 }
 
+/* Judges as the leader would, by the facts that w then has. */
+static int
+check_only(struct ctl_work *w, const struct daosctl_maintenance_req *req,
+	   Admin__Reservation__Kind kind, unsigned flags, struct daosctl_health_report *ret_reasons)
+{
+	_cleanup_(health_admission_fini) struct health_admission a = {0};
+	Admin__ReserveReq                                        wanted;
+	int r = begin(w, req, ret_reasons) ?: ctl_work_poll(w, true);
+
+	if (r == 0)
+		r = ctl_work_errno(
+		    w, ctl_settle_creations(w->c, w->facts_memory, w->facts, w->chosen));
+	if (r != 0)
+		return r;
+	wanted = make_request(w, req, kind, flags);
+	r      = ctl_work_errno(w, health_admit(w->facts, &wanted, &a));
+	if (r == 0)
+		r = ctl_work_decide(w, &a.decision) ?: export_reasons(w, ret_reasons);
+	if (r != 0)
+		return r;
+	if (a.decision.granted == NULL)
+		return report_refusal(w, kind == ADMIN__RESERVATION__KIND__MAINTENANCE &&
+					     !req->drain && !wanted.degrade);
+	ctl_work_report_notes(w, false);
+	return 0;
+}
+
 int
 ctl_maintenance_check(struct daosctl *c, const struct daosctl_maintenance_req *req, unsigned flags,
 		      struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
 {
-	_cleanup_(ctl_work_fini) struct ctl_work                 w = {.c = c, .e = e};
-	_cleanup_(health_admission_fini) struct health_admission a = {0};
-	Admin__ReserveReq                                        wanted;
-	int r = begin(&w, req, ret_reasons) ?: ctl_work_poll(&w, true);
+	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e};
 
-	if (r == 0)
-		r = ctl_work_errno(&w, ctl_settle_creations(c, w.facts_memory, w.facts, w.chosen));
-	if (r != 0)
-		return r;
-	wanted = make_request(&w, req, ADMIN__RESERVATION__KIND__MAINTENANCE, flags);
-	r      = ctl_work_errno(&w, health_admit(w.facts, &wanted, &a));
-	if (r == 0)
-		r = ctl_work_decide(&w, &a.decision) ?: export_reasons(&w, ret_reasons);
-	if (r != 0)
-		return r;
-	if (a.decision.granted == NULL)
-		return report_refusal(&w, !req->drain && !wanted.degrade);
-	ctl_work_report_notes(&w, false);
-	return 0;
+	return check_only(&w, req, ADMIN__RESERVATION__KIND__MAINTENANCE, flags, ret_reasons);
 }
 
 /* ---- removal ---- */
@@ -330,5 +341,38 @@ daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *r
 			?: remove_replicas_without_ranks(&w, true);
 	if (r == 0)
 		advise_on_replicas(&w, voters);
+	return r;
+}
+
+static void
+describe_removal(struct ctl_work *w)
+{
+	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
+	size_t                               n     = health_name_pools(w->facts, &w->ranks, &pools);
+	size_t                               voters = count_remaining_voters(w);
+	const char                          *ranks  = ctl_work_ranks_text(w, &w->ranks) ?: "?";
+
+	if (n > 0)
+		ctl_work_say(w, "Would drain pool%s %s", n == 1 ? "" : "s", strbuf_str(&pools));
+	if (!rank_set_empty(&w->ranks))
+		ctl_work_say(w, "Would stop and remove ranks %s", ranks);
+	for (size_t i = 0; i < w->facts->n_hosts; i++)
+		if (w->chosen[i] && w->facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
+			ctl_work_say(w, "Would remove the replica %s", w->facts->hosts[i]->address);
+	if (voters > 0 && voters % 2 == 0)
+		ctl_work_warn(
+		    w, "%zu replicas would remain, and the quorum is lost if %zu of them fail%s",
+		    voters, voters / 2, voters == 2 ? "s" : "");
+}
+
+int
+ctl_removal_check(struct daosctl *c, const struct daosctl_maintenance_req *req,
+		  struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
+{
+	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e};
+	int r = check_only(&w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons);
+
+	if (r == 0)
+		describe_removal(&w);
 	return r;
 }

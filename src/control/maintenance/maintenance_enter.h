@@ -1,4 +1,4 @@
-/* The dry run of dmg system maintenance enter. */
+/* The dry runs of dmg system maintenance enter and dmg system remove. */
 #pragma once
 
 #include <daos_control/maintenance.h>
@@ -10,3 +10,6 @@
 int ctl_maintenance_check(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			  unsigned flags, struct daosctl_health_report *ret_reasons,
 			  struct daosctl_error *e);
+/* The same for daosctl_system_remove(). It reports the ranks, pools and replicas as steps. */
+int ctl_removal_check(struct daosctl *c, const struct daosctl_maintenance_req *req,
+		      struct daosctl_health_report *ret_reasons, struct daosctl_error *e);

@@ -14,8 +14,12 @@
 #include "common/uuid.h"
 #include "common/vec.h"
 #include "control/control_private.h"
+#include "control/pool/pool_plan.h"
 #include "control/pool/pool_size.h"
 #include "control/pool/pool_wire.h"
+#include "control/request.h"
+#include "plan/plan.pb-c.h"
+#include "transport/unsupported.h"
 
 #define CREATE_MS (10 * 60 * 1000ULL)
 #define PREFIX    "failed to generate PoolCreate request"
@@ -28,6 +32,14 @@ struct draft {
 	struct pool_settings     settings;
 	Mgmt__PoolCreateReq      m;
 };
+
+static void
+draft_fini(struct draft *d)
+{
+	pool_settings_fini(&d->settings);
+	rank_set_fini(&d->ranks);
+	(void)ctl_arena_free(d->arena);
+}
 
 static int
 refuse(struct daosctl_error *e, int r, const char *what, const char *text)
@@ -374,10 +386,35 @@ daosctl_pool_create(struct daosctl *c, const struct daosctl_pool_create_req *req
 		if (r != 0 && str_empty(req->ranks))
 			explain_lost_rank(e);
 	}
-	pool_settings_fini(&d.settings);
-	rank_set_fini(&d.ranks);
-	(void)ctl_arena_free(d.arena);
+	draft_fini(&d);
 	if (r == 0)
 		*ret = resp;
+	return r;
+}
+
+int
+ctl_pool_create_plan(struct daosctl *c, const struct daosctl_pool_create_req *req,
+		     ProtobufCMessage **ret, struct daosctl_error *e)
+{
+	_cleanup_(draft_fini) struct draft           d      = {.m = MGMT__POOL_CREATE_REQ__INIT};
+	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
+	struct ctl_sync_opts                         opts = {.service = &plan__plan_svc__descriptor,
+							     .method  = "PoolCreatePlan",
+							     .req     = &d.m.base,
+							     .what    = "pool create",
+							     .take    = ctl_take_reply,
+							     .arg     = ret,
+							     .ret_status = &status};
+	int                                          r    = ctl_arena_new(&d.arena);
+
+	if (r != 0)
+		return ctl_error_set(e, r, "out of memory");
+	r = fill_request(c, &d, req, e) ?: ctl_ms_sync(c, &opts, e);
+	if (status.code == RPC_UNIMPLEMENTED)
+		return ctl_error_set(e, -EOPNOTSUPP,
+				     "no pool was created: the server does not support a dry "
+				     "run: " CTL_FIX_UNSUPPORTED);
+	if (r != 0 && str_empty(req->ranks))
+		explain_lost_rank(e);
 	return r;
 }

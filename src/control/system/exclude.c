@@ -49,10 +49,9 @@ daosctl_system_exclude(struct daosctl *c, const struct daosctl_system_exclude_re
 #define SELECT_MS 2000
 #define UNCHECKED "it could not be checked whether the exclusion harms pools\n"
 
-/* The server resolves the filter as it will for the exclusion. */
-static int
-select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ranks,
-	     struct daosctl_error *e)
+int
+ctl_select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ranks,
+		 struct daosctl_error *e)
 {
 	const struct daosctl_system_query_req req = {.filter = filter};
 	struct daosctl_system_query_resp      resp;
@@ -108,7 +107,7 @@ ctl_exclusion_warning(struct daosctl *c, struct daosctl_rank_filter filter, uint
 	int                                      r;
 
 	daosctl_set_timeout(c, SELECT_MS);
-	r = select_ranks(c, filter, &ranks, &e);
+	r = ctl_select_ranks(c, filter, &ranks, &e);
 	daosctl_set_timeout(c, timeout_ms);
 	if (r == 0)
 		add_harms(c, &ranks, limit_ms, out);
@@ -121,7 +120,7 @@ int
 ctl_exclusion_preview(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
 		      struct rank_set *ranks, struct strbuf *out, struct daosctl_error *e)
 {
-	int r = select_ranks(c, filter, ranks, e);
+	int r = ctl_select_ranks(c, filter, ranks, e);
 
 	if (r == 0)
 		add_harms(c, ranks, limit_ms, out);

@@ -6,6 +6,9 @@
 #include "common/ranks.h"
 #include "common/str.h"
 
+/* Adds the ranks of the filter to *ranks. The server resolves it as it will for a change. */
+int ctl_select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ranks,
+		     struct daosctl_error *e);
 /*
  * Appends escaped lines that name the pools which the exclusion would harm, or that say what could
  * not be checked within about limit_ms. It appends nothing if the exclusion is going to be refused.

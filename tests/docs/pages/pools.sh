@@ -3,6 +3,9 @@ new_system 3
 block create-and-inspect-a-pool
 printed '^tank .*Ready'
 
+block put-a-pool-on-some-of-the-ranks
+printed 'Pool would be created'
+
 block upgrade-a-pool
 printed 'has the newest layout'
 pool=tank reclaim=lazy block upgrade-a-pool 2

@@ -1,0 +1,12 @@
+/* What a drain of ranks that keep running would do to the pools. No I/O. */
+#pragma once
+
+#include "common/ranks.h"
+#include "health/health.h"
+
+/*
+ * The report has a reason for each pool that cannot do without the ranks, or cannot be judged. Errors
+ * as for health_evaluate().
+ */
+int health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		       struct health_report *ret);

@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# The ranks that pools get with --nranks, and the dry run of a creation. Six hosts are in three fault domains.
+bats_require_minimum_version 1.5.0
+load lib
+load pools
+
+setup_file() {
+	local i
+	new_hosts 6 1
+	for i in 1 2 3 4 5 6; do
+		on $i config_set "s|^fault_path:.*|fault_path: /box$(((i + 1) / 2))|"
+	done
+	each_host start_server --auto-format
+	await_ranks 6
+	export H PORT
+}
+teardown_file() { end_hosts; }
+teardown() {
+	local pool
+	for pool in $(labels); do dmg pool destroy "$pool"; done
+}
+
+labels() { dmg_json pool list --no-query | jq -r '.response.pools[]?.label'; }
+# ranks_of LABEL ARGUMENT...: creates a pool, and prints its ranks.
+ranks_of() { dmg_json pool create --size 96MiB "$@" | jq -ce .response.tgt_ranks; }
+
+@test "a pool gets the ranks, the sizes and the rd_fac of its dry run, and every fault domain" {
+	local i plan
+	for i in 1 2 3 4; do
+		plan=$(dmg_json pool create --size 96MiB --nranks 3 -P rd_fac:2 "p$i" --dry-run | jq -c .response)
+		[ "$(labels | wc -l)" = $((i - 1)) ]
+		jq -e '.dry_run and .rd_fac == 2 and ([.members[].fault_domain] | sort) == ["/box1", "/box2", "/box3"]' <<<"$plan"
+		dmg_json pool create --size 96MiB --nranks 3 -P rd_fac:2 "p$i" |
+			jq -e --argjson plan "$plan" '.response | .tgt_ranks == $plan.tgt_ranks and .tier_bytes == $plan.tier_bytes'
+	done
+	plan=$(dmg_json pool create --scm-size 32M --ranks 1-2 plain --dry-run | jq -c '.response | [.rd_fac, .members]')
+	dmg pool create --scm-size 32M --ranks 1-2 plain
+	[ "$(dmg_json pool get-prop plain rd_fac | jq -r '.response[0].value')" = "$(jq '.[0]' <<<"$plan")" ]
+	[ "$(dmg_json system query --ranks 1-2 | jq -c '[.response.members[] | {rank, addr, fault_domain}]')" = "$(jq -c '.[1]' <<<"$plan")" ]
+}
+
+@test "eight creations at once, and a ninth, fill the ranks equally" {
+	local i pids=()
+	for i in 1 2 3 4 5 6 7 8; do
+		ranks_of "job$i" --nranks 2 >"$BATS_TEST_TMPDIR/ranks$i" 3>&- &
+		pids+=($!)
+	done
+	for i in "${pids[@]}"; do wait "$i"; done
+	ranks_of job9 --nranks 2 >"$BATS_TEST_TMPDIR/ranks9"
+	jq -se 'add | group_by(.) | map(length) == [3, 3, 3, 3, 3, 3]' "$BATS_TEST_TMPDIR"/ranks?
+}
+
+@test "the choice counts extensions and destructions, and leaves out a rank that is stopped" {
+	dmg pool create --scm-size 32M --ranks 0-2 -P svc_rf:0 tank
+	dmg pool extend tank --ranks 3-4
+	[ "$(ranks_of next --nranks 1 --dry-run)" = '[5]' ]
+	dmg pool destroy tank
+	dmg pool create --scm-size 32M --ranks 0,1,3-5 tank
+	[ "$(ranks_of next --nranks 1 --dry-run)" = '[2]' ]
+	dmg system stop --ranks 2
+	ranks_of next --nranks 5 --dry-run | grep -Fx '[0,1,3,4,5]'
+	ranks_of next --nranks 1 --dry-run | grep -Fvx '[2]'
+	dmg system start --ranks 2 --wait=1m
+}
+
+@test "after the engines have refused the emptiest ranks, the same request gets others" {
+	local first
+	first=$(dmg_json pool create --size 900PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)
+	gets_others() {
+		run -1 dmg pool create --size 900PB --nranks 2 huge
+		[[ $output == *DER_NOSPACE* ]]
+		[ "$(dmg_json pool create --size 900PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)" != "$first" ]
+	}
+	wait_until 20 gets_others
+	[ "$(ranks_of small --nranks 2)" = "$first" ]
+}
+
+@test "a dry run is refused as its creation is" {
+	local arguments refusal
+	dmg pool create --scm-size 32M --ranks 0 tank
+	for arguments in '--size 96M tank' '--size 96M --nranks 7 new' '--size 96M --ranks 9 new' '--size 1M new' \
+		'--size 96M --nranks 2 -P rd_fac:2 new' '--size 96M --nranks 2 --nsvc 3 new'; do
+		# shellcheck disable=SC2086 # several words
+		refusal=$(dmg_json pool create $arguments | jq -ce 'select(.error != null) | [.error, .status]')
+		# shellcheck disable=SC2086
+		[ "$(dmg_json pool create $arguments --dry-run | jq -c '[.error, .status]')" = "$refusal" ]
+	done
+}
+
+@test "a new leader counts the pools by their records, and an extension once it has read the map" {
+	dmg pool create --scm-size 32M --ranks 0-2 -P svc_rf:0 tank
+	dmg pool extend tank --ranks 3-4
+	"$BIN/daos_server" reexec -o "$H/1/conf/server.yml"
+	wait_until 30 has_leader
+	ranks_of next --nranks 1 --dry-run | grep -x '\[[345]\]'
+	knows_extension() { dmg system health --refresh; [ "$(ranks_of next --nranks 1 --dry-run)" = '[5]' ]; }
+	wait_until 30 knows_extension
+}

@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# The dry run of a creation against what upstream's engine makes of the pool.
+bats_require_minimum_version 1.5.0
+# shellcheck source=hosts.bash
+. "$BATS_TEST_DIRNAME/hosts.bash"
+
+rd_fac_of() { dmg_json pool get-prop "$1" rd_fac | jq -r '.response[0].value'; }
+
+# as_planned RD_FAC LABEL ARGUMENT...: the dry run prints that rd_fac, and the engine agrees with the dry run.
+as_planned() {
+	local plan
+	plan=$(dmg_json pool create --dry-run "${@:2}" | jq -c .response)
+	echo "$plan"
+	[ "$(jq .rd_fac <<<"$plan")" = "$1" ]
+	dmg_json pool create "${@:2}" | jq -e --argjson plan "$plan" '(.response.tgt_ranks | sort) == $plan.tgt_ranks'
+	[ "$(rd_fac_of "$2")" = "$1" ]
+}
+
+# Drives play no part in the choice, and would slow the start of six engines.
+@test "on hosts with two engines, pools get the rd_fac that the dry run printed" {
+	LAYOUT=ramdisk ENGINES=2 new_site 3 upstream 1
+	start_site ours
+	as_planned 2 three --size 768MiB --nranks 3
+	as_planned 1 two --size 512MiB --nranks 2
+	as_planned 1 given --size 1GiB --nranks 4 -P rd_fac:1
+	as_planned 0 one_host --size 512MiB --ranks "$(dmg_json system query --rank-hosts "$(address 1)" | jq -r '[.response.members[].rank] | join(",")')"
+
+	run -1 dmg pool create --size 1GiB --nranks 4 -P rd_fac:3 wide --dry-run
+	[[ $output == *'rd_fac:3 needs 4'* ]]
+	run -1 dmg pool create --size 1GiB --nranks 4 -P rd_fac:3 wide
+	[[ $output == *'rd_fac:3 needs 4'* ]]
+
+	# Upstream's dmg gets the same choice.
+	plan=$(dmg_json pool create --size 768MiB --nranks 3 theirs --dry-run | jq -c .response.tgt_ranks)
+	[ "$(DMG=$UPSTREAM_BIN/dmg dmg_json pool create --size 768MiB --nranks 3 theirs | jq -c '.response.tgt_ranks | sort')" = "$plan" ]
+	[ "$(rd_fac_of theirs)" = 2 ]
+	dmg_json system drain --rank-hosts "$(address 3)" --dry-run | jq -e 'any(.response.problems[]; .pool == "three")'
+}
+
+@test "upstream's server gets no change from a dry run" {
+	new_site 3 embedded
+	start_site upstream
+	run -1 dmg pool create --size 128MiB --nranks 1 never --dry-run
+	[[ $output == *'does not support a dry run'* ]]
+	META_SIZE=64M create_pool tank
+	dmg system drain --ranks 1 --dry-run | grep 'Would drain rank 1 from 1 pool'
+	run -1 dmg system remove "$NET.2" --dry-run
+	[[ $output == *'does not support this command'* ]]
+	run -1 dmg system erase --dry-run
+	[[ $output == *tank*'Would erase'*'to be stopped'* ]]
+	dmg_json pool list | jq -e '[.response.pools[] | [.label, .disabled_targets]] == [["tank", 0]]'
+}
