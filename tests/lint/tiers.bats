@@ -8,6 +8,7 @@ setup() {
 	cp "$SOURCE_DIR"/scripts/{test,campaign,faults,lib.sh,summary.sh,select-tests,count-results} scripts/
 	cp "$SOURCE_DIR/.ci/run" .ci/
 	printf '%s\n' 'install_packages() { echo "$*" >>installed; }' 'use_newer_jq() { :; }' >>scripts/lib.sh
+	install /dev/stdin scripts/test-spdk <<<'echo "spdk$*" >>ran; echo 1 passed, 0 failed, 0 skipped'
 	install /dev/stdin scripts/test-vm <<<'echo "vm$*" >>ran; echo 1 passed, 0 failed, 0 skipped'
 	install -D /dev/null bin/qemu-system-x86_64
 	PATH=$PWD/bin:$PATH
@@ -127,7 +128,7 @@ mock_seeded_programs() {
 	[[ ${lines[0]} =~ --seed\ ([0-9]+)\ --release ]]
 	seed=${BASH_REMATCH[1]}
 	[[ ${lines[-1]} == *' passed, 1 failed, 0 skipped' && ${lines[-2]} == "FAILED  build/tests/sim/db_sim seeds 10000 $seed:"* ]]
-	[[ $(ran) == build-sanitize:long*' build:twice vm--release' ]]
+	[[ $(ran) == build-sanitize:long*' build:twice spdk--release vm--release' ]]
 	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated isolated faults faults" ]
 	grep "SEED=$seed" build/meson-logs/testlog-seeds.txt
 
