@@ -6,8 +6,11 @@
 
 #include "cli/cli_private.h"
 
-#define for_each_subject(app, s)                                                                   \
-	for (const struct cli_subject *s = (app)->subjects; (s) != NULL && (s)->name != NULL; (s)++)
+static bool
+is_subject(const struct cli_subject *s)
+{
+	return s != NULL && s->name != NULL;
+}
 
 static const struct cli_option *
 option_of(const struct cli_subject *s, const struct cli_command *c)
@@ -41,8 +44,9 @@ takes(const struct cli_command *c, const struct cli_subject *s)
 static const struct cli_subject *
 find_subject(const struct cli_app *app, const char *name, size_t len)
 {
-	for_each_subject(app,
-			 s) if (strlen(s->name) == len && memcmp(s->name, name, len) == 0) return s;
+	for (const struct cli_subject *s = app->subjects; is_subject(s); s++)
+		if (strlen(s->name) == len && memcmp(s->name, name, len) == 0)
+			return s;
 	return NULL;
 }
 
@@ -69,7 +73,9 @@ cli_subject_of(const struct cli_app *app, const struct cli_command *c, const voi
 {
 	if (c == NULL || row == NULL)
 		return NULL;
-	for_each_subject(app, s) if (row == option_of(s, c) || row == word_of(s, c)) return s;
+	for (const struct cli_subject *s = app->subjects; is_subject(s); s++)
+		if (row == option_of(s, c) || row == word_of(s, c))
+			return s;
 	return NULL;
 }
 
@@ -94,7 +100,9 @@ means(const struct cli_subject *s, const char *name)
 const char *
 cli_intended_option(const struct cli_app *app, const struct cli_command *c, const char *name)
 {
-	for_each_subject(app, s) if (means(s, name) && takes(c, s)) return s->name;
+	for (const struct cli_subject *s = app->subjects; is_subject(s); s++)
+		if (means(s, name) && takes(c, s))
+			return s->name;
 	return NULL;
 }
 
@@ -105,14 +113,15 @@ cli_hint_for_option(const struct cli_app *app, const struct cli_command *c, cons
 
 	if (intended != NULL)
 		return str_format("write --%s after the command", intended);
-	for_each_subject(app, meant)
-	{
+	for (const struct cli_subject *meant = app->subjects; is_subject(meant); meant++) {
 		if (!means(meant, name) || meant->lookup == NULL)
 			continue;
 		if (cli_command_has_children(app, c))
 			return str_format("write --%s after the command", meant->name);
-		for_each_subject(app, s) if (s->lookup != NULL && takes(c, s)) return str_format(
-		    "this command takes --%s, not --%s; %s", s->name, meant->name, s->lookup);
+		for (const struct cli_subject *s = app->subjects; is_subject(s); s++)
+			if (s->lookup != NULL && takes(c, s))
+				return str_format("this command takes --%s, not --%s; %s", s->name,
+						  meant->name, s->lookup);
 	}
 	return NULL;
 }
@@ -151,8 +160,7 @@ char *
 cli_hint_for_words(const struct cli_app *app, const struct cli_command *c,
 		   const struct cli_words *words)
 {
-	for_each_subject(app, s)
-	{
+	for (const struct cli_subject *s = app->subjects; is_subject(s); s++) {
 		if (!are_values(s, words))
 			continue;
 		if (takes(c, s))

@@ -235,7 +235,7 @@ cli_facts(const char *title, const struct cli_fact *v, size_t n, struct strbuf *
 void
 cli_banner(const char *text, struct strbuf *out)
 {
-	size_t dashes = strlen(text);
+	size_t dashes = MIN(strlen(text), (size_t)cli_output_width(STDOUT_FILENO) ?: SIZE_MAX);
 
 	strbuf_pad(out, '-', dashes);
 	escape_addf(out, "\n%s\n", text);

@@ -11,7 +11,7 @@ ESC=$'\e'
 shell() {
 	SHELL=/bin/bash NO_COLOR='' script -qfec "stty cols $1 rows 24; d() { $DMG -o $H/conf/control.yml \"\$@\"; }; $2" /dev/null </dev/null
 }
-plain() { sed "s/$ESC\[[0-9;]*[mK]//g" <<<"$output" | tr '\r' '\n'; }
+plain() { tr '\r' '\n' <<<"$output" | sed "s/$ESC\[[0-9;]*[mK]//g"; }
 fits() { [ "$(plain | wc -L)" -le "$1" ]; }
 
 @test "states and severities have colour only on a terminal that allows it" {
