@@ -160,12 +160,8 @@ char *
 cli_hint_for_words(const struct cli_app *app, const struct cli_command *c,
 		   const struct cli_words *words)
 {
-	for (const struct cli_subject *s = app->subjects; is_subject(s); s++) {
-		if (!are_values(s, words))
-			continue;
-		if (takes(c, s))
-			return format_hint("to select", s, NULL, words);
-		return c != NULL && c->run != NULL ? cli_hint_for_option(app, c, s->name) : NULL;
-	}
+	for (const struct cli_subject *s = app->subjects; is_subject(s); s++)
+		if (are_values(s, words))
+			return takes(c, s) ? format_hint("to select", s, NULL, words) : NULL;
 	return NULL;
 }

@@ -145,6 +145,7 @@ a_wrong_form_is_refused_with_the_right_one(void **state)
 	static const char *const rows[][2] = {
 	    {"system stop a", "unexpected arguments: a / to select hosts, write --hosts a"},
 	    {"system stop 1 2", "unexpected arguments: 1 2 / to select ranks, write --ranks 1,2"},
+	    {"pool targets 10TB", "unexpected arguments: 10TB / "},
 	    {"system stop one two", "unexpected arguments: one two / "},
 	    {"system stop --hosts a b",
 	     "unexpected arguments: b / to name several hosts, write --hosts a,b"},
