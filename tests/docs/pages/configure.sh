@@ -8,18 +8,22 @@ done
 output=$(dmg system rolling-restart --dry-run)
 printed 'will not apply the edit of /etc/daos/daos_server.yml on .*1-3'
 block change-a-running-system
+shown configure '^Checking'
 # shellcheck disable=SC2034 # printed reads it
 output=$(fails dmg system health)
 printed 'ENGINE_SETTINGS_OUTDATED \(ranks 0-2'
 block change-a-running-system 2
+shown configure '^\[1/3\]|has finished'
 [ "$(for pid in $(pidof daos_engine); do grep -zx SITE_SETTING=1 "/proc/$pid/environ"; done | tr -cd '\0' | wc -c)" = 3 ]
 eventually dmg system health
 eventually value_is_intact
 
 block check-a-configuration
+shown configure 'no problems found'
 sed -i '5s/^/\t/' /etc/daos/daos_server.yml
 fails block check-a-configuration
-printed '^/etc/daos/daos_server.yml:5:1: error: not YAML: a tab'
+shown configure '^/etc/daos/daos_server.yml:5:1: error: not YAML: a tab'
+shown configure '^ERROR'
 
 block configure
 printed '^#system_ram_reserved: 64$'

@@ -72,6 +72,7 @@ rm -r /etc/daos/* /var/lib/daos/scm0 /var/lib/daos-ca
 small_keys
 block start-a-first-system
 block start-a-first-system 2
+shown install 'no problems found|^Format Summary'
 joined 1
 value_is_intact
 

@@ -6,6 +6,7 @@ dmg system stop
 systemctl stop daos_server
 block go-back
 printed '1 ranks, 1 pools'
+shown migration '^(Exported|The previous)'
 
 block take-over 3
 printed tank
