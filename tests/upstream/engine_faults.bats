@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Runs the checks and repairs of docs/engine-faults.md, as they stand, with the uncorrected engine of DAOS 2.8.0.
+# Runs the checks and repairs of docs/engine-faults.md and uncorrected-engines.md, with the uncorrected engine of DAOS 2.8.0.
 # An engine with correct parity fails the tests that expect the damage.
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
@@ -71,9 +71,9 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 	is_intact tank/box
 	[ "$(inconsistent_objects)" = 1 ]
 
-	block engine-faults repair-by-rebuilding-the-rank.1
+	block uncorrected-engines repair-by-rebuilding-the-rank.1
 	wait_until 120 is_rebuilt tank 2
-	block engine-faults repair-by-rebuilding-the-rank.2
+	block uncorrected-engines repair-by-rebuilding-the-rank.2
 	wait_until 240 is_whole
 	[ "$(inconsistent_objects)" = 0 ]
 	dmg pool exclude tank --ranks 2

@@ -151,3 +151,23 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 	start_agent
 	is_intact tank/box
 }
+
+# By docs/operations.md, "Undo an erase".
+@test "recovery: an erase is undone, and no data is lost" {
+	filled_site
+	before=$(ranks)
+	shut_down 1 2 3
+	export NO_FORMAT=1 # --auto-format would complete the erase
+	for i in 1 2 3; do start_host ours $i; done
+	reads_back tank
+	dmg system stop
+	dmg system erase
+	each_host stop_server
+	for i in 1 2 3; do mv "$(metadata_of $i)"/engine0/superblock{.erased,}; done
+	ms_on 1 restore --force -p "$(find "$H/1/run/backups" -name '*-final-*.backup')"
+	for i in 1 2 3; do start_host ours $i; done
+	reads_back tank
+	[ "$(ranks)" = "$before" ]
+	dmg pool acknowledge tank
+	expect '^OK$' health
+}

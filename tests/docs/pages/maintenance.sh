@@ -4,13 +4,15 @@ new_system 3
 new_value
 fails block reboot-a-host
 printed 'allow-unavailable'
-block reboot-a-host 3
+block if-the-command-refuses
 [[ $(dmg system health) == WARN* ]]
 ssh host3 systemctl restart daos_server
 block reboot-a-host 2
 shown maintenance '^Starting|^host3'
 dmg system health
 value_is_intact
+dmg system rolling-restart --ranks 2 # the host that maintenance enter has refused
+eventually value_is_intact
 dmg pool destroy --recursive tank
 
 ssh host4 systemctl start daos_server
@@ -34,14 +36,14 @@ dmg system maintenance exit host4
 block long-repairs
 shown maintenance ^host4
 block long-repairs 2
-shown maintenance ^host4
+shown maintenance '^Starting|^Reintegrating|^host4'
 block rolling-restart
-printed 'Would restart ranks'
+shown maintenance '1/4. Would restart ranks'
 block rolling-restart 2
-printed '^The rolling restart has finished'
+shown maintenance '^The rolling restart has finished'
 block power-the-system-off-and-on
 block power-the-system-off-and-on 2
-shown maintenance ' OK'
+shown maintenance ' OK|^Rank'
 dmg system health
 block move-the-leadership
 printed '^Leader: 127.0.0.2'

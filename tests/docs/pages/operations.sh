@@ -3,8 +3,7 @@ command -v logrotate >/dev/null || skip "needs logrotate"
 configure 3
 echo daos_daemons:x:902:daos_server,daos_agent >>/etc/group
 install -d -m 2775 -o root -g daos_daemons /var/log/daos # as the packages do
-block start-and-format
-block start-and-format 2
+start_system 3
 joined 3
 new_value
 
@@ -50,6 +49,21 @@ block logs
 block stop-and-start-engines
 joined 4
 eventually value_is_intact
+
+before=$(dmg -j system query | jq -c '[.response.members[] | [.rank, .uuid]]')
+block erase-a-system
+saved=$(grep -om 1 '/[^ ]*-host1-final-[^ ]*' <<<"${output:?}")
+ssh host4 'systemctl stop daos_server && mv /mnt/daos0/superblock{.erased,}' # the page names three hosts
+dir=/mnt/daos0 block undo-an-erase
+[ "$(grep -c 'superblock.erased$' <<<"$output")" = 3 ]
+saved=$saved block undo-an-erase 2
+ssh host4 systemctl start daos_server
+eventually joined 4
+eventually replicas_agree 3
+[ "$(dmg -j system query | jq -c '[.response.members[] | [.rank, .uuid]]')" = "$before" ]
+eventually value_is_intact
+dmg pool acknowledge --all
+eventually dmg system health
 
 block erase-a-system
 printed 'saved the system database'

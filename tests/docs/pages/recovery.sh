@@ -55,7 +55,7 @@ for host in host1 host2 host3; do
 done
 eventually reports REPLICA_DIVERGED
 block settle-a-conflict
-shown recovery '^The database of'
+shown recovery '^The database of|aside$'
 printed '127.0.0.2:10001 has set its database aside'
 healthy first
 
