@@ -121,15 +121,11 @@ def choose_ranks(bench: Bench) -> None:
     bench.table.time("choosing ranks, a leader's first time", [run["from_records"] for run in runs], "ms", how, limit)
 
 
-def logged_calls(cluster: Cluster, method: str) -> int:
-    return sum(host.logged(method) for host in cluster.hosts)
-
-
 @measures("pool create with --nranks")
 def create_with_choice(bench: Bench) -> None:
     """The reference is the same pool with its ranks named, for which the leader chooses nothing."""
     seconds = samples()
-    with Cluster(bench, 4, "ec:P-256", replicas=3, log_mask="TRACE") as cluster:
+    with Cluster(bench, 4, "ec:P-256", replicas=3) as cluster:
         add_pools(cluster, 0, 20)
         ranks = cluster.response("pool", "create", "--size=32MiB", "--nranks=2", "--dry-run", "job")["tgt_ranks"]
         options = {"chosen": "--nranks=2", "named": "--ranks=" + ",".join(map(str, ranks))}
@@ -137,13 +133,8 @@ def create_with_choice(bench: Bench) -> None:
             for name, option in options.items():
                 seconds[name].append(seconds_of(lambda: cluster.dmg("pool", "create", "--size=32MiB", option, "job")))
                 cluster.dmg("pool", "destroy", "job")
-        scans = logged_calls(cluster, "StorageScan") + logged_calls(cluster, "SmdQuery")
-        cluster.dmg("storage", "query", "usage")
-        if logged_calls(cluster, "StorageScan") <= scans:
-            raise BenchError("the servers do not log their scans")
     bench.table.time("pool create with --nranks", seconds["chosen"], "s", "dmg; 2 of 4 ranks, beside 20 pools",
                      Floor("with --ranks", statistics.median(seconds["named"])), at_most=1.1)
-    bench.table.value("pool create with --nranks, scans", [scans], "lines", "in the servers' logs", at_most=0)
 
 
 @measures("death of an engine noticed", "idle engine")

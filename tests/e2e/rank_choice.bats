@@ -2,7 +2,7 @@
 # The ranks that pools get with --nranks, and the dry run of a creation. Six hosts are in three fault domains.
 bats_require_minimum_version 1.5.0
 load lib
-load pools
+load telemetry
 
 setup_file() {
 	local i
@@ -10,9 +10,11 @@ setup_file() {
 	for i in 1 2 3 4 5 6; do
 		on $i config_set "s|^fault_path:.*|fault_path: /box$(((i + 1) / 2))|"
 	done
+	TELEMETRY_PORT=$(free_port)
+	on 6 config_line "telemetry_port: $TELEMETRY_PORT"
 	each_host start_server --auto-format
 	await_ranks 6
-	export H PORT
+	export H PORT TELEMETRY_PORT
 }
 teardown_file() { end_hosts; }
 teardown() {
@@ -48,6 +50,18 @@ ranks_of() { dmg_json pool create --size 96MiB "$@" | jq -ce .response.tgt_ranks
 	for i in "${pids[@]}"; do wait "$i"; done
 	ranks_of job9 --nranks 2 >"$BATS_TEST_TMPDIR/ranks9"
 	jq -se 'add | group_by(.) | map(length) == [3, 3, 3, 3, 3, 3]' "$BATS_TEST_TMPDIR"/ranks?
+}
+
+# The scans that host 6 has answered. It is no replica, so any scan of it would be a call.
+scans() { http_get /metrics "$NET.6" | awk '/^daos_rpc_requests_total.*(Scan|SmdQuery)/ { n += $2 } END { print n + 0 }'; }
+
+@test "neither a creation nor its dry run scans a host" {
+	local before
+	before=$(scans)
+	ranks_of tank --nranks 5 --dry-run
+	ranks_of tank --nranks 5
+	dmg storage query usage
+	[ "$(scans)" = $((before + 1)) ]
 }
 
 @test "the choice counts extensions and destructions, and leaves out a rank that is stopped" {
