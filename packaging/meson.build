@@ -13,6 +13,13 @@ install_subdir('logrotate.d', install_dir: get_option('datadir') / meson.project
 # dmg, daos_server, daos_agent and daos_kv generate their pages from their command tables.
 install_man('man/daos_engine.8', 'man/daos_firmware_helper.8', 'man/daos_hwprobe.8', 'man/daos_qualify.8',
   'man/daos_server_helper.8')
+# The pages of the configuration files come from the field table, like docs/reference/keys.md.
+list_keys = executable('list_keys', '../scripts/reference/list_keys.c', include_directories: public_include,
+  dependencies: [room_headers['common'], room_headers['config'], room_link['config']])
+foreach file : ['daos_server.yml', 'daos_control.yml', 'daos_agent.yml']
+  custom_target(file + '.5', output: file + '.5', install: true, install_dir: get_option('mandir') / 'man5',
+    command: [find_program('man/render-keys'), list_keys, meson.project_version(), '@OUTPUT@'])
+endforeach
 install_data('bash-completion/daos_kv', install_dir: get_option('datadir') / 'bash-completion' / 'completions')
 install_subdir('monitoring', install_dir: get_option('datadir') / meson.project_name())
 install_data('reboot-hosts', install_dir: get_option('datadir') / meson.project_name(), install_mode: 'rwxr-xr-x')

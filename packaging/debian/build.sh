@@ -72,7 +72,7 @@ build_deb() {
 	local component required summary root script
 	stage_install /usr "lib/$(dpkg-architecture -q DEB_HOST_MULTIARCH)"
 	find "$stage/all" -type f \( -name '*.so' -o -name '*.so.*' \) -exec chmod 0644 {} +
-	gzip -9n "$stage"/all/usr/share/man/man8/*
+	gzip -9n "$stage"/all/usr/share/man/man[58]/*
 	split_components /usr
 	activate_logrotate /usr
 	while IFS='|' read -r component required summary _; do

@@ -1,4 +1,4 @@
-# Prometheus alert rules for the DAOS control plane. monitoring.md describes them.
+# Prometheus alert rules for the DAOS control plane. docs/reference/metrics.md describes them.
 # Use one scrape job for each DAOS system. Replace "docs/" in runbook_url by the address of your copy of the manual.
 groups:
 - name: daos
@@ -162,7 +162,7 @@ groups:
         {{- else if eq $i 5 }}, and more{{ end }}
         {{- end }}.
       description: Run dmg system health for the cause and the fix.
-      runbook_url: docs/health.md#{{ $labels.check | toLower }}
+      runbook_url: docs/reference/checks.md#{{ $labels.check | toLower }}
 
   # Left out: certificates, whose own alerts need no leader; warnings that only follow from another problem; and the
   # rebuilds of a maintenance.

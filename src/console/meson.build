@@ -3,7 +3,7 @@ room_sources = files(
   'console.c',
   'section.c',
 )
-checks_page = custom_target('console_checks', output: 'checks.html', input: '../../docs/health.md',
+checks_page = custom_target('console_checks', output: 'checks.html', input: '../../docs/reference/checks.md',
   command: [find_program('render-checks'), '@OUTPUT@', '@INPUT@'])
 room_sources += custom_target('console_files', output: 'files.c',
   command: [find_program('embed-files'), '@OUTPUT@', '@INPUT@'],

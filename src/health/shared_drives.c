@@ -157,7 +157,8 @@ report_drive(struct health_run *run, Health__Drive *const *uses, size_t n)
 			.fix     = FIX(INSPECT,
 				       "unless each host has a namespace of its own on the drive, "
 					   "they overwrite each other's data: stop all writers, and "
-					   "follow \"DEVICE_SHARED\" in docs/health.md"),
+					   "follow \"DEVICE_SHARED\" in "
+					   "docs/reference/checks.md"),
 			.host    = run->facts->hosts[uses[i]->host],
 			.rank    = &uses[i]->rank,
 			.object  = uses[i]->serial});

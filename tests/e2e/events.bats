@@ -183,7 +183,7 @@ check_planned_stop() {
 
 	ids=$(events | jq -r '[.[].id] | unique | join(",")')
 	# shellcheck disable=SC2016 # Markdown's backticks
-	documented=$(grep '^| `system` |' "$TOP/docs/events.md" | grep -oE '`[a-z]+_[a-z_]+`' | tr -d '`' | paste -sd,)
+	documented=$(sed -n '/^| System event /,/^$/p' "$TOP/docs/reference/events.md" | cut -d '|' -f 2 | grep -oE '`[a-z]+_[a-z_]+`' | tr -d '`' | paste -sd,)
 	run dmg system events --id "$ids,$documented"
 	[[ $status == 0 && $output != *'matches no event id'* ]]
 	fails 'not a cursor' dmg system events --after 12

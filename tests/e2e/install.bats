@@ -104,6 +104,16 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	done
 }
 
+@test "every configuration file has a manual page with the keys of the reference" {
+	for name in daos_{server,control,agent}.yml; do
+		page=$INSTALLED/share/man/man5/$name.5
+		[[ $(<"$page") == ".TH ${name^^} 5 "* ]]
+		keys=$(sed -n "/^## $name/,/^## /s/^| \`\([^\`]*\).*/\1/p" "$TOP/docs/reference/keys.md")
+		[[ $keys == *transport_config.key* ]]
+		diff <(echo "$keys") <(sed -n 's/^\.B //p' "$page")
+	done
+}
+
 @test "the commands have completions and name their build" {
 	version=$(meson introspect --projectinfo "$BUILD_DIR" | jq -r .version)
 	for name in dmg daos_server daos_agent daos_kv; do

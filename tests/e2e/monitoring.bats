@@ -65,7 +65,7 @@ panel_query() { jq -r --arg title "$1" '.panels[] | select(.title == $title) | .
 	while read -r alert; do
 		echo "$alert needs a case and a row in the manual"
 		grep -qw "$alert" "$TOP/tests/monitoring/alerts_test.yml"
-		grep -qw "$alert" "$TOP/docs/monitoring.md"
+		grep -qw "$alert" "$TOP/docs/reference/metrics.md"
 	done < <(sed -n 's/^ *- alert: //p' "$SHIPPED/daos-alerts.yml")
 
 	echo "each alert links a section of the manual"
@@ -117,7 +117,7 @@ panel_query() { jq -r --arg title "$1" '.panels[] | select(.title == $title) | .
 	check dashboard "$SHIPPED/daos-dashboard.json"
 	dmg system mute RANK_NOT_JOINED --ranks "$rank" --for 1h
 	check query 'absent(ALERTS{alertname="DaosRankFailed"})'
-	check names "$TOP/docs/monitoring.md" "$SHIPPED"/*
+	check names "$TOP"/docs/{reference/metrics,monitoring}.md "$SHIPPED"/*
 	sed -n '/^scrape_configs:/,/"$/p' "$TOP/docs/monitoring.md" >"$H/job.yml"
 	promtool check config "$H/job.yml"
 	check kept "$H/job.yml" "$SHIPPED"/*

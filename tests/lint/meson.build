@@ -6,11 +6,14 @@ foreach t : ['advice', 'faults', 'graph', 'headers', 'includes', 'links', 'minim
   test('lint/' + t, find_program(t), args: [meson.project_source_root(), meson.project_build_root()], suite: 'lint',
     protocol: 'tap', timeout: 300, depends: bin_targets)
 endforeach
+test('lint/generated', find_program('../../scripts/make-reference'), args: ['--check', '--build', meson.project_build_root()],
+  suite: 'lint', protocol: 'tap', timeout: 120, depends: bin_targets + [list_keys])
 test('lint/linters', find_program('../../scripts/lint'), args: ['--build', meson.project_build_root()], suite: 'lint',
   protocol: 'tap', timeout: 1200, priority: 10)
 test('lint/packages', find_program('env'), args: ['bats', '--tap', files('packages.bats')], suite: 'lint', protocol: 'tap',
   timeout: 240, env: {'SOURCE_DIR': meson.project_source_root()})
-foreach t : ['caches', 'count', 'links', 'linters', 'tiers']
+foreach t : ['caches', 'count', 'generated', 'links', 'linters', 'tiers']
   test('lint/' + t + '_self', find_program('env'), args: ['bats', '--tap', files(t + '.bats')], suite: 'lint',
-    protocol: 'tap', timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
+    protocol: 'tap', timeout: 600, depends: t == 'generated' ? bin_targets + [list_keys] : [],
+    env: {'SOURCE_DIR': meson.project_source_root(), 'BUILD_DIR': meson.project_build_root()})
 endforeach

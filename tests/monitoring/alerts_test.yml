@@ -135,7 +135,7 @@ tests:
       exp_annotations:
         summary: Health check HOST_MAINTENANCE of daos fails, hosts c:1, ranks 2.
         description: Run dmg system health for the cause and the fix.
-        runbook_url: docs/health.md#host_maintenance
+        runbook_url: docs/reference/checks.md#host_maintenance
   promql_expr_test:
   - {expr: 'count(ALERTS)', eval_time: 15m, exp_samples: [{labels: '{}', value: 1}]}
   - expr: count by (alertname, check, instance) (ALERTS{alertstate="firing"})
@@ -165,7 +165,7 @@ tests:
       exp_annotations:
         summary: Health check POOL_UNAVAILABLE of daos fails, pool p1, pool p2, pool p3, pool p4, pool p5, and more.
         description: Run dmg system health for the cause and the fix.
-        runbook_url: docs/health.md#pool_unavailable
+        runbook_url: docs/reference/checks.md#pool_unavailable
 
 - name: drives; "old" has old errors and an engine that restarts, and "mute" reports only zeros
   interval: 1m

@@ -20,3 +20,6 @@ has_read_all() {
 }
 eventually has_read_all
 api "$key" pools | grep tank
+# shellcheck disable=SC2034 # shown reads it
+output=$(<printed)
+shown console '^Paste'

@@ -7,3 +7,4 @@ joined 1
 block read-the-metrics
 printed engine_
 printed 'state=joined.* 1 *$'
+shown monitoring 'Metric Set: daos_mgmt_is_leader|^  1 if this replica is the leader|Gauge +N/A'

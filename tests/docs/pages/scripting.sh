@@ -1,5 +1,8 @@
 # shellcheck shell=bash
 new_system 3
+# shellcheck disable=SC2034 # shown reads it
+output=$(fails dmg --json pool query tank)
+shown scripting .
 echo slurm:x:902:902::/:/bin/false >>/etc/passwd
 echo slurm:x:902: >>/etc/group
 block a-pool-for-each-job

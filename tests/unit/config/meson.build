@@ -14,7 +14,6 @@ unit_tests = [
   'memory',
   'print',
   'qualification',
-  'reference',
   'sample',
   'scalar',
   'server',
