@@ -44,6 +44,14 @@ selected() { find etc local ! -type d -printf '%f\n' | LC_ALL=C sort | xargs; }
 	[ -z "$(selected)" ]
 }
 
+@test "each part brings the manual page of its configuration file" {
+	mkdir -p opt/daos-control-plane/share/man/man5
+	touch opt/daos-control-plane/share/man/man5/daos_{server,control,agent}.yml.5.gz
+	switch control-plane
+	switch upstream agent
+	[ "$(cd local/share/man/man5 && echo *)" = 'daos_control.yml.5.gz daos_server.yml.5.gz' ]
+}
+
 @test "a running server stops the switch, and a running agent does not" {
 	touch daos_{server,agent}.service.active
 	run -1 switch control-plane
