@@ -1,10 +1,13 @@
 # shellcheck shell=bash
 new_system 3
-block create-and-inspect-a-pool
+dmg pool create --scm-size 64MB tank
+block create-and-inspect-a-pool 2
 printed '^tank .*Ready'
+shown pools '^Pool (health|space) info|^- Rebuild'
 
 block put-a-pool-on-some-of-the-ranks
 printed 'Pool would be created'
+shown pools '^Rank Host|^[01] +127|^Nothing was changed'
 
 block upgrade-a-pool
 printed 'has the newest layout'
@@ -17,5 +20,6 @@ block access-control
 kv cont create tank box
 kv put -v hello tank box greeting
 block change-the-ranks-of-a-pool
+shown pools '^tank 2'
 holds '.active_targets == 3' pool query tank
 value_is_intact
