@@ -1,6 +1,8 @@
-"""dmg system health in a large system, and while servers hang."""
+"""dmg system health, status and hosts in a large system; health while servers hang."""
 import statistics
 import subprocess
+from contextlib import contextmanager
+from typing import Iterator
 
 from .bench import Bench, measures
 from .cluster import Cluster
@@ -11,10 +13,9 @@ from .table import Floor, samples
 HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED,SERVER_UNCHECKED"]
 
 
-@measures("dmg system health, TLS, 2,051 ranks", "dmg system status, TLS, 2,051 ranks",
-          "leader CPU, background health checks")
-def large_system(bench: Bench) -> None:
-    wall = samples()
+@contextmanager
+def mock_system(bench: Bench) -> Iterator[Cluster]:
+    """Three real hosts, and 1,024 mock hosts with two ranks each."""
     with Cluster(bench, 3) as cluster:
         cluster.add_ranks(2048, "--window", "32")
         with subprocess.Popen(cluster.storm_argv("hosts"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
@@ -22,19 +23,50 @@ def large_system(bench: Bench) -> None:
             try:
                 if mocks.stdout is None or not mocks.stdout.readline().startswith("hosts_listening 1024 "):
                     raise BenchError("the mock hosts do not listen")
-                idle = idle_percent(cluster.leader().pid, 5)
-                refresh = ["system", "health", "--refresh", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED"]
-                wait_until(120, "facts about all hosts", lambda: bool(cluster.response(*refresh)))
-                for _ in range(6 * bench.runs):
-                    for args in (["system", "query"], HEALTH, ["system", "status"]):
-                        wall[args[1]].append(accounted(bench.build, 1, cluster.dmg_argv(*args))[0].wall_ms)
+                yield cluster
             finally:
                 mocks.terminate()
+
+
+def await_all_facts(cluster: Cluster) -> None:
+    refresh = ["system", "health", "--refresh", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED"]
+    wait_until(120, "facts about all hosts", lambda: bool(cluster.response(*refresh)))
+
+
+@measures("dmg system health, TLS, 2,051 ranks", "dmg system status, TLS, 2,051 ranks",
+          "leader CPU, background health checks")
+def large_system(bench: Bench) -> None:
+    wall = samples()
+    with mock_system(bench) as cluster:
+        idle = idle_percent(cluster.leader().pid, 5)
+        await_all_facts(cluster)
+        for _ in range(6 * bench.runs):
+            for args in (["system", "query"], HEALTH, ["system", "status"]):
+                wall[args[1]].append(accounted(bench.build, 1, cluster.dmg_argv(*args))[0].wall_ms)
     bench.table.time("dmg system health, TLS, 2,051 ranks", wall["health"], "ms", "whole process; 1,024 mock hosts",
                      Floor("dmg system query", statistics.median(wall["query"]) / 1000), at_most=3)
     bench.table.time("dmg system status, TLS, 2,051 ranks", wall["status"], "ms", "whole process; 1,024 mock hosts",
                      Floor("dmg system health", statistics.median(wall["health"]) / 1000), at_most=2)
     bench.table.value("leader CPU, background health checks", [idle], "%", "1,024 mock hosts, RSA-3072")
+
+
+@measures("dmg system hosts, TLS, 1,027 hosts")
+def view_by_host(bench: Bench) -> None:
+    wall = samples()
+    with mock_system(bench) as cluster:
+        await_all_facts(cluster)
+        view = cluster.response("system", "hosts")["hosts"]
+        if any(host["scm"] is None for host in view):
+            raise BenchError("the space of a host is missing")
+        usage = ["storage", "query", "usage", "-l", ",".join(host["address"] for host in view)]
+        for _ in range(bench.runs):
+            for name, args in (("usage", usage), ("all", ["system", "hosts"]), ("health", HEALTH),
+                               ("one", ["system", "hosts", view[-1]["address"]])):
+                wall[name].append(accounted(bench.build, 1, cluster.dmg_argv(*args))[0].wall_ms)
+    bench.table.time("dmg system hosts, TLS, 1,027 hosts", wall["all"], "ms", "whole process; 1,024 mock hosts",
+                     Floor("dmg storage query usage", statistics.median(wall["usage"]) / 1000), at_most=1.5)
+    bench.table.time("dmg system hosts, TLS, 1,027 hosts, one named", wall["one"], "ms", "whole process",
+                     Floor("dmg system health", statistics.median(wall["health"]) / 1000), at_most=2)
 
 
 @measures("dmg system health, leader hangs", "dmg system health, all servers hang")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# dmg system status, from a blank system to one that does not answer.
+# dmg system status, from a blank system to one that does not answer; dmg system hosts.
 bats_require_minimum_version 1.5.0
 load lib
 
@@ -49,4 +49,32 @@ shows() {
 	run -1 dmg system status
 	[[ $output == *SYSTEM_UNREACHABLE* ]]
 	dmg_json system status | jq -e '.status != 0 and .response.ranks == null and .response.leader == null'
+}
+
+# host_is N FILTER: the filter holds for the JSON of that host, when it is named.
+host_is() { dmg_json system hosts "$NET.$1" | jq -e ".response.hosts | length == 1 and (.[0] | $2)"; }
+
+@test "a viewer sees the system by host, with the pools of a host in maintenance" {
+	new_hosts_system 3
+	local rank
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.3:$PORT\") | .rank")
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	dmg pool create --scm-size 32M --ranks "$rank" -P svc_rf:0 own
+	wait_until 30 host_is 3 ".pool_count == 2 and [.ranks[].rank] == [$rank] and
+		([.details.pools[] | [.label, .ranks]] | sort) == [[\"own\", [$rank]], [\"tank\", [$rank]]]"
+	host_is 1 '.pool_count == 1 and .maintenance == null and .scm.total_bytes > 0 and .scm.free_bytes > 0'
+
+	daos_server cert issue "$H/certs" --role viewer --name eve --key ec:P-256
+	sed 's/admin\./eve./' "$H/conf/control.yml" >"$H/conf/eve.yml"
+	"$DMG" -o "$H/conf/eve.yml" -j system hosts | jq -e '.response.hosts | [.[].pool_count] == [1, 1, 2] and
+		all(.details == null and .storage_error == "" and .project_version != "" and .ranks[0].condition == "joined")'
+	run -0 dmg system hosts --hosts "$NET.3"
+	[[ $output == *"Pools on "*own* ]]
+	run -1 dmg system hosts "$NET.9"
+	[[ $output == *"neither a replica nor the host of a rank"* ]]
+
+	dmg system maintenance enter "$NET.3" --allow-unavailable --reason fan
+	kill -STOP "${HOSTS[3]}"
+	wait_until 30 host_is 3 '.maintenance.reason == "fan" and .ranks[0].condition == "maintenance" and .scm == null
+		and ([.details.pools[].label] | sort) == ["own", "tank"]'
 }

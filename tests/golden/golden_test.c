@@ -448,6 +448,9 @@ start_servers(struct golden *g)
 	}
 	for (char *save = list, *word; n < WORDS_MAX && (word = strsep(&save, " ")) != NULL;)
 		addresses[n++] = word;
+	vec_foreach (&g->script_lines, line)
+		if (str_starts(*line, "reply GetSystemFacts "))
+			script_offer_facts(g->script);
 	return script_start(g->script, addresses, n);
 }
 

@@ -13,6 +13,7 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "ctl/ctl.pb-c.h"
+#include "health/facts.pb-c.h"
 #include "json_message.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "plan/plan.pb-c.h"
@@ -42,6 +43,7 @@ struct script {
 	struct sec_tls *tls;
 	uint16_t        port;
 	bool            broken; /* a request other than wanted */
+	bool            has_facts;
 	char            pool_uuid[64];
 	VEC(struct line) lines;
 	VEC(struct host *) hosts;
@@ -312,6 +314,12 @@ add_service(struct rpc_server *server, const ProtobufCServiceDescriptor *d)
 	return rpc_server_add_service(server, d, handlers, d->n_methods);
 }
 
+void
+script_offer_facts(struct script *s)
+{
+	s->has_facts = true;
+}
+
 static int
 start_host(struct script *s, const char *address)
 {
@@ -339,6 +347,8 @@ start_host(struct script *s, const char *address)
 		r = add_service(h->server, &admin__backup_svc__descriptor);
 	if (r == 0)
 		r = add_service(h->server, &admin__event_svc__descriptor);
+	if (r == 0 && s->has_facts)
+		r = add_service(h->server, &health__facts_svc__descriptor);
 	if (r == 0)
 		r = rpc_server_start(h->server);
 	if (r == 0)

@@ -113,6 +113,9 @@ has_all_targets() { dmg_json pool query --health-only tank | jq -e '.response.di
 	run -1 dmg system ok-to-stop --strict "$NET.3"
 	advice_is_possible
 	dmg storage query list-devices | grep -c NORMAL
+	dmg system hosts "$NET.3"
+	dmg_json system hosts "$NET.3" | jq -e '.response.hosts[0] | .pool_count == 1 and .nvme.free_bytes > 0 and
+		.details.pools[0].label == "tank" and .details.drives[0].state == "NORMAL"'
 	dmg system leader-query
 	added_commands_name_the_migration
 	console_shows_the_system

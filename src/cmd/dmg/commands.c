@@ -3,6 +3,7 @@
  */
 #include "dmg.h"
 #include "health.h"
+#include "host_view.h"
 #include "maintenance.h"
 
 #include "../bundle_command.h"
@@ -400,6 +401,13 @@ const struct cli_command dmg_commands[] = {
      .help     = "Show the whole system on one screen",
      .addition = true,
      .run      = dmg_system_status},
+    {.path      = "system hosts",
+     .help      = "Show each host with its ranks, space and pools",
+     .addition  = true,
+     .options   = dmg_hosts_options,
+     .words     = dmg_hosts_words,
+     .args_size = sizeof(struct dmg_hosts_args),
+     .run       = dmg_system_hosts},
     {.path      = "system health",
      .help      = "Show what is wrong with the system, and how to fix it",
      .addition  = true,

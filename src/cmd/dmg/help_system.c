@@ -17,6 +17,15 @@ const struct cli_page dmg_system_help[] = {
      .examples = "dmg system health\n"
 		 "# Follow a repair\n"
 		 "dmg system health --watch"},
+    {.path = "system hosts",
+     .description =
+	 "Shows the ranks, state, fault domain, maintenance, release, free space and number of "
+	 "pools of each host. In a system of more than 32 hosts, similar ones share a row. For "
+	 "named hosts it also lists their pools and drives. A host that does not answer is no "
+	 "error.",
+     .examples = "dmg system hosts\n"
+		 "# Which pools and drives does this host have?\n"
+		 "dmg system hosts node3"},
     {.path = "system query",
      .description =
 	 "Shows the recorded state of each rank. A rank in service is Joined. The rank of a "

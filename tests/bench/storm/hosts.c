@@ -260,6 +260,41 @@ host_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	reply_with_facts(call, h);
 }
 
+/* ---- storage: a ramdisk and some drives for each engine ---- */
+
+#define DRIVES 8 /* of an engine */
+
+static void
+storage_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	const struct stand_in   *h      = arg;
+	Ctl__StorageScanResp     resp   = CTL__STORAGE_SCAN_RESP__INIT;
+	Ctl__ScanNvmeResp        nvme   = CTL__SCAN_NVME_RESP__INIT;
+	Ctl__ScanScmResp         scm    = CTL__SCAN_SCM_RESP__INIT;
+	Ctl__ScmNamespace        space  = CTL__SCM_NAMESPACE__INIT, *spaces[8];
+	Ctl__ScmNamespace__Mount mount  = CTL__SCM_NAMESPACE__MOUNT__INIT;
+	Ctl__NvmeController      drive  = CTL__NVME_CONTROLLER__INIT, *drives[8 * DRIVES];
+	Ctl__SmdDevice           device = CTL__SMD_DEVICE__INIT, *devices[] = {&device};
+
+	mount.total_bytes   = 256ULL << 30;
+	mount.avail_bytes   = (100ULL + h->index % 50) << 30;
+	space.mount         = &mount;
+	device.total_bytes  = 15360ULL << 30;
+	device.avail_bytes  = (4000ULL + h->index) << 30;
+	drive.dev_state     = CTL__NVME_DEV_STATE__NORMAL;
+	drive.smd_devices   = devices;
+	drive.n_smd_devices = 1;
+	while (scm.n_namespaces < MIN(h->stage->s->opts.engines, ARRAY_SIZE(spaces)))
+		spaces[scm.n_namespaces++] = &space;
+	while (nvme.n_ctrlrs < scm.n_namespaces * DRIVES)
+		drives[nvme.n_ctrlrs++] = &drive;
+	scm.namespaces = spaces;
+	nvme.ctrlrs    = drives;
+	resp.scm       = &scm;
+	resp.nvme      = &nvme;
+	rpc_call_reply(call, &resp.base);
+}
+
 /* ---- servers ---- */
 
 static int
@@ -268,6 +303,7 @@ open_host(struct stage *st, uint32_t i)
 	static const struct rpc_method_handler handlers[] = {{"PrepShutdownRanks", prepare},
 							     {"StopRanks", stop},
 							     {"StartRanks", start},
+							     {"StorageScan", storage_scan},
 							     {"ResetFormatRanks", reset_format}};
 	struct stand_in                       *h          = &st->hosts[i];
 	struct rpc_server_opts                 o          = {

@@ -11,6 +11,8 @@ eventually dmg system health
 block see-the-whole-system
 printed '^Ranks: *3 joined$'
 shown health '^(Health|Ranks|Pools):'
+block see-the-system-by-host
+printed '^Host  *Ranks  *State'
 block after-a-pool-has-lost-ranks
 printed 'no failure to acknowledge'
 dmg system stop --ranks 2

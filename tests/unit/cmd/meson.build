@@ -8,11 +8,12 @@ foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
   drivers += driver
 endforeach
 
-relations = ',--wrap=daosctl_health_muted_until,--wrap=daosctl_health_similar_to'
-foreach name, wrapped : {'health_fixes': '', 'health_text': relations + ',--wrap=daosctl_health_advice', 'status': relations}
+cause = ',--wrap=daosctl_health_cause'
+relations = cause + ',--wrap=daosctl_health_muted_until,--wrap=daosctl_health_similar_to'
+foreach name, wrapped : {'health_fixes': cause, 'host_table': '', 'health_text': relations + ',--wrap=daosctl_health_advice', 'status': relations}
   driver = executable('unit_dmg_' + name, name + '_test.c',
     objects: programs['dmg'][0].extract_all_objects(recursive: false), dependencies: [cmocka] + programs['dmg'][1],
-    override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main,--wrap=daosctl_health_cause' + wrapped,
+    override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main' + wrapped,
     include_directories: [public_include, include_directories('../../../src/cmd/dmg')])
   test('dmg/' + name, tap, args: [driver], suite: 'unit', protocol: 'tap')
 endforeach
