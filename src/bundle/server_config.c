@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/engine_faults.h"
 #include "common/str.h"
 #include "config/edit.h"
@@ -206,7 +207,7 @@ find_source_address(const char *host, struct sockaddr_in *ret, struct fault *f)
 static int
 find_iface(const char *replica, char ret[IF_NAMESIZE], struct fault *f)
 {
-	_cleanup_(freep) char *host   = strndup(replica, strcspn(replica, ":"));
+	_cleanup_(freep) char *host   = address_host_dup(replica);
 	struct sockaddr_in     source = {0};
 	struct ifaddrs        *list   = NULL;
 	int                    r = host != NULL ? find_source_address(host, &source, f) : -ENOMEM;
@@ -257,7 +258,7 @@ bundle_server_set_iface(struct cfg_server *cfg, const char *iface, bundle_notice
 static bool
 resolve_replica(const char *replica, uint32_t *ret)
 {
-	_cleanup_(freep) char *host = strndup(replica, strcspn(replica, ":"));
+	_cleanup_(freep) char *host = address_host_dup(replica);
 
 	return host != NULL && resolve(host, ret) == 0;
 }
@@ -265,17 +266,14 @@ resolve_replica(const char *replica, uint32_t *ret)
 static int64_t
 replica_port(const struct cfg_server *cfg, const char *replica)
 {
-	const char *colon = strchr(replica, ':');
-	uint64_t    port  = 0;
-
-	return colon != NULL && str_to_u64(colon + 1, 10, &port) == 0 ? (int64_t)port : cfg->port;
+	return address_port(replica) ?: cfg->port;
 }
 
 /* Whether cfg names this replica of `other`, in any spelling. */
 static bool
 has_replica(const struct cfg_server *cfg, const struct cfg_server *other, const char *replica)
 {
-	size_t   len = strcspn(replica, ":");
+	size_t   len = address_host_len(replica);
 	uint32_t a = 0, b = 0;
 
 	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++) {
@@ -283,7 +281,7 @@ has_replica(const struct cfg_server *cfg, const struct cfg_server *other, const 
 
 		if (replica_port(cfg, own) != replica_port(other, replica))
 			continue;
-		if (strcspn(own, ":") == len && strncasecmp(own, replica, len) == 0)
+		if (address_host_len(own) == len && strncasecmp(own, replica, len) == 0)
 			return true;
 		if (resolve_replica(own, &a) && resolve_replica(replica, &b) && a == b)
 			return true;
@@ -295,7 +293,7 @@ has_replica(const struct cfg_server *cfg, const struct cfg_server *other, const 
 static bool
 is_elsewhere(const char *replica)
 {
-	_cleanup_(freep) char *host    = strndup(replica, strcspn(replica, ":"));
+	_cleanup_(freep) char *host    = address_host_dup(replica);
 	struct sockaddr_in     source  = {0};
 	struct fault           f       = FAULT_INIT;
 	uint32_t               address = 0;

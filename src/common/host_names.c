@@ -13,6 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/address.h"
 #include "common/hostlist.h"
 #include "common/marks.h"
 
@@ -137,13 +138,13 @@ is_loopback(in_addr_t ip)
 static bool
 parse_address(const char *text, in_addr_t *ret_ip, uint32_t *ret_port)
 {
-	size_t len                 = strcspn(text, ":");
-	char   ip[INET_ADDRSTRLEN] = "";
+	struct sockaddr_in parsed;
 
-	if (len >= sizeof(ip) || text[len] != ':')
+	if (address_parse_ipv4(text, &parsed) < 0)
 		return false;
-	memcpy(ip, text, len);
-	return inet_pton(AF_INET, ip, ret_ip) == 1 && str_to_u32(text + len + 1, 10, ret_port) == 0;
+	*ret_ip   = parsed.sin_addr.s_addr;
+	*ret_port = ntohs(parsed.sin_port);
+	return true;
 }
 
 /* NULL unless the text is `ip:port`. */

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "common/address.h"
 #include "common/hostlist.h"
 #include "common/hostlist_private.h"
 
@@ -381,10 +382,10 @@ struct port_list {
 static int
 check_port(const char *host, struct fault *f)
 {
-	const char *colon = strchr(host, ':');
+	const char *colon = address_port_suffix(host);
 	uint64_t    port;
 
-	if (strchr(colon + 1, ':') != NULL)
+	if (strchr(host, ':') != colon)
 		return fault_plain(f, -EINVAL, "host \"%.200s\" has more than one ':'", host);
 	if (str_to_u64(colon + 1, 10, &port) < 0)
 		return fault_plain(f, -EINVAL, "the port of host \"%.200s\" is not a number", host);
@@ -395,7 +396,7 @@ static int
 add_with_port(const char *host, void *arg)
 {
 	struct port_list *l     = arg;
-	bool              bare  = strchr(host, ':') == NULL;
+	bool              bare  = !address_has_port(host);
 	char             *name  = bare ? str_format("%s:%u", host, l->port) : strdup(host);
 	bool              twice = false;
 	int               r     = name != NULL ? 0 : -ENOMEM;

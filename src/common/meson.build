@@ -2,6 +2,7 @@ room_sources = files(
   'acl.c',
   'acl_check.c',
   'acl_file.c',
+  'address.c',
   'advice.c',
   'build_id.c',
   'corrections_report.c',

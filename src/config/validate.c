@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "config/config_private.h"
 
 void
@@ -79,17 +80,13 @@ rule_defaults(struct cfg_check *c)
 int
 cfg_replica_port(const char *addr, int64_t *ret)
 {
-	const char *colon = strchr(addr, ':');
+	const char *colon = address_port_suffix(addr);
 
 	*ret = 0;
-	if (colon == NULL)
-		return 0;
-	if (addr[0] == '[') { /* an IPv6 address */
-		colon = strchr(addr, ']');
-		if (colon == NULL || *++colon != ':')
-			return -EINVAL;
-	}
-	if (strchr(colon + 1, ':') != NULL || (addr[0] != '[' && strpbrk(addr, "[]") != NULL))
+	if (*colon == '\0') /* an IPv6 address needs its port */
+		return strchr(addr, ':') == NULL ? 0 : -EINVAL;
+	if (addr[0] == '[' ? strchr(addr, ']') != colon - 1
+			   : strchr(addr, ':') != colon || strpbrk(addr, "[]") != NULL)
 		return -EINVAL;
 	if (str_to_i64(colon[1] == '+' ? colon + 2 : colon + 1, 10, ret) < 0 || *ret <= 0)
 		return -ERANGE;

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/host_names.h"
 #include "common/vec.h"
 #include "config/config.h"
@@ -65,7 +66,7 @@ learn_hostlist(void *arg)
 		return;
 	for (size_t i = 0; i < n; i++) {
 		host_names_listed(hosts[i]);
-		hosts[i][strcspn(hosts[i], ":")] = '\0';
+		hosts[i][address_host_len(hosts[i])] = '\0';
 		if (hosts[i][strspn(hosts[i], "0123456789.")] != '\0' &&
 		    !str_eq(hosts[i], "localhost"))
 			(void)vec_push(&names, hosts[i]); /* else the host keeps its address */
@@ -104,12 +105,12 @@ ctl_add_host_addresses(const char *const *hosts, size_t n, struct hostset *out)
 	names = ctl_arena_alloc(a, n, sizeof(*names));
 	ips   = ctl_arena_alloc(a, n, sizeof(*ips));
 	for (size_t i = 0; names != NULL && i < n; i++)
-		names[i] = ctl_arena_take(a, strndup(hosts[i], strcspn(hosts[i], ":")));
+		names[i] = ctl_arena_take(a, address_host_dup(hosts[i]));
 	r = ctl_arena_error(a);
 	if (r == 0)
 		look_up(names, n, ADDRESS_MS, ips);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = add_addresses(&ips[i], strchrnul(hosts[i], ':'), out);
+		r = add_addresses(&ips[i], address_port_suffix(hosts[i]), out);
 	return r;
 }
 

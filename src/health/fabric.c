@@ -1,6 +1,7 @@
 /* Finds ranks with a loopback fabric address in a system of several machines. */
 #include <string.h>
 
+#include "common/address.h"
 #include "health/health_private.h"
 
 static bool
@@ -13,10 +14,10 @@ is_retired(const Health__Rank *rank)
 static bool
 may_share_machine(const char *a, const char *b)
 {
-	size_t len = strcspn(a, ":");
+	size_t len = address_host_len(a);
 
 	return (str_starts(a, "127.") && str_starts(b, "127.")) ||
-	       (len == strcspn(b, ":") && strncmp(a, b, len) == 0);
+	       (len == address_host_len(b) && strncmp(a, b, len) == 0);
 }
 
 static bool

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/advice.h"
 #include "common/fault_domain.h"
 #include "common/foreign_phrases.h"
@@ -47,44 +48,21 @@ sys_join_event_reason(const struct sys_join_outcome *o)
 	}
 }
 
-/* "ip:port" or "[ip6]:port" taken apart; the port is checked. */
-static int
-split_addr(const char *addr, char *ip, size_t size, const char **ret_port)
-{
-	const char *colon = strrchr(addr, ':');
-	size_t      len;
-	uint32_t    port;
-
-	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 || port == 0 || port > UINT16_MAX)
-		return -EINVAL;
-	len = (size_t)(colon - addr);
-	if (len >= 2 && addr[0] == '[' && colon[-1] == ']') {
-		addr++;
-		len -= 2;
-	}
-	if (len == 0 || len >= size)
-		return -EINVAL;
-	memcpy(ip, addr, len);
-	ip[len]   = '\0';
-	*ret_port = colon + 1;
-	return 0;
-}
-
 int
 sys_join_addr(const char *named, const char *peer_ip, char ret[SYS_ADDR_SIZE])
 {
 	char            ip[INET6_ADDRSTRLEN];
-	const char     *port, *use;
+	const char     *port = address_port_suffix(named), *use;
 	struct in_addr  v4;
 	struct in6_addr v6;
 
-	if (split_addr(named, ip, sizeof(ip), &port) < 0)
+	if (address_port(named) == 0 || address_host_copy(named, ip, sizeof(ip)) < 0)
 		return -EINVAL;
 	use = strcmp(ip, "0.0.0.0") == 0 || strcmp(ip, "::") == 0 ? peer_ip : ip;
 	if (inet_pton(AF_INET, use, &v4) == 1)
-		(void)snprintf(ret, SYS_ADDR_SIZE, "%s:%s", use, port);
+		(void)snprintf(ret, SYS_ADDR_SIZE, "%s%s", use, port);
 	else if (inet_pton(AF_INET6, use, &v6) == 1)
-		(void)snprintf(ret, SYS_ADDR_SIZE, "[%s]:%s", use, port);
+		(void)snprintf(ret, SYS_ADDR_SIZE, "[%s]%s", use, port);
 	else
 		return -EINVAL;
 	return 0;

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/address.h"
 #include "common/crc.h"
 #include "common/version.h"
 #include "rpc/reuse.h"
@@ -388,18 +389,16 @@ int
 ctl_client_split(const struct ctl_client *c, const char *address, char **ret_host,
 		 uint16_t *ret_port)
 {
-	const char *colon = strrchr(address, ':');
-	uint32_t    port  = c->opts.default_port;
-	char       *host;
+	uint16_t port;
+	char    *host;
 
-	if (colon != NULL &&
-	    (str_to_u32(colon + 1, 10, &port) != 0 || port == 0 || port > UINT16_MAX))
+	if (address_port_or(address, c->opts.default_port, &port) < 0)
 		return -EINVAL;
-	host = colon ? strndup(address, (size_t)(colon - address)) : strdup(address);
+	host = address_host_dup(address);
 	if (host == NULL)
 		return -ENOMEM;
 	*ret_host = host;
-	*ret_port = (uint16_t)port;
+	*ret_port = port;
 	return 0;
 }
 

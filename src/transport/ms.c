@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/deadline.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "rpc/message.h"
@@ -16,20 +17,20 @@
 #include "transport/unowned.h"
 
 struct ctl_ms_call {
-	struct ctl_client *client;
-	struct ctl_ms_opts opts;
-	char              *method;
-	ProtobufCMessage  *req; /* own copy */
-	struct ctl_plan    plan;
-	uint64_t           deadline_ms; /* on the loop's clock */
-	struct loop_timer *deadline;
-	struct loop_timer *pause;
+	struct ctl_client  *client;
+	struct ctl_ms_opts  opts;
+	char               *method;
+	ProtobufCMessage   *req; /* own copy */
+	struct ctl_plan     plan;
+	uint64_t            deadline_ms; /* on the loop's clock */
+	struct loop_timer  *deadline;
+	struct loop_timer  *pause;
 	struct ctl_attempt *attempt;
-	bool               own_hosts; /* the request named its hosts */
-	unsigned           candidates_version; /* of the client, when the plan was made */
+	bool                own_hosts;          /* the request named its hosts */
+	unsigned            candidates_version; /* of the client, when the plan was made */
 	struct ctl_change   change;
-	struct rpc_status  last; /* the failure of the previous try */
-	struct ctl_unowned unowned;
+	struct rpc_status   last; /* the failure of the previous try */
+	struct ctl_unowned  unowned;
 };
 
 static int try_start(struct ctl_ms_call *call);
@@ -102,7 +103,8 @@ call_finish_timeout(struct ctl_ms_call *call)
 	struct rpc_status                    s     = RPC_STATUS_INIT;
 	_cleanup_(strbuf_fini) struct strbuf hosts = STRBUF_INIT;
 	char                                 text[1024];
-	const struct rpc_status *last = call->attempt != NULL ? ctl_attempt_best(call->attempt) : &call->last;
+	const struct rpc_status             *last =
+            call->attempt != NULL ? ctl_attempt_best(call->attempt) : &call->last;
 	bool told = last != NULL && last->code != RPC_OK && last->code != RPC_DEADLINE_EXCEEDED;
 
 	for (size_t i = 0; i < call->plan.n_hosts; i++)
@@ -167,12 +169,13 @@ call_finish_refused(struct ctl_ms_call *call, const struct rpc_status *status, c
 {
 	struct rpc_status s = RPC_STATUS_INIT;
 
-	if (!status->local || status->code != RPC_UNAVAILABLE || status->detail != RPC_DETAIL_NONE ||
-	    status->message == NULL || host == NULL) {
+	if (!status->local || status->code != RPC_UNAVAILABLE ||
+	    status->detail != RPC_DETAIL_NONE || status->message == NULL || host == NULL) {
 		call_finish(call, status, NULL);
 		return;
 	}
-	rpc_status_set(&s, status->code, "%s (server %.*s)", status->message, (int)strcspn(host, ":"), host);
+	rpc_status_set(&s, status->code, "%s (server %.*s)", status->message,
+		       (int)address_host_len(host), host);
 	s.local = true;
 	call_finish(call, &s, NULL);
 	rpc_status_fini(&s);
@@ -319,9 +322,9 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 
 	if (call == NULL)
 		return -ENOMEM;
-	call->client = c;
-	call->opts   = *opts;
-	call->own_hosts = opts->n_hosts > 0;
+	call->client             = c;
+	call->opts               = *opts;
+	call->own_hosts          = opts->n_hosts > 0;
 	call->candidates_version = ctl_client_candidates_version(c);
 	if (call->opts.total_ms == 0)
 		call->opts.total_ms = CTL_MS_TOTAL_MS;

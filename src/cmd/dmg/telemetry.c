@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/address.h"
 #include "common/fs.h"
 #include "common/hostlist.h"
 #include "show/show.h"
@@ -49,7 +50,7 @@ dmg_parse_port(const char *value, void *target, struct strbuf *why)
 static int
 metrics(struct cli_call *call, const struct dmg_metrics_args *a, bool list, struct cli_error *e)
 {
-	_cleanup_(freep) char               *host = strndup(a->host, strcspn(a->host, ":"));
+	_cleanup_(freep) char               *host = address_host_dup(a->host);
 	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
 	uint32_t                             port = a->port != 0 ? a->port : DAOSCTL_METRICS_PORT;
 	struct daosctl_metrics               m;
@@ -142,7 +143,7 @@ describe_hosts(struct daosctl *c, struct strbuf *out, struct cli_error *e)
 	for (size_t i = 0; i < daosctl_host_count(c); i++) {
 		const char *host = daosctl_host(c, i);
 
-		strbuf_addf(out, "    - %.*s:%d\n", (int)strcspn(host, ":"), host,
+		strbuf_addf(out, "    - %.*s:%d\n", (int)address_host_len(host), host,
 			    DAOSCTL_METRICS_PORT);
 	}
 	return strbuf_error(out) == 0 ? 0 : cli_error_set(e, -ENOMEM, "out of memory");

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/address.h"
 #include "control/health/health_collect.h"
 #include "transport/survey.h"
 
@@ -33,15 +34,6 @@ compare_addresses(const void *a, const void *b)
 	return strcasecmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* With its colon; at the end of the text if there is none. */
-static const char *
-port_of(const char *address)
-{
-	const char *colon = strrchr(address, ':');
-
-	return colon != NULL ? colon : address + strlen(address);
-}
-
 static bool
 is_known(const struct listed *s, const char *address)
 {
@@ -64,7 +56,7 @@ list_known(struct listed *s)
 		if (host->facts == NULL)
 			continue;
 		(void)snprintf(name, sizeof(name), "%s%s", host->facts->hostname,
-			       port_of(host->address));
+			       address_port_suffix(host->address));
 		s->known[s->n_known++] = ctl_arena_text(s->x->memory, name);
 		s->known[s->n_known++] = host->facts->control_address;
 	}
@@ -107,7 +99,7 @@ on_resolved(const struct loop_ip *ips, size_t n, void *arg)
 
 	s->n_unknown = 0;
 	for (size_t i = 0; i < n; i++)
-		if (!resolves_to_known(s, &ips[i], port_of(s->unknown[i])))
+		if (!resolves_to_known(s, &ips[i], address_port_suffix(s->unknown[i])))
 			s->unknown[s->n_unknown++] = s->unknown[i];
 	s->done = true;
 }
@@ -124,8 +116,9 @@ drop_known_names(struct listed *s)
 	for (size_t i = 0; i < s->n_unknown; i++) {
 		const char *address = s->unknown[i];
 
-		names[i] = ctl_arena_take(s->x->memory,
-					  strndup(address, (size_t)(port_of(address) - address)));
+		names[i] = ctl_arena_take(
+		    s->x->memory,
+		    strndup(address, (size_t)(address_port_suffix(address) - address)));
 	}
 	if (ctl_arena_error(s->x->memory) == 0 &&
 	    loop_resolve_start(c->loop, names, s->n_unknown, on_resolved, s, &job) == 0 &&

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <daos_control/advice.h>
 
+#include "common/address.h"
 #include "config/config.h"
 #include "control/health/health_collect.h"
 #include "control/health/health_notes.h"
@@ -333,16 +334,11 @@ struct selection {
 static int
 add_name(const char *host, void *arg)
 {
-	struct selection *s     = arg;
-	const char       *colon = strrchr(host, ':');
-	uint32_t          port  = 0;
+	struct selection *s = arg;
 
-	if (colon != NULL &&
-	    (str_to_u32(colon + 1, 10, &port) < 0 || port == 0 || port > UINT16_MAX))
+	if (address_port_or(host, 0, &s->ports[s->n]) < 0)
 		return -EINVAL;
-	s->ports[s->n]   = (uint16_t)port;
-	s->names[s->n++] = ctl_arena_take(
-	    s->memory, strndup(host, colon != NULL ? (size_t)(colon - host) : strlen(host)));
+	s->names[s->n++] = ctl_arena_take(s->memory, address_host_dup(host));
 	return 0;
 }
 
@@ -397,18 +393,16 @@ resolve_selection(struct daosctl *c, struct selection *s)
 static bool
 is_selected(const struct selection *s, size_t i, const Health__Host *host)
 {
-	const char *colon = strrchr(host->address, ':');
-	char        ip[INET_ADDRSTRLEN];
-	uint32_t    port = 0;
+	uint16_t port = address_port(host->address);
+	char     ip[INET_ADDRSTRLEN];
 
-	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 ||
-	    (s->ports[i] != 0 && s->ports[i] != port))
+	if (port == 0 || (s->ports[i] != 0 && s->ports[i] != port))
 		return false;
 	if (s->members[i] != NULL)
 		return str_eq(s->members[i], host->address);
 	for (size_t k = 0; k < s->ips[i].n_all; k++)
 		if (inet_ntop(AF_INET, &s->ips[i].all[k], ip, sizeof(ip)) != NULL &&
-		    strlen(ip) == (size_t)(colon - host->address) && str_starts(host->address, ip))
+		    address_has_host(host->address, ip))
 			return true;
 	return host->facts != NULL && str_eq_nocase(host->facts->hostname, s->names[i]);
 }

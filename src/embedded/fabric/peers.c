@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/deadline.h"
 #include "common/str.h"
 #include "fabric/node_private.h"
@@ -29,8 +30,6 @@ fab_uri_split(const char *provider, const char *uri, size_t len, char *address, 
 	size_t      scheme = strlen(provider);
 	char        text[FAB_URI_MAX];
 	const char *host;
-	char       *colon;
-	uint32_t    number;
 
 	if (len >= sizeof(text) || len < scheme + 3)
 		return -EINVAL;
@@ -38,14 +37,11 @@ fab_uri_split(const char *provider, const char *uri, size_t len, char *address, 
 	text[len] = '\0';
 	if (strncmp(text, provider, scheme) != 0 || strncmp(text + scheme, "://", 3) != 0)
 		return -EINVAL;
-	host  = text + scheme + 3;
-	colon = strrchr(text + scheme + 3, ':');
-	if (colon == NULL || (size_t)(colon - host) >= size ||
-	    str_to_u32(colon + 1, 10, &number) < 0 || number == 0 || number > UINT16_MAX)
+	host = text + scheme + 3;
+	if (address_port(host) == 0 || address_host_len(host) >= size)
 		return -EINVAL;
-	*colon = '\0';
-	memcpy(address, host, strlen(host) + 1);
-	*port = (uint16_t)number;
+	(void)snprintf(address, size, "%.*s", (int)address_host_len(host), host);
+	*port = address_port(host);
 	return 0;
 }
 

@@ -1,6 +1,7 @@
 /* Runs failures.h: passes it reports and polls, and stores the exclusions that it decides. */
 #include <assert.h>
 
+#include "common/address.h"
 #include "common/crc.h"
 #include "common/deadline.h"
 #include "common/log.h"
@@ -254,7 +255,7 @@ is_excluded_host(const struct srv_availability *s, const char *ip)
 	bool               known = false;
 
 	for (size_t i = 0; i < ms.n; i++) {
-		if (!str_starts(ms.v[i]->addr, ip) || ms.v[i]->addr[strlen(ip)] != ':')
+		if (!address_has_host(ms.v[i]->addr, ip))
 			continue;
 		if (sys_member_may_vote(ms.v[i]))
 			return false;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/str.h"
 
 /* "ofi+tcp://10.0.0.1:31416" */
@@ -12,19 +13,8 @@ static int
 parse_uri(const char *uri, struct sockaddr_in *ret)
 {
 	const char *host = strstr(uri, "://");
-	const char *port = strrchr(uri, ':');
-	char        ip[INET_ADDRSTRLEN];
-	uint32_t    number;
 
-	if (host == NULL || port <= host || port - host - 3 >= (int)sizeof(ip))
-		return -EAFNOSUPPORT;
-	(void)snprintf(ip, sizeof(ip), "%.*s", (int)(port - host - 3), host + 3);
-	if (inet_pton(AF_INET, ip, &ret->sin_addr) != 1 || str_to_u32(port + 1, 10, &number) < 0 ||
-	    number > UINT16_MAX)
-		return -EAFNOSUPPORT;
-	ret->sin_family = AF_INET;
-	ret->sin_port   = htons((uint16_t)number);
-	return 0;
+	return host != NULL && address_parse_ipv4(host + 3, ret) == 0 ? 0 : -EAFNOSUPPORT;
 }
 
 int

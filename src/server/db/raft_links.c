@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/address.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "server/db/db_private.h"
@@ -55,13 +56,12 @@ dialled(int fd, const struct rpc_status *status, void *arg)
 static int
 dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_arg)
 {
-	struct srv_db       *s     = arg;
-	const char          *colon = strrchr(address, ':');
+	struct srv_db       *s = arg;
 	char                 host[INET_ADDRSTRLEN];
-	uint32_t             port;
 	struct srv_dial     *d;
 	struct rpc_raft_opts opts = {
 	    .host         = host,
+	    .port         = address_port(address),
 	    .tls          = s->tls,
 	    .raft_address = s->host->net.replica_addr,
 	    .connect_ms   = CONNECT_MS,
@@ -73,11 +73,9 @@ dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_
 	if (!srv_life_may_link(&s->life, id))
 		return -EHOSTUNREACH;
 	opts.raft_id = rep_id(s->host->net.replica_addr) ^ sys_db_generation(s->db)->id;
-	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 || port > UINT16_MAX)
+	if (opts.port == 0 || address_host_copy(address, host, sizeof(host)) < 0)
 		return -EINVAL;
-	(void)snprintf(host, sizeof(host), "%.*s", (int)(colon - address), address);
-	opts.port = (uint16_t)port;
-	d         = calloc(1, sizeof(*d));
+	d = calloc(1, sizeof(*d));
 	if (d == NULL)
 		return -ENOMEM;
 	*d = (struct srv_dial){.s = s, .cb = cb, .arg = cb_arg, .next = s->raft_dials};
@@ -116,12 +114,10 @@ srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, uint64_
 	bool named = false, from_replica = srv_net_is_local(ifs, peer_ip);
 
 	for (size_t i = 0; i < net->replicas.n; i++) {
-		const char *r   = net->replicas.v[i];
-		size_t      len = strcspn(r, ":");
+		const char *r = net->replicas.v[i];
 
-		named = named || str_eq(r, address);
-		from_replica =
-		    from_replica || (strlen(peer_ip) == len && strncmp(r, peer_ip, len) == 0);
+		named        = named || str_eq(r, address);
+		from_replica = from_replica || address_has_host(r, peer_ip);
 	}
 	vec_foreach (&net->aliases, a)
 		from_replica =

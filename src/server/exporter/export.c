@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/inherit.h"
 #include "common/log.h"
 #include "harness/harness.h"
@@ -31,8 +32,8 @@ struct srv_export {
 	struct rpc_server     *rpc;
 
 	char                   ip[INET_ADDRSTRLEN];
-	uint16_t               port;      /* 0: off */
-	int                    fd;        /* listening; negative: off, or it failed */
+	uint16_t               port; /* 0: off */
+	int                    fd;   /* listening; negative: off, or it failed */
 	struct loop_fd        *first_connection;
 	struct srv_exporter   *exporter;  /* NULL: not yet, or it failed */
 	bool                   announced; /* all engines have been ready */
@@ -183,8 +184,7 @@ on_engine_ready(void *arg)
 static void
 copy_ip(const struct srv_host *host, char *ip, size_t size)
 {
-	(void)snprintf(ip, size, "%.*s", (int)strcspn(host->net.control_addr, ":"),
-		       host->net.control_addr);
+	(void)address_host_copy(host->net.control_addr, ip, size); /* it is an IPv4 address */
 }
 
 int

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/fault_domain.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -246,8 +247,7 @@ use_control_iface(const struct cfg_server *cfg, const struct hw_netifs *ifs, str
 					   : "it has no IPv4 address");
 	if (inet_ntop(AF_INET, &i->addrs[0], net->bind_ip, sizeof(net->bind_ip)) == NULL)
 		return -errno;
-	if (net->is_replica && (!str_starts(net->replica_addr, net->bind_ip) ||
-				net->replica_addr[strlen(net->bind_ip)] != ':'))
+	if (net->is_replica && !address_has_host(net->replica_addr, net->bind_ip))
 		return fault_set(
 		    f, FAULT_SERVER_CONFIG_CONTROL_INTERFACE_MISMATCH,
 		    "control_iface %s has address %s, but mgmt_svc_replicas names this host as %s",
@@ -263,12 +263,7 @@ static bool
 is_own_entry(const struct cfg_server *cfg, const struct hw_netifs *ifs, const char *entry,
 	     char ip[INET_ADDRSTRLEN])
 {
-	size_t   len = strcspn(entry, ":");
-	uint32_t port;
-
-	(void)snprintf(ip, INET_ADDRSTRLEN, "%.*s", (int)MIN(len, (size_t)INET_ADDRSTRLEN - 1),
-		       entry);
-	if (entry[len] != ':' || str_to_u32(entry + len + 1, 10, &port) < 0 || port != cfg->port)
+	if (address_host_copy(entry, ip, INET_ADDRSTRLEN) < 0 || address_port(entry) != cfg->port)
 		return false;
 	if (!str_empty(cfg->control_addr))
 		return str_eq(ip, cfg->control_addr);
@@ -394,7 +389,7 @@ accept_any_port(struct srv_net *net, const struct hw_netifs *ifs)
 	vec_foreach (&net->replicas, entry) {
 		char ip[INET_ADDRSTRLEN];
 
-		(void)snprintf(ip, sizeof(ip), "%.*s", (int)strcspn(*entry, ":"), *entry);
+		(void)address_host_copy(*entry, ip, sizeof(ip)); /* the list is resolved */
 		if (str_empty(net->replica_addr) && srv_net_is_local(ifs, ip))
 			(void)snprintf(net->replica_addr, sizeof(net->replica_addr), "%s", *entry);
 	}

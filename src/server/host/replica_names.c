@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -100,18 +101,17 @@ srv_replica_resolve(const struct cfg_server *cfg, const struct hw_netifs *ifs, s
 		    struct srv_net *net, char **ret, struct fault *f)
 {
 	const char            *entry = cfg->mgmt_svc_replicas.v[idx];
-	size_t                 len   = strcspn(entry, ":");
-	_cleanup_(freep) char *host  = strndup(entry, len);
+	_cleanup_(freep) char *host  = address_host_dup(entry);
 	struct addrinfo        hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
 	struct addrinfo       *list  = NULL;
-	uint32_t               port  = DAOS_DEFAULT_PORT;
+	uint16_t               port;
 	struct in_addr         best;
 	char                   ip[INET_ADDRSTRLEN];
 	int                    r = 0;
 
 	if (host == NULL)
 		return -ENOMEM;
-	if ((entry[len] == ':' && str_to_u32(entry + len + 1, 10, &port) < 0) ||
+	if (address_port_or(entry, DAOS_DEFAULT_PORT, &port) < 0 ||
 	    getaddrinfo(host, NULL, &hints, &list) != 0)
 		return fault_set(f, FAULT_SERVER_CONFIG_BAD_MGMT_SVC_REPLICAS,
 				 "mgmt_svc_replicas: %s does not resolve to an IPv4 address", host);
@@ -137,7 +137,7 @@ is_other_machine(const struct hw_netifs *ifs, const char *addr)
 {
 	char ip[INET_ADDRSTRLEN];
 
-	(void)snprintf(ip, sizeof(ip), "%.*s", (int)strcspn(addr, ":"), addr);
+	(void)address_host_copy(addr, ip, sizeof(ip)); /* it is resolved */
 	return !srv_ip_is_loopback(ip) &&
 	       hw_netifs_find_addr(ifs, (struct in_addr){inet_addr(ip)}) == NULL;
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "drpc/last_start.h"
@@ -124,8 +125,8 @@ local_instance(const struct srv_join *j)
 	struct har_instance *i = har_harness_get(j->s->harness, 0);
 	char                 ip[INET_ADDRSTRLEN];
 
-	(void)snprintf(ip, sizeof(ip), "%.*s", (int)strcspn(j->addr, ":"), j->addr);
-	if (j->req->idx != 0 || i == NULL || !srv_net_is_local(&j->s->host->ifs, ip))
+	if (j->req->idx != 0 || i == NULL || address_host_copy(j->addr, ip, sizeof(ip)) < 0 ||
+	    !srv_net_is_local(&j->s->host->ifs, ip))
 		return NULL;
 	/* Another server on the same machine has another engine. */
 	if (har_instance_state(i) != HAR_STATE_JOINING ||
@@ -137,8 +138,8 @@ local_instance(const struct srv_join *j)
 static void
 report_domain(const struct srv_join *j, const struct sys_join_outcome *o)
 {
-	const struct sys_db     *db = srv_db_get(j->s->database);
-	const struct sys_member *m  = db != NULL ? sys_db_member(db, o->rank) : NULL;
+	const struct sys_db     *db   = srv_db_get(j->s->database);
+	const struct sys_member *m    = db != NULL ? sys_db_member(db, o->rank) : NULL;
 	_cleanup_(freep) char   *text = NULL;
 
 	if (m == NULL)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/hostlist.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -46,7 +47,7 @@ srv_host_list_parse(const char *text, struct srv_host_list *ret, struct fault *f
 		r       = l.names == NULL ? -ENOMEM : hostset_parse(text, &l.named, f);
 	}
 	for (size_t i = 0; r == 0 && i < l.n; i++) {
-		l.names[i] = strndup(l.hosts[i], strcspn(l.hosts[i], ":"));
+		l.names[i] = address_host_dup(l.hosts[i]);
 		if (l.names[i] == NULL)
 			r = -ENOMEM;
 		else if (inet_pton(AF_INET, l.names[i], &ip) == 1)
@@ -85,7 +86,7 @@ find_member(const char *host, const struct loop_ip *ips, const char *const *memb
 		else /* the lowest of all, which may not be among the first */
 			(void)inet_pton(AF_INET, ips->s, &a);
 		(void)inet_ntop(AF_INET, &a, ip, sizeof(ip)); /* it fits */
-		(void)snprintf(text, sizeof(text), "%s%s", ip, host + strcspn(host, ":"));
+		(void)snprintf(text, sizeof(text), "%s%s", ip, address_port_suffix(host));
 		member = bsearch(&addr, members, n, sizeof(*members), compare_addrs);
 		if (member != NULL && ntohl(a.s_addr) < lowest) {
 			found  = member;
@@ -99,13 +100,11 @@ find_member(const char *host, const struct loop_ip *ips, const char *const *memb
 static int
 add_absent(struct hostset *absent, const struct hostset *named, const char *host)
 {
-	size_t                 len   = strcspn(host, ":");
-	_cleanup_(freep) char *bare  = strndup(host, len);
+	_cleanup_(freep) char *bare  = address_host_dup(host);
 	bool                   added = false;
-	uint32_t               port;
-	int                    r = bare == NULL ? -ENOMEM : 0;
+	int                    r     = bare == NULL ? -ENOMEM : 0;
 
-	if (r == 0 && str_to_u32(host + len + 1, 10, &port) == 0 && port == DAOS_DEFAULT_PORT)
+	if (r == 0 && address_port(host) == DAOS_DEFAULT_PORT)
 		r = hostset_within(named, bare, &added, NULL);
 	return r < 0 ? r : hostset_insert(absent, added ? bare : host, NULL);
 }

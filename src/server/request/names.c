@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/address.h"
 #include "common/hostlist.h"
 #include "common/str.h"
 #include "common/vec.h"
@@ -201,7 +202,7 @@ collect_take(struct job *j, char **hosts, size_t n)
 {
 	j->names = hosts;
 	for (size_t i = 0; i < n; i++) {
-		hosts[i][strcspn(hosts[i], ":")] = '\0';
+		hosts[i][address_host_len(hosts[i])] = '\0';
 		if (is_fresh(j->n, hosts[i]))
 			free(hosts[i]);
 		else

@@ -1,6 +1,7 @@
 unit_tests = [
   'acl',
   'acl_file',
+  'address',
   'advice',
   'crc',
   'diagnostic',

@@ -1,11 +1,14 @@
 #include "server/availability/fabric_probe.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -22,7 +25,18 @@ reach(const char *uri)
 static void
 a_refused_connection_is_an_answer(void **state)
 {
-	assert_int_equal(reach("ofi+verbs;ofi_rxm://127.0.0.1:0"), SRV_FABRIC_ANSWERS);
+	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t          size    = sizeof(address);
+	int                fd      = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char               uri[64];
+
+	/* The socket keeps the port, and does not listen. */
+	assert_int_equal(bind(fd, (struct sockaddr *)&address, size), 0);
+	assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+	(void)snprintf(uri, sizeof(uri), "ofi+verbs;ofi_rxm://127.0.0.1:%u",
+		       ntohs(address.sin_port));
+	assert_int_equal(reach(uri), SRV_FABRIC_ANSWERS);
+	assert_int_equal(close(fd), 0);
 }
 
 static void
