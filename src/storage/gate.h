@@ -1,6 +1,6 @@
 /*
  * The one rule for what a format may write. It is pure, and decides for each directory and device.
- * docs/provisioning.md has it as a table.
+ * docs/provisioning.md describes it.
  */
 #pragma once
 

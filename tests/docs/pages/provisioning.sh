@@ -5,5 +5,6 @@ block format
 printed '^engine 0: '
 [ -z "$(ls -A /mnt/daos0)" ]
 block format 2
-printed '^/mnt/daos0 +CTL_SUCCESS'
+shown provisioning '^/mnt/daos0 +CTL_SUCCESS'
+shown provisioning '^SCM Mount'
 eventually joined 1
