@@ -38,6 +38,7 @@ type_commands() {
 	while read -r command; do
 		echo "\$ $command"
 		case $command in
+		'git clone '*) ln -s . "${command##* }" ;; # this directory stands in for the clone
 		scripts/test*) eval "${command%%#*} --help" ;; # it is running
 		'dmg console'*)
 			rm -f "$Q/console"
@@ -68,8 +69,9 @@ type_commands() {
 		type_commands < <(scripts/quickstart 3>&- | sed -n '/To try it:$/,$s/^    //p') >closing
 		[[ $(<closing) == *Health:*value*http://* ]]
 	)
-	type_commands < <(sed -n 's/^    //p' "$TOP/README.md"; grep -oP '`\Kdmg [^`]+' "$TOP/README.md" | sed 's/$/ --help/') >readme
-	[[ $(<readme) == *'$ dmg system status'*Health:*'stored by quickstart'*http://*stopped* ]]
+	# shellcheck disable=SC2016 # the backticks are Markdown's
+	type_commands < <(sed -n '/^```/,/^```/d; s/^    //p' "$TOP/README.md"; grep -oP '`\Kdmg [^`]+' "$TOP/README.md" | sed 's/$/ --help/') >readme
+	[[ $(<readme) == *'$ dmg system status'*Health:*/host3*'stored by quickstart'*http://*stopped* ]]
 }
 
 @test "an option nobody knows is named" {
