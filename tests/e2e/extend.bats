@@ -71,3 +71,20 @@ fails() {
 	dmg system stop --force --ranks "$third"
 	fails "ranks $third are not joined" --rank-hosts "$new"
 }
+
+catches_interrupt() { [[ $(readlink "/proc/$1/exe") == */dmg ]] && (((16#$(awk '$1 == "SigCgt:" { print $2 }' "/proc/$1/status") & 2) != 0)); }
+
+@test "Ctrl-C says that extended pools go on moving their data" {
+	new_hosts 1 1
+	each_host start_server --auto-format
+	await_ranks 1
+	kill -STOP "${HOSTS[1]}" # so that the command cannot finish first
+	env --default-signal=INT "$BIN/dmg" -o "$H/conf/control.yml" system extend --ranks 0 --wait >"$H/out" 2>&1 3>&- &
+	job=$!
+	wait_until 20 catches_interrupt $job || true
+	kill -INT $job
+	kill -CONT "${HOSTS[1]}"
+	wait $job || ended=$?
+	[ "$ended" = 130 ]
+	grep 'go on moving their data' "$H/out"
+}

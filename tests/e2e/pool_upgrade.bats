@@ -99,9 +99,15 @@ upgrades_reach() { [ "$(calls PoolUpgrade | wc -l)" -ge "$1" ]; }
 	pool_is 3 1 '"state": "BUSY"'
 	answer PoolUpgrade '{"status": -2018}'
 	run -1 dmg pool upgrade tank
-	dmg pool upgrade tank --wait >"$H/out" 2>&1 3>&- &
+	env --default-signal=INT "$BIN/dmg" -o "$H/conf/control.yml" pool upgrade tank --wait >"$H/out" 2>&1 3>&- &
 	waiter=$!
 	wait_until 20 upgrades_reach 3
+	kill -INT $waiter
+	wait $waiter && false
+	grep -q 'upgrade that has begun goes on' "$H/out"
+	dmg pool upgrade tank --wait >"$H/out" 2>&1 3>&- &
+	waiter=$!
+	wait_until 20 upgrades_reach 4
 	pool_is 4 2 '"state": "DONE"'
 	wait $waiter
 	grep -qx 'Pool-upgrade command succeeded' "$H/out"

@@ -6,6 +6,7 @@
 #include "common/marks.h"
 #include "common/ranks.h"
 #include "control/extend/extend.h"
+#include "interrupt.h"
 #include "pool_wait.h"
 #include "wait.h"
 
@@ -307,6 +308,11 @@ extend(struct cli_call *call, const struct dmg_extend_args *a, struct cli_error 
 
 	if (r != 0)
 		return r;
+	if (!a->dry_run)
+		dmg_say_at_interrupt(
+		    "pools that have been extended go on moving their data, and the others stay "
+		    "as they are; " MARK_FIX "to extend those too, repeat the command. " MARK_FIX
+		    "To stop the movement for a pool, see " CMD_NAME("dmg pool rebuild stop"));
 	r = ctl_system_extend(dmg_control(call), &req, &opts, &o.x, &error);
 	dmg_show_activity("");
 	if (r != 0)

@@ -8,6 +8,7 @@
 #include "common/escape.h"
 #include "common/vec.h"
 #include "control/pool/upgrade.h"
+#include "interrupt.h"
 #include "pool.h"
 #include "show/message_json.h"
 #include "wait.h"
@@ -243,8 +244,13 @@ upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
 {
 	bool                 waits = u->args->rebuild.is_wanted;
 	struct daosctl_error error;
-	int                  r = daosctl_pool_upgrade(dmg_control(call), u->pool, &error);
+	int                  r;
 
+	dmg_say_at_interrupt("an upgrade that has begun goes on, and no rank of the pool may stop "
+			     "meanwhile; " MARK_FIX
+			     "to wait for it: " CMD("dmg pool upgrade " ARG " --wait"),
+			     u->pool);
+	r = daosctl_pool_upgrade(dmg_control(call), u->pool, &error);
 	if (r != 0 && waits && error.daos_status == -DER_INPROGRESS)
 		r = 0; /* an earlier command has begun it */
 	if (r != 0) {
