@@ -260,3 +260,32 @@ retire() { dmg system exclude --ranks "$(member "$1" rank)"; }
 		[[ $output == *"/3] Would reboot $NET.3 in "'/a\x1b[2j\x0ab'* ]]
 	done
 }
+
+@test "a run continues although its reboots have given the hosts other fault domains" {
+	each_host config_set 's|^fault_path: /host|fault_path: /rack|'
+	start_script
+	serve_reboots 1
+	wait_until 120 grep '2/3. Waiting for the ranks' "$H/out"
+	kill "$JOB"
+	script_ends 143
+	serve_reboots 2
+	await_ranks 3
+	start_script
+	goes_on_or_ends() { requested 3 || has_ended "$JOB"; }
+	wait_until 120 goes_on_or_ends
+	requested 3
+	serve_reboots 3
+	script_ends 0
+	[ "$(sort "$H/requests" | xargs)" = "$NET.1 $NET.2 $NET.3" ]
+	unreserved
+}
+
+@test "the unfinished step comes before a host that the earlier run had passed" {
+	read -r address domain < <(dmg_json system query -r 2 | jq -r '.response.members[] | "\(.addr) \(.fault_domain)"')
+	dmg pool create --scm-size 32M tank
+	dmg system maintenance enter "$address" --reason reboot-hosts --allow-unavailable
+	echo "begun $domain" >"$H/my state"
+	run -1 "${SCRIPT[@]}" --allow-unavailable --timeout 1 "${REQUEST[@]}"
+	[ "$(<"$H/requests")" = "${address%:*}" ]
+	[[ $output != *'not safe to stop'* ]]
+}
