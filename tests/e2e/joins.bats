@@ -126,3 +126,23 @@ start_refused() {
 	run with_names system extend --rank-hosts "nosuch.invalid:$PORT"
 	[[ $status == 1 && $output == *'cannot resolve'* && $output != *format* ]]
 }
+
+@test "the replica commands find a host by a name that only dmg resolves" {
+	unshare --mount true || skip "needs a mount namespace"
+	new_hosts 3
+	each_host start_server
+	each_host wait_until 20 await_format
+	dmg storage format --wait
+	wait_until 20 replicas_added 2
+	printf '%s\n' "$NET.2 second" "$NET.3 third" >"$H/hosts"
+	replica() {
+		# shellcheck disable=SC2016 # the inner shell expands them
+		unshare --mount sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "$H/hosts" \
+			"$DMG" -o "$H/conf/control.yml" -j system replica "$@"
+	}
+	replica transfer second | grep -F "$NET.2:$PORT"
+	run -1 replica remove nosuch.invalid
+	[[ $output == *'nosuch.invalid has no IPv4 address'* ]]
+	replica remove third | jq -e --arg gone "$NET.3:$PORT" '.response.replicas | length == 2 and all(. != $gone)'
+	replica add third | jq -e '.response.replicas | length == 3'
+}

@@ -139,6 +139,37 @@ ctl_member_address(struct daosctl *c, struct ctl_arena *memory, const char *host
 	return x.address;
 }
 
+/* The same for both entries of a server that the replica list and its ranks know by two addresses. */
+static const char *
+own_address(const Health__Host *host)
+{
+	return host->facts != NULL ? host->facts->control_address : host->address;
+}
+
+const char *
+ctl_server_address(struct daosctl *c, struct ctl_arena *memory, const char *host)
+{
+	struct ctl_collection x = {
+	    .context = c, .memory = memory, .brief = true, .hosts_only = true};
+	const Health__Host  *found = NULL;
+	Health__SystemFacts *facts;
+	struct daosctl_error ignored;
+	bool                *selected;
+
+	if (ctl_collect_facts(&x, &facts) != 0 ||
+	    ctl_select_hosts(c, memory, host, facts, &selected, &ignored) != 0)
+		return NULL;
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		if (!selected[i])
+			continue;
+		if (found != NULL && !str_eq(own_address(found), own_address(facts->hosts[i])))
+			return NULL;
+		if (found == NULL || facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
+			found = facts->hosts[i];
+	}
+	return found != NULL ? found->address : NULL;
+}
+
 bool
 ctl_has_unresolved_host(const char *hosts)
 {

@@ -2,15 +2,18 @@
  * The replicas of the management service: our own ReplicaSvc.
  */
 #include <daos_control/replicas.h>
+#include <string.h>
 
 #include "common/hostlist.h"
 #include "config/config.h"
 #include "control/control_private.h"
+#include "control/system/named_hosts.h"
 #include "replicas/replicas.pb-c.h"
 
 #define SILENT_MS 5000 /* a replica that does not answer within this is told as silent */
 #define CHANGE_MS (2 * 60 * 1000ULL)
 #define LIST_ROUNDS 3
+#define LOOPBACK "127."
 
 const char *
 daosctl_replica_role_name(enum daosctl_replica_role r)
@@ -258,25 +261,49 @@ change(struct daosctl *c, const char *method, const char *host, struct daosctl_r
 	return r;
 }
 
+/*
+ * The name goes to the leader first, as in ctl_ms_sync_named(). The change is repeated once if the leader
+ * has no address for it, or has taken the loopback address that /etc/hosts gives for its own name.
+ */
+static int
+change_named(struct daosctl *c, const char *method, const char *host,
+	     struct daosctl_replica_change_resp *ret, struct daosctl_error *e)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory  = NULL;
+	struct daosctl_error                         failure = {0};
+	const char                                  *address = NULL;
+	int  r           = change(c, method, host, ret, &failure);
+	bool is_unknown  = strstr(failure.text, " has no IPv4 address") != NULL;
+	bool is_loopback = strstr(failure.text, " " LOOPBACK) && !str_starts(host ?: "", LOOPBACK);
+
+	if (r != 0 && (is_unknown || is_loopback) && ctl_arena_new(&memory) == 0)
+		address = ctl_server_address(c, memory, host);
+	if (address != NULL && (is_unknown || !str_starts(address, LOOPBACK)))
+		return change(c, method, address, ret, e);
+	if (r != 0 && e != NULL)
+		*e = failure;
+	return r;
+}
+
 int
 daosctl_replica_add(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
 		    struct daosctl_error *e)
 {
-	return change(c, "ReplicaAdd", host, ret, e);
+	return change_named(c, "ReplicaAdd", host, ret, e);
 }
 
 int
 daosctl_replica_remove(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
 		       struct daosctl_error *e)
 {
-	return change(c, "ReplicaRemove", host, ret, e);
+	return change_named(c, "ReplicaRemove", host, ret, e);
 }
 
 int
 daosctl_replica_transfer(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
 			 struct daosctl_error *e)
 {
-	return change(c, "ReplicaTransfer", host, ret, e);
+	return change_named(c, "ReplicaTransfer", host, ret, e);
 }
 
 struct choosing {
