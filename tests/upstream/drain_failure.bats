@@ -60,14 +60,20 @@ survives_loss_of() {
 	read_all
 }
 
-# dies_in_drain HOST: the pool excludes both drained hosts by itself.
+is_rebuilt_without() { [ "$(pool_field ".rebuild.state == \"done\" and any(.disabled_ranks[]; . == $1)" 2>/dev/null)" = true ]; }
+
+# A pull from the dead rank can fail before the exclusion. The engine then gives up both drains, and needs no correction.
+await_rebuild_without() {
+	wait_until 400 is_rebuilt_without "$1"
+	echo "by the correction: $(was_down_in_drain "$1" && echo yes || echo no); targets out: $(pool_field .disabled_targets)" | note
+}
+
+# dies_in_drain HOST: the pool excludes it by itself.
 dies_in_drain() {
-	local rank
-	rank=$(rank_of "$1")
+	RANK=$(rank_of "$1")
 	cut_power "$1"
-	expect 'POOL_UNAVAILABLE.*during their drain' health | note
-	wait_until 600 is_rebuilt tank 4
-	was_down_in_drain "$rank"
+	expect 'POOL_UNAVAILABLE.*during their drain' health
+	await_rebuild_without "$RANK"
 }
 
 # a_host_beside HOST...: the last host that is none of these.
@@ -77,6 +83,7 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	filled_site 6
 	drain 5 6
 	dies_in_drain 5
+	was_down_in_drain "$RANK"
 	survives_loss_of 4
 }
 
@@ -104,10 +111,9 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	filled_site 6
 	rank=$(rank_of 4)
 	drain 4 5
-	await_moving 4
 	cut_power 4
 	dmg system exclude --ranks "$rank" | note
-	wait_until 600 is_rebuilt tank 4
+	await_rebuild_without "$rank"
 	was_down_in_drain "$rank"
 	moves 2 dmg pool reintegrate tank --ranks "$(rank_of 5)"
 	survives_loss_of 6
@@ -117,6 +123,7 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	filled_site 6
 	drain 4 6
 	dies_in_drain 6
+	was_down_in_drain "$RANK"
 	start_host ours 6
 	wait_until 240 all_joined 6
 	moves 0 dmg pool reintegrate tank --ranks "$(rank_of 4),$(rank_of 6)"
@@ -129,7 +136,7 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	uuid=$(device_uuids 6 '.has_sys_xs | not')
 	drain 5 6
 	dmg storage set nvme-faulty -l "$(address 6)" --uuid "$uuid" --force
-	wait_until 600 is_rebuilt tank 4
+	wait_until 400 is_rebuilt tank 4
 	was_down_in_drain "$(rank_of 6)"
 	survives_loss_of 4
 }
@@ -140,7 +147,7 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	dmg pool reintegrate tank --ranks "$(rank_of 5)"
 	await_moving 5
 	cut_power 5
-	wait_until 600 is_rebuilt tank 2
+	wait_until 400 is_rebuilt tank 2
 	survives_loss_of 4
 }
 
@@ -149,6 +156,6 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	dmg pool extend tank --ranks "$(rank_of 5)"
 	await_moving 5
 	cut_power 5
-	wait_until 600 is_rebuilt tank 2
+	wait_until 400 is_rebuilt tank 2
 	survives_loss_of 4
 }

@@ -52,45 +52,35 @@ survives_loss_of() {
 	survives_loss_of 6
 }
 
-# The numbers of the hosts in the present step.
-step_hosts() {
-	dmg_json system maintenance list |
-		jq -r '.response.reservations[]? | select(.reason == "rolling restart") | .host' | sed 's/.*\.//; s/:.*//'
-}
-drains_two_hosts() { [ "$(pool_field .version)" -ge $(($1 + 4)) ]; }
-# A host of the step has its new engine, while another still has the old one.
-step_is_uneven() {
-	local host kinds=
-	for host in $(step_hosts | grep -vx "$1"); do
-		[ -n "$(on "$host" engine_pids)" ] || continue
-		if on "$host" commits_at_once; then kinds+=' new'; else kinds+=' old'; fi
-	done
-	[[ $kinds == *new* && $kinds == *old* ]]
-}
+engines_logged() { grep -qs "$1" "$H"/*/log/engine0.log*; }
+# Host 6 has its new engine, while the other host of its step still has the old one.
+step_is_uneven() { on 6 commits_at_once 2>/dev/null && [ -n "$(on "$1" engine_pids)" ] && ! on "$1" commits_at_once; }
 
-@test "the restart finishes although a host dies for good in its drain, and a later step is uneven" {
-	local version restart dead host others
-	busy_site
-	# No step has two replicas, so only one host of each step has this pool.
-	create_pool -P rd_fac:1 --ranks "$(rank_of 1),$(rank_of 2),$(rank_of 3)" big
-	head -c 400M /dev/urandom >"$H/value"
-	fill big large RP_2G2 >/dev/null
-	version=$(pool_field .version)
+@test "the restart finishes although one step is uneven, and a host of another dies for good in its drain" {
+	local steps partner dead rank restart watcher host others
+	POOL_HOSTS=5 busy_site # so host 6 is drained at once
+	steps=$(dmg_json system maintenance plan --drain --max-hosts 2 |
+		jq -r '.response.steps[].hosts | map(sub(".*\\."; "") | sub(":.*"; "")) | sort | join(" ")')
+	echo "steps: ${steps//$'\n'/, }" | note
+	partner=$(sed -n 's/ 6$//p' <<<"$steps")
+	dead=$(sed -n 's/^[1-3] \([45]\)$/\1/p' <<<"$steps" | tail -n 1)
+	[[ $partner && $dead ]]
+	rank=$(rank_of "$dead")
 
 	dmg system rolling-restart --drain --max-hosts 2 >"$H/restart.out" 2>&1 3>&- &
 	restart=$!
-	wait_until 200 drains_two_hosts "$version"
-	dead=$(step_hosts | grep -x '[4-6]' | head -n 1)
+	wait_until 900 step_is_uneven "$partner" 3>&- &
+	watcher=$!
+	wait_until 900 engines_logged "(rank $rank idx 1 .* is draining"
 	cut_power "$dead"
-	wait_until 1200 step_is_uneven "$dead"
 	wait $restart || { note <"$H/restart.out" && false; }
 	note <"$H/restart.out"
-	grep -q "Skipping ranks $(rank_of "$dead")" "$H/restart.out"
-	grep -qs "Skip exclude down Target.* (rank $(rank_of "$dead") idx . status 8 " "$H"/*/log/engine0.log*
+	wait $watcher
+	grep -q "Skipping ranks $rank" "$H/restart.out"
+	engines_logged "Skip exclude down Target.* (rank $rank idx . status 8 "
 
 	others=$(seq 6 | grep -vx "$dead")
 	for host in $others; do on "$host" commits_at_once; done
-	[ "$(pool_field .disabled_ranks[])" = "$(rank_of "$dead")" ]
-	is_intact big/large
-	survives_loss_of "$(tail -n 1 <<<"$others")"
+	[ "$(pool_field .disabled_ranks[])" = "$rank" ]
+	survives_loss_of $((9 - dead))
 }
