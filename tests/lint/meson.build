@@ -2,7 +2,7 @@
 if get_option('b_sanitize') != 'none' or get_option('b_coverage')
   subdir_done()
 endif
-foreach t : ['advice', 'faults', 'graph', 'headers', 'includes', 'links', 'minimums', 'modules', 'pins', 'pool_usage', 'recordings', 'references', 'tiers', 'words']
+foreach t : ['advice', 'budget', 'faults', 'graph', 'headers', 'includes', 'links', 'minimums', 'modules', 'pins', 'pool_usage', 'recordings', 'references', 'tiers', 'words']
   test('lint/' + t, find_program(t), args: [meson.project_source_root(), meson.project_build_root()], suite: 'lint',
     protocol: 'tap', timeout: 300, depends: bin_targets)
 endforeach
