@@ -85,7 +85,7 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 		finding.fix = FIX(INSPECT, "first end the wait; see " NAME_HEALTH);
 	} else if (!rank_set_empty(&reserved)) {
 		finding.summary =
-		    "the pool excludes no rank while another of its hosts is reserved";
+		    "the pool excludes no rank while another of its hosts is in maintenance";
 		finding.fix =
 		    FIX(EXIT_MAINTENANCE, "first end that maintenance; see " NAME_MAINTENANCE_LIST,
 			.hosts = "?");

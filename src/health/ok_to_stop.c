@@ -153,7 +153,7 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 	(void)snprintf(summary, sizeof(summary),
 		       "the management service would have %zu of %zu replicas and needs %zu%s%.0zu",
 		       left, voters, voters / 2 + 1,
-		       down > 0 ? "; already down, lagging or reserved: " : "", down);
+		       down > 0 ? "; already down, lagging or in maintenance: " : "", down);
 	finding.fix =
 	    down > 0 ? FIX(INSPECT, "bring the other replicas back first; see " NAME_HEALTH)
 		     : FIX(ADD_REPLICA, "stop fewer replicas at once, or first: " RUN_REPLICA_ADD,

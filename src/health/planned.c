@@ -257,7 +257,7 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 		       FIX(INSPECT, "first repair the pool; see " NAME_HEALTH));
 	else if (!rank_set_empty(&loss.down))
 		refuse(run, pool, &loss.down,
-		       "a drain needs these ranks, which are down or reserved",
+		       "a drain needs these ranks, which are down or in maintenance",
 		       FIXES(STEP(START_RANKS, "start them"),
 			     STEP(EXCLUDE_RANKS,
 				  "Only if they are gone for good, which loses the data that only "

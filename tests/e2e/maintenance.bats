@@ -160,7 +160,7 @@ fail_two_hosts() {
 	[ "$(reservations host)" = "$NET.$won:$PORT" ]
 	grep STOP_MS_QUORUM "$H/$((3 - won)).out"
 	fails STOP_MS_QUORUM ok-to-stop "$NET.3"
-	SUDO_USER=third fails 'is already reserved by' maintenance enter "$NET.$won"
+	SUDO_USER=third fails 'is already in maintenance by' maintenance enter "$NET.$won"
 	fails 'is in maintenance' rolling-restart
 	fails 'neither a replica nor the host of a rank' maintenance enter "$NET.9"
 	fails 'expected a duration' maintenance enter "$NET.3" --duration soon

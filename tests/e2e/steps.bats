@@ -92,7 +92,7 @@ requested() { [ "$(wc -l <"$H/requests")" = "$1" ]; }
 	requested 0
 	dmg system maintenance enter "$NET.4" --force --reason fan
 	run -0 dmg system start --ranks "$(member 4 rank)"
-	[[ $output == *'is still reserved by'*'(fan)'* ]]
+	[[ $output == *'is still in maintenance by'*'(fan)'* ]]
 	on 4 config_set /telemetry_prot/d
 	dmg system maintenance exit "$NET.4"
 	wait_until 30 dmg system health --refresh

@@ -238,7 +238,7 @@ static const struct cli_page pages[] = {
 	 "Use this to go back to upstream's server, as docs/migration.md describes. End all "
 	 "maintenance, stop all servers, and run it on every replica. The previous database "
 	 "is kept in control_raft.exported.\n"
-	 "Upstream's server has no reservations or mutes, and accepts revoked certificates "
+	 "Upstream's server has no maintenance or mutes, and accepts revoked certificates "
 	 "again.",
      .examples = "# Try it, and leave the database in place\n"
 		 "daos_server ms export --path /var/tmp/daos-export"},

@@ -63,7 +63,7 @@ const struct cli_page dmg_system_help[] = {
     {.path = "system ok-to-stop",
      .description =
 	 "Answers yes or no, with the reasons, and exits with 1 for no. It stops nothing and "
-	 "reserves nothing. To stop the hosts, use `dmg system maintenance enter`.",
+	 "records nothing. To stop the hosts, use `dmg system maintenance enter`.",
      .examples = "dmg system ok-to-stop node3"},
     {.path = "system maintenance",
      .description =
@@ -75,27 +75,26 @@ const struct cli_page dmg_system_help[] = {
 		 "dmg system maintenance exit node3"},
     {.path = "system maintenance enter",
      .description =
-	 "Checks that the system can spare the hosts, reserves them and kills their engines. "
-	 "By default their pools wait and move no data: I/O that needs the hosts blocks, and "
-	 "new clients cannot connect. A pool without redundancy (rd_fac:0, or the embedded "
-	 "engine) needs --allow-unavailable.\n"
+	 "Checks that the system can spare the hosts, records the maintenance and kills their "
+	 "engines. In a hold, the default mode, their pools wait and move no data: I/O that "
+	 "needs the hosts blocks, and new clients cannot connect. A pool without redundancy "
+	 "(rd_fac:0, or the embedded engine) needs --allow-unavailable.\n"
 	 "A host with MD-on-SSD loses nothing in a reboot. Any other host with SCM of class "
-	 "ram loses its pools, and needs --drain and the steps in docs/maintenance.md.\n"
-	 "When the reservation ends, pools that can tolerate it exclude the ranks that are "
+	 "ram loses its pools, and needs --drain and the steps in docs/ramdisks.md.\n"
+	 "When the maintenance expires, pools that can tolerate it exclude the ranks that are "
 	 "still down. Repeat the command with --duration to extend it.",
      .examples = "dmg system maintenance enter node3 --reason 'new kernel'\n"
 		 "# Move the data away first, so that jobs go on during a long repair\n"
 		 "dmg system maintenance enter node3 --drain --reason 'new mainboard'"},
     {.path = "system maintenance exit",
      .description =
-	 "Starts the ranks of the hosts, ends their reservation, and returns when their pools "
+	 "Starts the ranks of the hosts, ends their maintenance, and returns when their pools "
 	 "have full redundancy again. After --drain or --degrade, that includes copying the "
 	 "data back. The work goes on if you interrupt the command.",
      .examples = "dmg system maintenance exit node3"},
-    {.path = "system maintenance list",
-     .description =
-	 "Shows each reserved host, who reserved it and why, and when the reservation ends.",
-     .examples = "dmg system maintenance list"},
+    {.path        = "system maintenance list",
+     .description = "Shows each host in maintenance, who entered it and why, and when it expires.",
+     .examples    = "dmg system maintenance list"},
     {.path = "system maintenance plan",
      .description =
 	 "Groups the hosts into steps that can enter maintenance together, if each step begins "
@@ -106,7 +105,7 @@ const struct cli_page dmg_system_help[] = {
      .examples = "dmg system maintenance plan --drain --max-hosts 20"},
     {.path = "system rolling-restart",
      .description =
-	 "Each step takes one fault domain, by default one host, through maintenance, and the "
+	 "Each step takes one fault domain, by default one host, and restarts its engines. The "
 	 "next begins when the pools have full redundancy. I/O that needs those ranks waits "
 	 "meanwhile, unless --drain moves their data away first. The servers keep running.\n"
 	 "With --max-hosts, the leader chooses the hosts of each step when it begins: as many as "

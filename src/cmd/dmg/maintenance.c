@@ -66,7 +66,7 @@ const struct cli_option dmg_maintenance_enter_options[] = {
     {0, "reason", CLI_STRING, AT(reason), .help = "Why; shown in health and in the list",
      .is_kept = true},
     {0, "duration", CLI_CUSTOM, AT(duration_s), .kind = "duration", .parse = parse_duration,
-     .help = "When the reservation ends, from now (default: 4h; 7d with --drain)"},
+     .help = "When the maintenance expires, from now (default: 4h; 7d with --drain)"},
     {0, "drain", CLI_BOOL, AT(drain), .help = "Move the data off the hosts first, so I/O goes on"},
     {0, "degrade", CLI_BOOL, offsetof(struct dmg_enter_args, degrade), .help = HELP_DEGRADE},
     {0, "allow-unavailable", CLI_BOOL, offsetof(struct dmg_enter_args, allow_unavailable),
@@ -74,7 +74,7 @@ const struct cli_option dmg_maintenance_enter_options[] = {
     {0, "dry-run", CLI_BOOL, offsetof(struct dmg_enter_args, dry_run),
      .help = "Only check whether the hosts could enter maintenance now"},
     {'f', "force", CLI_BOOL, AT(force),
-     .help = "Override the reasons for a refusal, and another administrator's reservation; can "
+     .help = "Override the reasons for a refusal, and another administrator's maintenance; can "
 	     "lose the quorum or data"},
     CLI_OPTIONS_END,
 };

@@ -580,9 +580,10 @@ note_reserved_hosts(struct daosctl *c, const struct daosctl_rank_results *resp)
 
 		if ((str_eq(r->kind, "maintenance") || str_eq(r->kind, "removal")) &&
 		    !str_eq(r->state, "ending") && has_started_any(resp, r->ranks))
-			cli_notice("%s is still reserved by %s (%s), who may shut it down while its "
-				   "ranks run; see " CMD_NAME("dmg system maintenance list"),
-				   r->host, r->owner, str_empty(r->reason) ? "no reason" : r->reason);
+			cli_notice(
+			    "%s is still in maintenance by %s (%s), who may shut it down "
+			    "while its ranks run; see " CMD_NAME("dmg system maintenance list"),
+			    r->host, r->owner, str_empty(r->reason) ? "no reason" : r->reason);
 	}
 }
 

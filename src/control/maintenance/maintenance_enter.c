@@ -118,7 +118,7 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 			ctl_work_warn(w, "Note: %s", r->note);
 		if (is_gone(r) && (r != NULL || granted->kind != ADMIN__RESERVATION__KIND__REMOVAL))
 			return ctl_error_set(w->e, -ECANCELED,
-					     "the reservation of %s has ended meanwhile; " MARK_FIX
+					     "the maintenance of %s has ended meanwhile; " MARK_FIX
 					     "find out why: " CMD("dmg system events"),
 					     granted->addresses[i]);
 		if (r != NULL && !str_empty(r->error) &&
@@ -138,7 +138,7 @@ advise_on_failed_stop(struct ctl_work *w)
 	    "repeat the command, or undo it: " CMD("dmg system maintenance exit " HOST_ARG),
 	    w->hosts);
 
-	ctl_work_explain(w, "the hosts stay reserved", advice);
+	ctl_work_explain(w, "the hosts stay in maintenance", advice);
 }
 
 /* The leader's text advises --allow-unavailable by the same rule. */

@@ -438,7 +438,7 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 	if (ending->state == ADMIN__RESERVATION__STATE__RESTORING || now - x->moved_ms < RELEASE_MS)
 		return 1;
 	return ctl_error_set(w->e, -ETIMEDOUT,
-			     "the reservation has not ended yet: %s; " MARK_FIX
+			     "the maintenance has not ended yet: %s; " MARK_FIX
 			     "find the cause: " CMD("dmg system health"),
 			     x->why.len > 0 ? strbuf_str(&x->why)
 					    : ctl_reservation_activity(ending));

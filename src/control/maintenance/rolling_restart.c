@@ -651,8 +651,9 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 	if (plan == NULL)
 		return ctl_error_set(x->w.e, -ENOENT, "no rolling restart is unfinished");
 	if (find(x->w.facts, reservation_is_step) != NULL)
-		ctl_work_warn(&x->w, "The hosts of the last step stay reserved until their ranks "
-				     "are back; see " CMD_NAME("dmg system maintenance exit"));
+		ctl_work_warn(&x->w,
+			      "The hosts of the last step stay in maintenance until their "
+			      "ranks are back; see " CMD_NAME("dmg system maintenance exit"));
 	req.names   = &name;
 	req.n_names = 1;
 	return ctl_maintenance_call(x->w.c, "Release", &req.base, NULL, NULL, x->w.e);

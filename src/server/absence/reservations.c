@@ -103,7 +103,7 @@ avail_check_reserve(const Admin__ReserveReq *req, struct fault *f)
 		return fault_plain(f, -EINVAL, "the reason may have at most %d bytes",
 				   AVAIL_REQUEST_TEXT_MAX);
 	if (req->duration_s > DURATION_MAX_S)
-		return fault_plain(f, -EINVAL, "a reservation may last at most 366 days");
+		return fault_plain(f, -EINVAL, "a maintenance may last at most 366 days");
 	return 0;
 }
 
@@ -252,20 +252,21 @@ check_takeover(const struct editor *e, const Admin__ReserveReq *req, const Admin
 
 	if (lasts && !may_take_over(req, old, e->in->owner))
 		return fault_plain(e->fault, -EEXIST,
-				   "%s is already reserved by %s (%s); " MARK_FIX
+				   "%s is already in maintenance by %s (%s); " MARK_FIX
 				   "see " CMD_NAME("dmg system maintenance list"),
 				   old->name, old->owner,
 				   str_empty(old->reason) ? "no reason" : old->reason);
 	/* Upstream's engine does not finish a reintegration whose rank was restarted. */
 	if (reservation_is_reintegrating(old))
-		return fault_plain(e->fault, -EEXIST,
-				   "%s cannot be reserved: it is being reintegrated; " MARK_FIX
-				   "wait for that: " CMD("dmg system maintenance exit " HOST_ARG),
-				   name, name);
+		return fault_plain(
+		    e->fault, -EEXIST,
+		    "%s cannot enter maintenance: it is being reintegrated; " MARK_FIX
+		    "wait for that: " CMD("dmg system maintenance exit " HOST_ARG),
+		    name, name);
 	if (lasts && avail_is_stopping(old) && changes_treatment(req, old))
 		return fault_plain(e->fault, -EEXIST,
-				   "%s cannot be reserved: it is being taken out of service in "
-				   "another way; " MARK_FIX "repeat the command afterwards",
+				   "%s cannot enter maintenance: it is being taken out of service "
+				   "in another way; " MARK_FIX "repeat the command afterwards",
 				   name);
 	return 0;
 }

@@ -33,7 +33,7 @@ judge(const Admin__StopReservedReq *req, const struct sys_reservations *table, s
 			r = fault_plain(f, -EIO, "%s", found->msg->error);
 		else if (r == 0 && !req->restart &&
 			 (found == NULL || reservation_is_ending(found->msg)))
-			r = fault_plain(f, -ENOENT, "the reservation of %.64s has ended meanwhile",
+			r = fault_plain(f, -ENOENT, "the maintenance of %.64s has ended meanwhile",
 					req->names[i]);
 	}
 	return r;

@@ -317,7 +317,7 @@ check_reservation(const struct srv_db *s, const char *address, struct fault *f)
 
 	if (r < 0 || !srv_replica_is_reserved(&table, address))
 		return r;
-	r = fault_plain(f, -EINVAL, "%s is reserved for maintenance or removal", address);
+	r = fault_plain(f, -EINVAL, "%s is in maintenance or being removed", address);
 	fault_resolve(f,
 		      "name another replica, or first end its maintenance: " CMD(
 			  "dmg system maintenance exit " HOST_ARG),

@@ -267,12 +267,12 @@ another_owner_needs_force_until_the_reservation_ends(void **state)
 {
 	given(AVAIL_STATE(RESERVED));
 	x.in.owner = "bob";
-	assert_refused(reserve("a:1"), -EEXIST, "a:1 is already reserved by ann (no reason)");
+	assert_refused(reserve("a:1"), -EEXIST, "a:1 is already in maintenance by ann (no reason)");
 	x.req.force = true;
 	assert_int_equal(reserve("a:1"), 0);
 	assert_string_equal(stored("a:1")->owner, "bob");
 	x.req.kind = KIND(RESTART);
-	assert_refused(reserve("a:1"), -EEXIST, "already reserved by bob");
+	assert_refused(reserve("a:1"), -EEXIST, "already in maintenance by bob");
 
 	assert_int_equal(release("a:1", false), 0);
 	assert_int_equal(reserve("a:1"), 0);
