@@ -92,10 +92,17 @@ run_step(size_t index, void *arg)
 		j->err = run->step(run->batch, index, run->arg);
 }
 
+static const char *
+name_step(size_t index, void *arg)
+{
+	return ((const struct run *)arg)->batch->jobs[index].drive->text;
+}
+
 void
 dev_batch_run(struct dev_batch *b, const char *what, dev_step_fn step, void *arg)
 {
-	dev_parallel(what, b->n, run_step, &(struct run){.batch = b, .step = step, .arg = arg});
+	dev_parallel(what, b->n, run_step, name_step,
+		     &(struct run){.batch = b, .step = step, .arg = arg});
 }
 
 /* ---- closing ---- */

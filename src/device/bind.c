@@ -15,6 +15,7 @@
 
 #define PROBE_TRIES   20
 #define PROBE_WAIT_MS 500
+#define BIND_WAIT_MS  10000
 
 struct device {
 	const struct dev_env *env;
@@ -71,7 +72,10 @@ set_override(const struct dev_env *env, const char *kernel, const char *driver)
 	return dev_sysfs_write(path, driver != NULL ? driver : "\n");
 }
 
-/* A probe can fail while VFIO is still releasing the device of a process that has just ended. */
+/*
+ * The write fails while VFIO is still releasing the device of a process that has just ended, so it is
+ * repeated. One that the kernel has accepted is not: the probe of a dead drive can take two minutes.
+ */
 static int
 probe_until_bound(struct device *d)
 {
@@ -79,10 +83,12 @@ probe_until_bound(struct device *d)
 
 	for (unsigned i = 0; i < PROBE_TRIES && r != -ENOENT && r != -EROFS; i++) {
 		r = probe(d->env, d->kernel);
-		if (dev_sysfs_wait(is_bound, d, PROBE_WAIT_MS))
+		if (dev_sysfs_wait(is_bound, d, r == 0 ? BIND_WAIT_MS : PROBE_WAIT_MS))
 			return 0;
+		if (r == 0)
+			return -ETIMEDOUT;
 	}
-	return r < 0 ? r : -ETIMEDOUT;
+	return r;
 }
 
 static void
@@ -97,12 +103,16 @@ bind_one(const struct dev_env *env, struct dev_binding *b)
 	if (r == 0) {
 		r = set_override(env, b->kernel, b->driver) ?: probe_until_bound(&d);
 		/* An override that stays would keep other tools from binding the device. */
-		if (set_override(env, b->kernel, NULL) == 0 && r < 0)
+		if (set_override(env, b->kernel, NULL) == 0 && r < 0 &&
+		    dev_is_user_driver(b->driver))
 			(void)probe(env, b->kernel); /* r is the error that matters */
 	}
 	if (r < 0)
-		b->err = fault_plain(&b->fault, r, "cannot give PCI device %s to driver %s: %s",
-				     b->kernel, b->driver, strerror(-r));
+		b->err = fault_plain(
+		    &b->fault, r, "cannot give PCI device %s to driver %s: %s", b->kernel,
+		    b->driver,
+		    r == -ETIMEDOUT ? "the driver has not taken it; see why in the kernel's log"
+				    : strerror(-r));
 }
 
 /* ---- kernel modules ---- */
@@ -197,6 +207,14 @@ run_move(size_t index, void *arg)
 		bind_one(p->env, m->binding);
 }
 
+static const char *
+name_move(size_t index, void *arg)
+{
+	const struct move *m = &((const struct plan *)arg)->moves.v[index];
+
+	return m->behind != NULL ? m->behind->text : m->binding->kernel;
+}
+
 int
 dev_bind_all(const struct dev_env *env, dev_bindings *bindings, struct fault *f)
 {
@@ -207,7 +225,7 @@ dev_bind_all(const struct dev_env *env, dev_bindings *bindings, struct fault *f)
 	vec_foreach (bindings, b)
 		r = r ?: add_moves(&p, b, &drives);
 	if (r == 0)
-		dev_parallel("changing drivers", p.moves.n, run_move, &p);
+		dev_parallel("changing drivers", p.moves.n, run_move, name_move, &p);
 	vec_foreach (bindings, b) {
 		if (r == 0 && b->is_vmd)
 			bind_one(env, b);

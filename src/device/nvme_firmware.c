@@ -272,12 +272,18 @@ update_drive(size_t index, void *arg)
 	}
 }
 
+static const char *
+update_name(size_t index, void *arg)
+{
+	return ((const struct update *)arg)->selection.drives.v[index].text;
+}
+
 static int
 update_all(struct update *u, struct fault *f)
 {
 	struct pbin_nvme_firmware_resp *resp = u->selection.resp;
 
-	dev_parallel("updating firmware", u->selection.batch.n, update_drive, u);
+	dev_parallel("updating firmware", u->selection.batch.n, update_drive, update_name, u);
 	selection_finish(&u->selection);
 	if (resp->results.n == 0)
 		return fault_set(f, FAULT_BDEV_NO_DEVICES_MATCH_FILTER,

@@ -203,6 +203,21 @@ attach_poll(struct drive *d)
 	return d != NULL && d->probe != NULL;
 }
 
+/* The cause is in the description: the result of a format has no resolution. */
+static int
+not_started(const struct dev_attachment *a)
+{
+	int r = fault_set(a->fault, FAULT_SPDK_BINDING_FAILED,
+			  "SPDK cannot attach drive %s (driver %s): its controller does not start",
+			  a->drive->text, a->drive->driver);
+
+	fault_resolve(a->fault,
+		      "try it with the kernel's driver, and replace it if the kernel's log shows "
+		      "that it fails there too: " CMD("daos_server nvme reset " ARG),
+		      a->drive->text);
+	return r;
+}
+
 /*
  * A device that could not be opened gets a second try after the others: a process that has just
  * ended can lose its locks before VFIO has released its devices. The drive has seen nothing of the first.
@@ -210,15 +225,18 @@ attach_poll(struct drive *d)
 static int
 attach_end(struct dev_attachment *a)
 {
-	struct spdk_nvme_transport_id id = transport_id(a->drive);
-	struct drive                 *d  = a->ctrl;
+	struct spdk_nvme_transport_id id        = transport_id(a->drive);
+	struct drive                 *d         = a->ctrl;
+	bool                          is_opened = d->is_opened;
 	int                           r;
 
-	if (!d->is_opened)
+	if (!is_opened)
 		d->ctrl = spdk_nvme_connect(&id, &d->opts, sizeof(d->opts));
 	if (d->ctrl != NULL)
 		return 0;
 	free(TAKE_PTR(a->ctrl));
+	if (is_opened)
+		return not_started(a);
 	r = fault_set(a->fault, FAULT_SPDK_BINDING_FAILED, "SPDK cannot attach drive %s (driver %s)",
 		      a->drive->text, a->drive->driver);
 	fault_resolve(a->fault,

@@ -82,7 +82,8 @@ is_erased() { ! { head -c 1M "$H/drives/$1/media" && tail -c 1M "$H/drives/$1/me
 	touch "$H/drives/${DRIVES[1]}/dead"
 	run scan
 	[ "$status" = 1 ]
-	[[ $output = *"SPDK cannot attach drive ${DRIVES[1]}"* ]]
+	[[ $output = *"SPDK cannot attach drive ${DRIVES[1]} (driver vfio-pci): its controller does not start"* ]]
+	[[ $output != *'what else uses the drive'* ]]
 	[ "$(grep -c EMULATED <<<"$output")" = 3 ]
 }
 
@@ -169,6 +170,28 @@ prepare_update() {
 	together probe 24
 	finish
 	[ "$(driver_of "${DRIVES[23]}")" = nvme ]
+}
+
+@test "a reset probes a dead drive once, and a drive that VFIO has not released again" {
+	new_emulated_host vfio-pci 3
+	touch "$H/drives/${DRIVES[0]}/dead" "$H/drives/${DRIVES[1]}/busy"
+	run nvme reset
+	[ "$(grep -c "^probe ${DRIVES[0]}" "$H/record")" = 1 ]
+	[[ $status = 1 && $output = *"${DRIVES[0]} to driver nvme: the driver has not taken it"* ]]
+	[ ! -e "$H/drives/${DRIVES[1]}/busy" ]
+	[ "$(driver_of "${DRIVES[1]}") $(driver_of "${DRIVES[2]}")" = 'nvme nvme' ]
+}
+
+@test "the progress names the drive that keeps a request waiting" {
+	new_emulated_host kernel 6
+	nvme prepare
+	nvme reset "${DRIVES[4]}"
+	hold unbind
+	in_background nvme prepare
+	wait_until 60 grep -q 'devices done' "$H/command.out"
+	release unbind
+	finish
+	grep -q "changing drivers, 5 of 6 devices done, waiting for ${DRIVES[4]}$" "$H/command.out"
 }
 
 @test "a prepare unbinds the drives behind all VMDs together, before the VMDs" {

@@ -2,6 +2,7 @@
  * The kernel's side of a change of drivers: a write to `unbind` or `drivers_probe` blocks and acts
  * here, in the writing thread. What a driver adds to sysfs is moved away while it lacks the device.
  */
+#include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
@@ -89,6 +90,8 @@ probe(const char *address)
 	if (strcmp(driver, "nvme") == 0) {
 		if (strcspn(address, ":") == 4) /* a VMD's driver does not wait for its drives */
 			lab_step_take("probe", address);
+		if (access(lab_path(path, LAB "/drives/%s/dead", address), F_OK) == 0)
+			return; /* as in Linux, the write still succeeds */
 		move_controller(address, "unbound", "nvme");
 	}
 	(void)!symlink(lab_path(target, "/sys/bus/pci/drivers/%s", driver),
@@ -108,6 +111,11 @@ write(int fd, const void *bytes, size_t len)
 		return syscall(SYS_write, fd, bytes, len);
 	memcpy(address, bytes, len);
 	address[strcspn(address, "\n")] = '\0';
+	if (strcmp(file, "drivers_probe") == 0 &&
+	    unlink(lab_path(path, LAB "/drives/%s/busy", address)) == 0) {
+		errno = EINVAL;
+		return -1;
+	}
 	(strcmp(file, "unbind") == 0 ? unbind : probe)(address);
 	return (ssize_t)len;
 }
