@@ -295,8 +295,9 @@ static int
 failed(const struct run *run, const char *method, const char *what, struct fault *f)
 {
 	const char *words = str_trim(run->words.s ? run->words.s : (char[]){""});
-	int r = fault_set(f, FAULT_PRIVILEGED_HELPER_REQUEST_FAILED, "%s of %s %s%s%.400s", method,
-			  base_name(run->program), what, *words ? ": " : "", words);
+	int r = fault_set(f, FAULT_PRIVILEGED_HELPER_REQUEST_FAILED, "%s of %s %s%s%.400s%s%s",
+			  method, base_name(run->program), what, *words ? ": " : "", words,
+			  run->progress[0] ? "; its last step: " : "", run->progress);
 
 	fault_resolve(f, "run %s again with DAOS_HELPER_LOG_FILE set to a file to see what it did",
 		      base_name(run->program));

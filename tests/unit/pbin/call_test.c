@@ -49,8 +49,8 @@ every_failure_is_named(void **state)
 	} rows[] = {
 	    {"cat >/dev/null; exit 3", 0, -EPERM, 5, "exit status 3"},
 	    {"echo no luck >&2; exit 1", 0, -EPERM, 5, "no luck"},
-	    {"echo PROGRESS: a >&2; echo no luck >&2; echo PROGRESS: b >&2; exit 1", PBIN_NO_TIMEOUT, -EPERM,
-	     5, "exit status 1: no luck"},
+	    {"echo PROGRESS: a >&2; echo no luck >&2; echo PROGRESS: b >&2; exit 1",
+	     PBIN_NO_TIMEOUT, -EPERM, 5, "exit status 1: no luck; its last step: b"},
 	    {"kill -9 $$", 0, -EPERM, 5, "signal 9"},
 	    {"exec sleep 1000", 100, -EPERM, 5, "gave no answer in time"},
 	    {"echo hello", 0, -EPERM, 5, "not understood"},
