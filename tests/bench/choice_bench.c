@@ -38,7 +38,7 @@ choose(size_t n_pools, bool is_known, uint32_t *ret)
 		check(is_known || rank_set_parse(&extents[i], pools[i].ranks, NULL) == 0);
 		srv_rank_choice_add_pool(&c, &pools[i], &extents[i]);
 	}
-	(void)srv_rank_choice_make(&c, &demand, &(struct srv_refused_choice){0}, ret);
+	srv_rank_choice_make(&c, &demand, &(struct srv_refusals){0}, ret);
 	srv_rank_choice_fini(&c);
 }
 

@@ -89,6 +89,16 @@ scans() { http_get /metrics "$NET.6" | awk '/^daos_rpc_requests_total.*(Scan|Smd
 	[ "$(ranks_of small --nranks 2)" = "$first" ]
 }
 
+@test "ranks that have refused a pool do not get every larger one" {
+	local first size=800
+	first=$(dmg_json pool create --size ${size}PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)
+	larger_gets_others() {
+		run -1 dmg pool create --size $((size++))PB --nranks 2 huge
+		[ "$(dmg_json pool create --size ${size}PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)" != "$first" ]
+	}
+	wait_until 20 larger_gets_others
+}
+
 @test "a dry run is refused as its creation is" {
 	local arguments refusal
 	dmg pool create --scm-size 32M --ranks 0 tank

@@ -155,6 +155,8 @@ srv_pools_detach(struct srv_pools *s)
 struct srv_pools *
 srv_pools_free(struct srv_pools *s)
 {
+	if (s != NULL)
+		vec_fini(&s->refusals.ranks);
 	free(s);
 	return NULL;
 }

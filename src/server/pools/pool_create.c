@@ -37,8 +37,8 @@ struct srv_create {
 	bool                   has_lock;
 	uint64_t               term; /* in which it began */
 	enum progress          progress;
-	uint64_t               choice;  /* the key of the ranks that the leader chose, or 0 */
-	struct rpc_status      refusal; /* to report once the record is removed */
+	bool                   is_chosen; /* the leader has chosen among the ranks */
+	struct rpc_status      refusal;   /* to report once the record is removed */
 	Mgmt__PoolCreateResp  *resp;
 };
 
@@ -76,7 +76,7 @@ complete_request(struct srv_create *c, struct fault *f)
 	r = srv_set_text(&c->req->uuid, c->pool.s);
 	if (r < 0)
 		return r;
-	return srv_pool_complete_request(c->s, c->req, &c->choice, f);
+	return srv_pool_complete_request(c->s, c->req, &c->is_chosen, f);
 }
 
 static int
@@ -431,13 +431,13 @@ create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 		return srv_pool_step_fail_call(c->s, &c->op, outcome);
 	if (resp->status != 0) {
 		c->progress = POOL_REFUSED;
-		if (c->choice != 0 && resp->status != -DER_INVAL) /* other ranks may take it */
-			c->s->refused =
-			    (struct srv_refused_choice){c->choice, c->s->refused.count + 1};
+		if (c->is_chosen && resp->status != -DER_INVAL) /* other ranks may take it */
+			(void)srv_pool_note_answer(c->s, c->req, true); /* only a hint is lost */
 		explain_refusal(c->req, resp, &why);
 		rpc_status_from_daos_reason(&c->refusal, resp->status, why.description);
 		return SRV_STEP_NEXT;
 	}
+	(void)srv_pool_note_answer(c->s, c->req, false); /* as above */
 	c->progress = POOL_CREATED;
 	c->resp     = rpc_message_copy(&resp->base);
 	return c->resp != NULL ? SRV_STEP_NEXT : -ENOMEM;

@@ -126,16 +126,12 @@ demand_of(const Mgmt__PoolCreateReq *req)
 
 /* Every record counts: a pool has its space from the start of its creation until it is destroyed. */
 static int
-choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__PoolCreateReq *req,
-		  uint64_t *ret_choice)
+count_pools(struct srv_pools *s, const struct rank_set *ranks, struct srv_rank_choice *choice)
 {
-	_cleanup_(srv_rank_choice_fini) struct srv_rank_choice choice  = {0};
-	const struct sys_db                                   *db      = srv_db_get(s->database);
-	struct sys_members                                     members = sys_db_members(db);
-	struct sys_pools                                       pools   = sys_db_pools(db);
-	struct srv_rank_demand                                 demand  = demand_of(req);
-	_cleanup_(freep) uint32_t *ranks = calloc(demand.n_ranks, sizeof(*ranks));
-	int r = ranks != NULL ? srv_rank_choice_init(&choice, &members, usable) : -ENOMEM;
+	const struct sys_db *db      = srv_db_get(s->database);
+	struct sys_members   members = sys_db_members(db);
+	struct sys_pools     pools   = sys_db_pools(db);
+	int                  r       = srv_rank_choice_init(choice, &members, ranks);
 
 	if (r < 0)
 		return r;
@@ -144,14 +140,42 @@ choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__Pool
 
 		if (known == NULL)
 			return -ENOMEM;
-		srv_rank_choice_add_pool(&choice, pools.v[i], known);
+		srv_rank_choice_add_pool(choice, pools.v[i], known);
 	}
-	*ret_choice = srv_rank_choice_make(&choice, &demand, &s->refused, ranks);
-	return srv_set_ranks(&req->ranks, &req->n_ranks, ranks, demand.n_ranks);
+	return 0;
 }
 
 static int
-choose_ranks(struct srv_pools *s, Mgmt__PoolCreateReq *req, uint64_t *ret_choice, struct fault *f)
+choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__PoolCreateReq *req,
+		  bool *ret_is_chosen)
+{
+	_cleanup_(srv_rank_choice_fini) struct srv_rank_choice choice = {0};
+	struct srv_rank_demand                                 demand = demand_of(req);
+	_cleanup_(freep) uint32_t *ranks = calloc(demand.n_ranks, sizeof(*ranks));
+	int                        r = ranks != NULL ? count_pools(s, usable, &choice) : -ENOMEM;
+
+	if (r < 0)
+		return r;
+	srv_rank_choice_make(&choice, &demand, &s->refusals, ranks);
+	*ret_is_chosen = true;
+	return srv_set_ranks(&req->ranks, &req->n_ranks, ranks, demand.n_ranks);
+}
+
+int
+srv_pool_note_answer(struct srv_pools *s, const Mgmt__PoolCreateReq *req, bool is_refused)
+{
+	_cleanup_(srv_rank_choice_fini) struct srv_rank_choice choice = {0};
+	_cleanup_(rank_set_fini) struct rank_set               ranks  = RANK_SET_INIT;
+	int                                                    r;
+
+	if (!is_refused && s->refusals.ranks.n == 0)
+		return 0;
+	r = rank_set_add_array(&ranks, req->ranks, req->n_ranks) ?: count_pools(s, &ranks, &choice);
+	return r ?: srv_rank_choice_note_answer(&choice, is_refused, &s->refusals);
+}
+
+static int
+choose_ranks(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen, struct fault *f)
 {
 	_cleanup_(rank_set_fini) struct rank_set usable = RANK_SET_INIT;
 	int                                      r;
@@ -163,7 +187,7 @@ choose_ranks(struct srv_pools *s, Mgmt__PoolCreateReq *req, uint64_t *ret_choice
 	if (r < 0)
 		return r;
 	if (req->n_ranks == 0 && req->num_ranks > 0 && req->num_ranks < rank_set_count(&usable))
-		r = choose_some_ranks(s, &usable, req, ret_choice);
+		r = choose_some_ranks(s, &usable, req, ret_is_chosen);
 	return r ?: srv_pool_check_ranks(req, &usable, f);
 }
 
@@ -181,7 +205,7 @@ size_env(const struct cfg_server *cfg)
 }
 
 int
-srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, uint64_t *ret_choice,
+srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen,
 			  struct fault *f)
 {
 	struct srv_size_env env = size_env(s->cfg);
@@ -190,7 +214,7 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, uint64_
 	r = add_system_properties(s, req);
 	if (r < 0)
 		return r;
-	r = choose_ranks(s, req, ret_choice, f);
+	r = choose_ranks(s, req, ret_is_chosen, f);
 	if (r < 0)
 		return r;
 	free(TAKE_PTR(req->fault_domains));
@@ -291,12 +315,12 @@ make_plan(struct srv_pools *s, Mgmt__PoolCreateReq *req, struct rpc_status *fail
 {
 	struct fault f = FAULT_INIT;
 	struct uuid  pool;
-	uint64_t     choice;
+	bool         is_chosen;
 	int          r;
 
 	uuid_new(&pool);
 	r = srv_pool_check_identity(s, &pool, req, &f)
-		?: srv_pool_complete_request(s, req, &choice, &f);
+		?: srv_pool_complete_request(s, req, &is_chosen, &f);
 	if (r < 0) {
 		srv_error_status(r, &f, failed);
 		return r;

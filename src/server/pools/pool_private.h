@@ -67,7 +67,7 @@ struct srv_pools {
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch    *watches;
 	struct srv_queue          creates;
-	struct srv_refused_choice refused;
+	struct srv_refusals       refusals;
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
@@ -337,11 +337,13 @@ const char *srv_pool_label_of(const Mgmt__PoolCreateReq *req);
 int srv_pool_check_identity(const struct srv_pools *s, const struct uuid *pool,
 			    const Mgmt__PoolCreateReq *req, struct fault *f);
 /*
- * Adds the system's properties, the ranks, their fault domains and the bytes for each. *ret_choice gets
- * the key of srv_rank_choice_make(), and is written only if the leader had a choice.
+ * Adds the system's properties, the ranks, their fault domains and the bytes for each. *ret_is_chosen is
+ * set only if the leader had a choice of ranks.
  */
-int srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, uint64_t *ret_choice,
+int srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen,
 			      struct fault *f);
+/* For later choices: the engines have answered a complete request, whose record still exists. */
+int srv_pool_note_answer(struct srv_pools *s, const Mgmt__PoolCreateReq *req, bool is_refused);
 /* For a complete request: whether an engine accepts its rd_fac. */
 int srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f);
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define SHARE_MAX 0x1p62 /* a record has the size that was asked for, which can be absurd */
+#define ROUNDING  1.0001 /* a record's sizes are rounded, and those of a demand are not */
 
 struct srv_candidate {
 	uint32_t    rank;
@@ -90,6 +91,14 @@ srv_rank_choice_add_pool(struct srv_rank_choice *c, const struct sys_pool *pool,
 	}
 }
 
+static void
+sum_bytes(struct srv_rank_choice *c)
+{
+	for (size_t i = 1; i < c->n; i++)
+		for (size_t t = 0; t < SYS_POOL_TIERS; t++)
+			c->v[i].bytes[t] += c->v[i - 1].bytes[t];
+}
+
 /* A rank's load is the number of pools like the new one that it holds, in the fuller tier. */
 static void
 compute_loads(struct srv_rank_choice *c, const struct srv_rank_demand *demand)
@@ -97,11 +106,9 @@ compute_loads(struct srv_rank_choice *c, const struct srv_rank_demand *demand)
 	for (size_t i = 0; i < c->n; i++) {
 		struct srv_candidate *x = &c->v[i];
 
-		for (size_t t = 0; t < SYS_POOL_TIERS; t++) {
-			x->bytes[t] += i > 0 ? x[-1].bytes[t] : 0;
+		for (size_t t = 0; t < SYS_POOL_TIERS; t++)
 			if (demand->bytes[t] >= 1)
 				x->load = MAX(x->load, (double)x->bytes[t] / demand->bytes[t]);
-		}
 	}
 }
 
@@ -156,6 +163,8 @@ deal(struct srv_rank_choice *c, size_t n_shards)
 	qsort(c->v, c->n, sizeof(*c->v), compare_turns);
 }
 
+/* ---- refusals ---- */
+
 /* The finalizer of SplitMix64. */
 static uint64_t
 mix(uint64_t state, uint64_t value)
@@ -167,38 +176,89 @@ mix(uint64_t state, uint64_t value)
 	return x ^ (x >> 31);
 }
 
-/* Of the chosen ranks, what they hold, and the pool's size. */
-static uint64_t
-key_of(const struct srv_rank_choice *c, const struct srv_rank_demand *demand)
+static double
+all_bytes(const struct srv_candidate *x)
 {
-	uint64_t key = 0, bits;
+	double sum = 0;
 
-	for (size_t t = 0; t < SYS_POOL_TIERS; t++) {
-		memcpy(&bits, &demand->bytes[t], sizeof(bits));
-		key = mix(key, bits);
-		for (size_t i = 0; i < demand->n_ranks; i++)
-			key = mix(mix(key, c->v[i].rank), c->v[i].bytes[t]);
-	}
-	return key;
+	for (size_t t = 0; t < SYS_POOL_TIERS; t++)
+		sum += (double)x->bytes[t];
+	return sum;
 }
 
-uint64_t
-srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
-		     const struct srv_refused_choice *refused, uint32_t *ret)
+/* A suspect counts as fuller than all others, unless it is drawn. */
+static void
+defer_suspects(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
+	       const struct srv_refusals *refusals)
 {
-	uint64_t key;
+	double shard = 0, fullest = 0;
+	size_t at = 0;
 
+	for (size_t t = 0; t < SYS_POOL_TIERS; t++)
+		shard += demand->bytes[t] / (double)demand->n_ranks;
+	for (size_t i = 0; i < c->n; i++)
+		fullest = MAX(fullest, c->v[i].load);
+	vec_foreach (&refusals->ranks, suspect) {
+		at = position(c, at, suspect->rank);
+		if (at < c->n && c->v[at].rank == suspect->rank &&
+		    all_bytes(&c->v[at]) + shard * ROUNDING >= suspect->bytes &&
+		    mix(mix(0, refusals->seed), suspect->rank) % c->n >= demand->n_ranks)
+			c->v[at].load += fullest + 1;
+	}
+}
+
+static int
+compare_refused(const void *a, const void *b)
+{
+	const struct srv_refused_rank *x = a, *y = b;
+
+	return COMPARE(x->rank, y->rank);
+}
+
+int
+srv_rank_choice_note_answer(struct srv_rank_choice *c, bool is_refused,
+			    struct srv_refusals *refusals)
+{
+	size_t n_known = refusals->ranks.n;
+
+	if (is_refused && vec_reserve(&refusals->ranks, n_known + c->n) < 0)
+		return -ENOMEM;
+	sum_bytes(c);
+	refusals->seed++;
+	for (size_t i = 0, at = 0; i < c->n; i++) {
+		struct srv_refused_rank *v   = refusals->ranks.v;
+		struct srv_refused_rank  now = {c->v[i].rank, all_bytes(&c->v[i])};
+
+		while (at < n_known && v[at].rank < now.rank)
+			at++;
+		if (at == n_known || v[at].rank != now.rank) {
+			if (is_refused)
+				v[refusals->ranks.n++] = now;
+		} else if (is_refused) {
+			v[at].bytes = MIN(v[at].bytes, now.bytes);
+		} else if (now.bytes >= v[at].bytes) {
+			vec_remove(&refusals->ranks, at);
+			n_known--;
+		}
+	}
+	if (refusals->ranks.n > n_known)
+		qsort(refusals->ranks.v, refusals->ranks.n, sizeof(*refusals->ranks.v),
+		      compare_refused);
+	return 0;
+}
+
+/* ---- the choice ---- */
+
+void
+srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
+		     const struct srv_refusals *refusals, uint32_t *ret)
+{
 	assert(demand->n_ranks <= c->n);
 
+	sum_bytes(c);
 	compute_loads(c, demand);
+	defer_suspects(c, demand, refusals);
 	deal(c, demand->n_ranks);
-	key = key_of(c, demand);
-	if (refused->count > 0 && refused->key == key) {
-		for (size_t i = 0; i < c->n; i++)
-			c->v[i].load = (double)mix(mix(key, refused->count), c->v[i].rank);
-		deal(c, demand->n_ranks);
-	}
 	for (size_t i = 0; i < demand->n_ranks; i++)
 		ret[i] = c->v[i].rank;
-	return key;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "common/ranks.h"
+#include "common/vec.h"
 #include "system/member.h"
 #include "system/pool.h"
 
@@ -16,13 +17,19 @@ struct srv_rank_choice {
 	size_t                n;
 };
 
+struct srv_refused_rank {
+	uint32_t rank;
+	double   bytes; /* of all its pools, with the refused one */
+};
+
 /*
- * The latest choice that the engines refused. A rank can be smaller than the others, or have a faulty
- * drive. It then stays the emptiest, so that choice is not repeated while nothing has changed.
+ * A rank can be smaller than the others, or have a faulty drive. It then stays the emptiest, and the
+ * engines do not say which rank has refused. So each rank of a refused pool is suspected until it has
+ * taken as much. Meanwhile it gets such pools only as often as a random draw would give it one.
  */
-struct srv_refused_choice {
-	uint64_t key;
-	uint64_t count; /* of all refusals; it seeds the draw that replaces the choice */
+struct srv_refusals {
+	VEC(struct srv_refused_rank) ranks; /* by rank */
+	uint64_t seed;
 };
 
 struct srv_rank_demand {
@@ -37,12 +44,15 @@ void srv_rank_choice_fini(struct srv_rank_choice *c);
 /* Counts the sizes of the record on each of these ranks. */
 void srv_rank_choice_add_pool(struct srv_rank_choice *c, const struct sys_pool *pool,
 			      const struct rank_set *ranks);
+/* Writes demand->n_ranks ranks, in no order. Afterwards c can only be released. */
+void srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
+			  const struct srv_refusals *refusals, uint32_t *ret);
 /*
- * Writes demand->n_ranks ranks, in no order. Afterwards c can only be released. Returns the key to
- * store in `refused` if the engines refuse the pool.
+ * Records the engines' answer to a creation. The candidates are the pool's ranks, and the pool has been
+ * counted. Afterwards c can only be released. -ENOMEM.
  */
-uint64_t srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
-			      const struct srv_refused_choice *refused, uint32_t *ret);
+int srv_rank_choice_note_answer(struct srv_rank_choice *c, bool is_refused,
+				struct srv_refusals *refusals);
 
 /* What a pool takes of a tier on each rank. With MD-on-SSD, the first tier is the ramdisk. */
 static inline double

@@ -15,15 +15,14 @@
 
 /* Rank numbers have gaps, and say nothing about the domain. */
 struct system {
-	struct sys_member         members[RANKS_MAX];
-	const struct sys_member  *table[RANKS_MAX];
-	size_t                    domain[RANKS_MAX]; /* these two by the index of the member */
-	uint64_t                  taken[RANKS_MAX][SYS_POOL_TIERS];
-	char                      names[DOMAINS_MAX][8];
-	size_t                    n_ranks;
-	struct rank_set           usable;
-	struct srv_refused_choice refused;
-	uint64_t                  key; /* of the latest choice */
+	struct sys_member        members[RANKS_MAX];
+	const struct sys_member *table[RANKS_MAX];
+	size_t                   domain[RANKS_MAX]; /* these two by the index of the member */
+	uint64_t                 taken[RANKS_MAX][SYS_POOL_TIERS];
+	char                     names[DOMAINS_MAX][8];
+	size_t                   n_ranks;
+	struct rank_set          usable;
+	struct srv_refusals      refusals;
 };
 
 static uint64_t seed;
@@ -85,6 +84,33 @@ is_usable(const struct system *s, size_t i)
 }
 
 /* What each rank holds is passed as one pool. */
+static void
+count_pools(const struct system *s, const struct rank_set *ranks, struct srv_rank_choice *c)
+{
+	assert_int_equal(
+	    srv_rank_choice_init(c, &(struct sys_members){s->table, s->n_ranks}, ranks), 0);
+	for (size_t i = 0; i < s->n_ranks; i++) {
+		struct rank_range range = {s->members[i].rank, s->members[i].rank};
+		struct sys_pool   pool  = {.tier_bytes = {s->taken[i][0], s->taken[i][1]},
+					   .n_tiers    = SYS_POOL_TIERS};
+
+		srv_rank_choice_add_pool(c, &pool, &(struct rank_set){&range, 1, 1});
+	}
+}
+
+/* The pool is not added to `taken`. */
+static void
+answer(struct system *s, const struct rank_set *ranks, uint64_t shard, bool is_refused)
+{
+	struct srv_rank_choice c;
+
+	count_pools(s, ranks, &c);
+	srv_rank_choice_add_pool(&c, &(struct sys_pool){.tier_bytes = {shard}, .n_tiers = 2},
+				 ranks);
+	assert_int_equal(srv_rank_choice_note_answer(&c, is_refused, &s->refusals), 0);
+	srv_rank_choice_fini(&c);
+}
+
 static struct rank_set
 choose(struct system *s, size_t n, double scm, double nvme)
 {
@@ -92,17 +118,8 @@ choose(struct system *s, size_t n, double scm, double nvme)
 	struct srv_rank_choice c;
 	uint32_t               ranks[RANKS_MAX];
 
-	assert_int_equal(
-	    srv_rank_choice_init(&c, &(struct sys_members){s->table, s->n_ranks}, &s->usable), 0);
-	for (size_t i = 0; i < s->n_ranks; i++) {
-		struct rank_range range = {s->members[i].rank, s->members[i].rank};
-		struct sys_pool   pool  = {.tier_bytes = {s->taken[i][0], s->taken[i][1]},
-					   .n_tiers    = SYS_POOL_TIERS};
-
-		srv_rank_choice_add_pool(&c, &pool, &(struct rank_set){&range, 1, 1});
-	}
-	s->key =
-	    srv_rank_choice_make(&c, &(struct srv_rank_demand){n, {scm, nvme}}, &s->refused, ranks);
+	count_pools(s, &s->usable, &c);
+	srv_rank_choice_make(&c, &(struct srv_rank_demand){n, {scm, nvme}}, &s->refusals, ranks);
 	srv_rank_choice_fini(&c);
 	assert_int_equal(rank_set_add_array(&chosen, ranks, n), 0);
 	assert_int_equal(rank_set_count(&chosen), n);
@@ -167,7 +184,7 @@ emptiest(const struct sys_pool *pools, size_t n)
 		assert_int_equal(rank_set_parse(&ranks, pools[i].ranks, NULL), 0);
 		srv_rank_choice_add_pool(&c, &pools[i], &ranks);
 	}
-	(void)srv_rank_choice_make(&c, &(struct srv_rank_demand){1, {1, 0}}, &s.refused, &rank);
+	srv_rank_choice_make(&c, &(struct srv_rank_demand){1, {1, 0}}, &s.refusals, &rank);
 	srv_rank_choice_fini(&c);
 	rank_set_fini(&s.usable);
 	return rank;
@@ -202,32 +219,68 @@ test_a_repetition_gets_past_a_rank_that_refuses(void **state)
 
 	make_system(&s, "00112233");
 	for (int attempt = 0; is_refused; attempt++) {
-		struct rank_set chosen = choose(&s, 4, 1, 0);
+		struct rank_set chosen = choose(&s, 4, 4, 0);
 
 		assert_true(attempt < 20);
 		for (uint32_t rank = 0; rank < 8; rank += 2)
 			assert_true(rank_set_has(&chosen, rank) != rank_set_has(&chosen, rank + 1));
 		is_refused = rank_set_has(&chosen, 0);
 		assert_true(is_refused || attempt > 0);
-		s.refused = (struct srv_refused_choice){s.key, s.refused.count + 1};
+		answer(&s, &chosen, 1, is_refused);
 		rank_set_fini(&chosen);
 	}
+	vec_fini(&s.refusals.ranks);
 	rank_set_fini(&s.usable);
 }
 
 static void
-test_a_refusal_is_forgotten_for_another_size_and_when_space_was_freed(void **state)
+test_a_refusal_is_forgotten_for_a_smaller_size_and_when_space_was_freed(void **state)
 {
-	struct system s;
+	struct rank_range first = {0, 2};
+	struct system     s;
 
 	make_system(&s, "0123456789");
 	for (size_t i = 0; i < s.n_ranks; i++)
 		s.taken[i][0] = 10 + i;
-	assert_ranks(choose(&s, 3, 100, 0), "0-2");
-	s.refused = (struct srv_refused_choice){s.key, 1};
+	assert_ranks(choose(&s, 3, 99, 0), "0-2");
+	answer(&s, &(struct rank_set){&first, 1, 1}, 33, true);
 	assert_ranks(choose(&s, 3, 50, 0), "0-2");
-	s.taken[1][0] = 0;
-	assert_ranks(choose(&s, 3, 100, 0), "0-2");
+	for (size_t i = 0; i <= first.hi; i++)
+		s.taken[i][0]--;
+	assert_ranks(choose(&s, 3, 99, 0), "0-2");
+	vec_fini(&s.refusals.ranks);
+	rank_set_fini(&s.usable);
+}
+
+/* Nobody repeats a request. A random draw would give rank 0 a tenth of the pools. */
+static void
+test_a_rank_that_refuses_fails_few_pools_of_changing_sizes(void **state)
+{
+	uint64_t      least = UINT64_MAX, most = 0;
+	size_t        n_refused = 0;
+	struct system s         = {0};
+
+	seed = 1;
+	for (uint32_t rank = 0; rank < 20; rank++)
+		add_rank(&s, rank, rank / 2, true);
+	for (size_t pool = 0; pool < 1000; pool++) {
+		uint64_t        shard      = 10 + draw(90);
+		struct rank_set chosen     = choose(&s, 2, 2 * (double)shard, 0);
+		bool            is_refused = rank_set_has(&chosen, 0);
+
+		answer(&s, &chosen, shard, is_refused);
+		n_refused += is_refused;
+		for (uint32_t rank = 0; rank < s.n_ranks && !is_refused; rank++)
+			s.taken[rank][0] += rank_set_has(&chosen, rank) ? shard : 0;
+		rank_set_fini(&chosen);
+	}
+	assert_in_range(n_refused, 1, 130);
+	for (size_t i = 1; i < s.n_ranks; i++) {
+		least = MIN(least, s.taken[i][0]);
+		most  = MAX(most, s.taken[i][0]);
+	}
+	assert_true(least * 10 >= most * 8);
+	vec_fini(&s.refusals.ranks);
 	rank_set_fini(&s.usable);
 }
 
@@ -386,7 +439,9 @@ main(void)
 	    cmocka_unit_test(test_a_pool_counts_if_its_size_is_known),
 	    cmocka_unit_test(test_metadata_counts_as_far_as_it_is_in_memory),
 	    cmocka_unit_test(test_a_repetition_gets_past_a_rank_that_refuses),
-	    cmocka_unit_test(test_a_refusal_is_forgotten_for_another_size_and_when_space_was_freed),
+	    cmocka_unit_test(
+		test_a_refusal_is_forgotten_for_a_smaller_size_and_when_space_was_freed),
+	    cmocka_unit_test(test_a_rank_that_refuses_fails_few_pools_of_changing_sizes),
 	    cmocka_unit_test(test_no_pool_lacks_a_fault_domain_that_it_could_have),
 	    cmocka_unit_test(test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does),
 	};
