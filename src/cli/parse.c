@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "cli/cli_private.h"
 #include "common/escape.h"
@@ -125,8 +126,17 @@ check_choice(struct parser *p, const struct cli_option *o, const char *value)
 			     strbuf_str(&name), strbuf_str(&list));
 }
 
+/* A value that help calls HOST, and not HOSTS or HOST_SET, cannot be a list. */
+static bool
+is_singular(const struct cli_subject *s, const char *value_name)
+{
+	size_t len = strlen(value_name);
+
+	return strncasecmp(s->name, value_name, len) == 0 && str_eq(s->name + len, "s");
+}
+
 static void
-note_subject(struct parser *p, const void *row, const char *value)
+note_subject(struct parser *p, const void *row, const char *value_name, const char *value)
 {
 	const struct cli_subject *s = cli_subject_of(p->app, cli_path_last(&p->path), row);
 
@@ -134,8 +144,17 @@ note_subject(struct parser *p, const void *row, const char *value)
 		return;
 	p->subject        = s;
 	p->value          = value;
-	p->after_value    = p->next;
+	p->after_value    = is_singular(s, value_name) ? NULL : p->next;
 	p->continues_list = false;
+}
+
+static void
+note_option(struct parser *p, const struct cli_option *o, const char *value)
+{
+	_cleanup_(strbuf_fini) struct strbuf value_name = STRBUF_INIT;
+
+	cli_option_value(o, &value_name);
+	note_subject(p, o, strbuf_str(&value_name), value);
 }
 
 /* The program may refuse a global option for this command, which has its own way to say that. */
@@ -185,7 +204,7 @@ store_value(struct parser *p, const struct cli_option *o, void *base, const char
 	}
 	if (base == p->call->globals)
 		note_global_option(p, o);
-	note_subject(p, o, value);
+	note_option(p, o, value);
 	return vec_push(&p->seen, (struct cli_given_option){o, value, p->spelling});
 }
 
@@ -397,7 +416,7 @@ store_word(struct parser *p, const struct cli_word *w, const char *word)
 		return push_word(target, word);
 	if (w->parse == NULL)
 		*(const char **)target = word;
-	note_subject(p, w, word);
+	note_subject(p, w, cli_word_value(w), word);
 	if (w == p->word)
 		p->word++;
 	if (p->word == p->named_word && !p->word->rest)

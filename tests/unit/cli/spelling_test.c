@@ -42,6 +42,10 @@ static const struct cli_option by_both[]   = {OPTION(0, "rank-hosts", hosts),
 static const struct cli_option by_rank[]   = {OPTION(0, "rank", ranks), CLI_OPTIONS_END};
 static const struct cli_word   one_word[]  = {WORD("HOSTS", hosts), {0}};
 static const struct cli_word   two_words[] = {WORD("RANK", ranks), WORD("UUID", other), {0}};
+static const struct cli_word   one_host[]  = {WORD("HOST", hosts), {0}};
+static const struct cli_option one_rank[]  = {
+    {0, "rank", CLI_STRING, offsetof(struct args, ranks), .help = "h", .value_name = "RANK"},
+    CLI_OPTIONS_END};
 
 static const struct cli_command commands[] = {
     {"storage", NULL, "h"},
@@ -57,16 +61,18 @@ static const struct cli_command commands[] = {
     COMMAND("system exclude", NULL, NULL),
     COMMAND("system erase", NULL, NULL),
     COMMAND("system remove", NULL, NULL),
+    COMMAND("system cleanup", NULL, one_host),
     COMMAND("system health", NULL, NULL),
     {"pool", NULL, "h"},
     COMMAND("pool create", NULL, NULL),
     COMMAND("pool destroy", NULL, NULL),
+    COMMAND("pool query", one_rank, NULL),
     COMMAND("pool targets", by_rank, NULL),
 };
 
 static const struct cli_subject subjects[] = {
     {"ranks", "rank", "RANK", "r", "find the ranks", is_number},
-    {"hosts", "rank-hosts host-list", "HOSTS", "l nodes", "find the hosts", is_anything},
+    {"hosts", "rank-hosts host-list", "HOST HOSTS", "l nodes", "find the hosts", is_anything},
     {0},
 };
 
@@ -151,6 +157,8 @@ a_wrong_form_is_refused_with_the_right_one(void **state)
 	     "unexpected arguments: b / to name several hosts, write --hosts a,b"},
 	    {"system enter a b",
 	     "unexpected arguments: b / to name several hosts, write --hosts a,b"},
+	    {"pool query --rank 1 2", "unexpected arguments: 2 / "},
+	    {"system cleanup a b", "unexpected arguments: b / "},
 	    {"system stop -l a", "unknown flag `l', did you mean `--hosts'? / "},
 	    {"system stop --nodes a", "unknown flag `nodes', did you mean `--hosts'? / "},
 	    {"system enter --hots a", "unknown flag `hots', did you mean `--hosts'? / "},
