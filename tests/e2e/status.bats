@@ -74,6 +74,7 @@ host_is() { dmg_json system hosts "$NET.$1" | jq -e ".response.hosts | length ==
 	[[ $output == *"neither a replica nor the host of a rank"* ]]
 
 	dmg system maintenance enter "$NET.3" --allow-unavailable --reason fan
+	host_is 3 '.scm == null and .nvme == null and .storage_error == "no engine is running"'
 	kill -STOP "${HOSTS[3]}"
 	wait_until 30 host_is 3 '.maintenance.reason == "fan" and .ranks[0].condition == "maintenance" and .scm == null
 		and ([.details.pools[].label] | sort) == ["own", "tank"]'

@@ -155,6 +155,11 @@ take_scan(const char *host, const struct rpc_status *status, const ProtobufCMess
 	}
 	take_scm(scan->view, row, reply->scm);
 	take_nvme(scan->view, row, reply->nvme);
+	/* A scan has zeros for an engine that is stopped, which would read as a full host. */
+	if (row->scm != NULL && row->scm->total_bytes == 0 && row->scm->free_bytes == 0) {
+		row->scm = row->nvme = NULL;
+		row->storage_error   = TEXT("no engine is running");
+	}
 	for (size_t i = 0; row->details != NULL && reply->nvme != NULL && i < reply->nvme->n_ctrlrs;
 	     i++)
 		for (size_t k = 0; k < reply->nvme->ctrlrs[i]->n_smd_devices; k++)
