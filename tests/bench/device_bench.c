@@ -46,11 +46,11 @@ now_ms(void)
 
 /* ---- played drives ---- */
 
-static int
-open_drive(const struct dev_drive *d, void **ret_ctrl, struct fault *f)
+static void
+attach(struct dev_attachment *drives, size_t n, enum dev_access access)
 {
-	*ret_ctrl = (void *)(uintptr_t)(d->addr.bus + 1);
-	return 0;
+	for (size_t i = 0; i < n; i++)
+		drives[i].ctrl = (void *)(uintptr_t)(drives[i].drive->addr.bus + 1);
 }
 
 static unsigned
@@ -97,12 +97,21 @@ led(void *ctrl)
 }
 
 static void
-close_drive(void *ctrl)
+detach(void *ctrl)
 {
 }
 
-static const struct dev_user_ops played = {
-    .open = open_drive, .admin = admin, .zero = zero, .led = led, .close = close_drive};
+static void
+await_detached(void)
+{
+}
+
+static const struct dev_user_ops played = {.attach         = attach,
+					   .admin          = admin,
+					   .zero           = zero,
+					   .led            = led,
+					   .detach         = detach,
+					   .await_detached = await_detached};
 
 /* The PCI bus of a machine below root. */
 static void
