@@ -153,9 +153,10 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 
 @test "a host dies while the pool is extended to it" {
 	POOL_HOSTS=4 filled_site 5
-	dmg pool extend tank --ranks "$(rank_of 5)"
+	RANK=$(rank_of 5)
+	dmg pool extend tank --ranks "$RANK"
 	await_moving 5
 	cut_power 5
-	wait_until 400 is_rebuilt tank 2
+	wait_until 400 is_rebuilt_without "$RANK" # the engine gives up the extension
 	survives_loss_of 4
 }
