@@ -85,7 +85,7 @@ setup() {
 	run mgmt PoolDestroy '{"id": "tank"}'
 	[[ $output == *'code = 618 '* ]]
 	run dmg pool destroy tank
-	[[ $status = 1 && $output == *"with pool tank: dmg pool destroy --recursive $U1"* ]]
+	[[ $status = 1 && $output == *"and the pool tank: dmg pool destroy --recursive $U1"* ]]
 	answer PoolEvict '{"status": -1012}'
 	run mgmt PoolDestroy '{"id": "tank", "recursive": true}'
 	[[ $output == 'DER_BUSY(-1012)'* ]]

@@ -127,7 +127,7 @@ warns() {
 
 @test "with --json, warnings and overrides are in the response and on standard error, and progress is not" {
 	new_hosts_system 3
-	run -0 dmg_json system maintenance enter "$NET.3"
+	run -0 --separate-stderr dmg_json system maintenance enter "$NET.3"
 	jq -e '.response | has("warnings") | not' <<<"$output"
 	warns 'the pools were not checked' system maintenance exit "$NET.3" --force
 	warns 'is not in maintenance' system maintenance exit "$NET.3"
