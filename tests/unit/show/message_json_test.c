@@ -116,6 +116,7 @@ test_unknown_enum_value_is_its_number(void **state)
 
 	plan.content = PLAN__FORMAT_PLAN_RESP__CONTENT__STEPS;
 	assert_has(&plan, "\"content\":\"STEPS\"");
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): as from a later release */
 	plan.content = 77;
 	assert_has(&plan, "\"content\":77");
 }

@@ -30,6 +30,7 @@ a_refused_connection_is_an_answer(void **state)
 	int                fd      = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	char               uri[64];
 
+	assert_true(fd >= 0);
 	/* The socket keeps the port, and does not listen. */
 	assert_int_equal(bind(fd, (struct sockaddr *)&address, size), 0);
 	assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
