@@ -158,5 +158,11 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	await_moving 5
 	cut_power 5
 	wait_until 400 is_rebuilt_without "$RANK" # the engine gives up the extension
-	survives_loss_of 4
+	await_steps 10
+	stop_writers
+	read_all
+
+	# The engine does not count new targets as disabled, so the leader takes the rank for one with data.
+	cut_power 4
+	expect RANK_AWAITED health
 }
