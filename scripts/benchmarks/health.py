@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from typing import Iterator
 
 from .bench import Bench, measures
-from .cluster import Cluster
+from .cluster import RSA, Cluster
 from .process import BenchError, accounted, idle_percent, seconds_of, wait_until
 from .table import Floor, samples
 
@@ -14,9 +14,9 @@ HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED,SE
 
 
 @contextmanager
-def mock_system(bench: Bench) -> Iterator[Cluster]:
+def mock_system(bench: Bench, key: str = RSA) -> Iterator[Cluster]:
     """Three real hosts, and 1,024 mock hosts with two ranks each."""
-    with Cluster(bench, 3) as cluster:
+    with Cluster(bench, 3, key) as cluster:
         cluster.add_ranks(2048, "--window", "32")
         with subprocess.Popen(cluster.storm_argv("hosts"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                               text=True) as mocks:
@@ -53,7 +53,8 @@ def large_system(bench: Bench) -> None:
 @measures("dmg system hosts, TLS, 1,027 hosts")
 def view_by_host(bench: Bench) -> None:
     wall = samples()
-    with mock_system(bench) as cluster:
+    # One process plays all hosts. With RSA, it could not finish their handshakes within dmg's timeout.
+    with mock_system(bench, "ec:P-256") as cluster:
         await_all_facts(cluster)
         view = cluster.response("system", "hosts")["hosts"]
         if any(host["scm"] is None for host in view):
@@ -63,7 +64,7 @@ def view_by_host(bench: Bench) -> None:
             for name, args in (("usage", usage), ("all", ["system", "hosts"]), ("health", HEALTH),
                                ("one", ["system", "hosts", view[-1]["address"]])):
                 wall[name].append(accounted(bench.build, 1, cluster.dmg_argv(*args))[0].wall_ms)
-    bench.table.time("dmg system hosts, TLS, 1,027 hosts", wall["all"], "ms", "whole process; 1,024 mock hosts",
+    bench.table.time("dmg system hosts, TLS, 1,027 hosts", wall["all"], "ms", "whole process; 1,024 mock hosts, P-256",
                      Floor("dmg storage query usage", statistics.median(wall["usage"]) / 1000), at_most=1.5)
     bench.table.time("dmg system hosts, TLS, 1,027 hosts, one named", wall["one"], "ms", "whole process",
                      Floor("dmg system health", statistics.median(wall["health"]) / 1000), at_most=2)
