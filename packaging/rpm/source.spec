@@ -11,6 +11,10 @@
 %endif
 %global lists stage
 %global _build_id_links alldebug
+# A qualification names the build ID of the corrections, so rpm must not derive a new one from the package's version.
+%undefine _unique_build_ids
+%undefine _unique_debug_names
+%global _no_recompute_build_ids 1
 %{!?packager: %global packager %{package_maintainer}}
 # Upstream's packages have a library of the same name, which ours must not replace.
 %global __provides_exclude ^(libdaos_|pkgconfig)
