@@ -252,7 +252,7 @@ build_raft() {
 	sha256sum --status -c 2>/dev/null <<<"$raft_sha256  $tarball" || fetch_raft "$tarball"
 	tar -xzf "$tarball" -C "$source" --strip-components 1
 	log=$(exec 2>&1 && cd "$source" && autoreconf -i &&
-		./configure --prefix="$raft_prefix" --disable-shared --with-pic &&
+		./configure --prefix="$raft_prefix" --disable-shared --with-pic CPPFLAGS="${CPPFLAGS:-} -fdebug-prefix-map=$source=raft" &&
 		sed -i 's|-lraft|${libdir}/libraft.a -llz4 -luv|' raft.pc && make -j "$(nproc)" install) ||
 		die "cannot build libraft: $(tail -n 15 <<<"$log")"
 	rm -rf "$source"

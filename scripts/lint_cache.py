@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Iterable, Optional, Sequence
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.M)
+PREFIX_MAP = re.compile(r" '?-fdebug-prefix-map=.*?=\.'?(?= )")  # changes only the debug information
 SETTINGS = (".clang-tidy", ".shellcheckrc")
 UNUSED_S = 30 * 24 * 3600  # older entries are removed
 
@@ -63,7 +64,7 @@ class LintCache:
         with suppress(FileNotFoundError):
             for entry in json.loads((build / "compile_commands.json").read_text()):
                 path = os.path.relpath(Path(entry["directory"], entry["file"]))
-                self.flags.setdefault(path, []).append(entry["command"])
+                self.flags.setdefault(path, []).append(PREFIX_MAP.sub("", entry["command"]))
 
     def included_by(self, path: str) -> list[str]:
         """An include stands for every file whose path ends with its name, wherever the compiler finds it."""

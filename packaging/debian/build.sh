@@ -10,6 +10,9 @@ deb_depends() (
 	dpkg-shlibdeps -O "${binaries[@]}" | sed 's/^shlibs:Depends=//'
 )
 
+# installed_kib DIR: by Debian's rule, which does not depend on the file system as du does.
+installed_kib() { find "$1" -type f -printf '%s\n' -o -printf '1\n' | awk '{ kib += int(($1 + 1023) / 1024) } END { print kib }'; }
+
 # deb_control COMPONENT REQUIRED SUMMARY
 deb_control() {
 	local depends required
@@ -48,7 +51,7 @@ deb_control() {
 		Version: $epoch:$version-$release
 		Architecture: $(dpkg --print-architecture)
 		Maintainer: $maintainer
-		Installed-Size: $(du -sk "$stage/$1/usr" | cut -f 1)
+		Installed-Size: $(installed_kib "$stage/$1/usr")
 		Depends: ${depends#, }
 		Section: admin
 		Priority: optional
@@ -64,7 +67,7 @@ deb_changelog() {
 		  * Built from the project's tree. /usr/share/doc/daos/compatibility.md lists
 		    the releases and their changes.
 
-		 -- $maintainer  $(date -R -u -d "@${committed:-$(date +%s)}")
+		 -- $maintainer  $(date -R -u -d "@$SOURCE_DATE_EPOCH")
 	END
 }
 
@@ -94,6 +97,7 @@ build_deb() {
 			done
 			;;
 		esac
+		set_file_times "$root"
 		dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$output" >/dev/null
 	done < <(staged_components)
 }

@@ -8,6 +8,9 @@ rpm_spdk=26.01 # the version of daos-spdk in DAOS 2.8.0
 # bundled, because EL9 lacks them or has an older version than the build host.
 host_libraries='^(ld-linux.*|lib(c|m|pthread|crypto|ssl|gnutls|blkid|mount|uuid|fabric|hwloc|ndctl|spdk_.*|rte_.*))\.so'
 
+# With these, the headers of an RPM name neither the builder's host nor its time.
+rpm_reproducible=(-D '_buildhost reproducible' -D 'use_source_date_epoch_as_buildtime 1' -D 'clamp_mtime_to_source_date_epoch 1')
+
 # bundle_library SONAME: copies a library, its copyright file and the libraries that it needs.
 bundle_library() {
 	local copy=$stage/all$rpm_prefix/lib64/$1 notices=$stage/all$rpm_prefix/share/doc/bundled file package
@@ -39,7 +42,7 @@ check_glibc() {
 
 bundle_libraries() {
 	local root=$stage/all$rpm_prefix file binaries
-	mapfile -t binaries < <(elf_files "$root")
+	mapfile -t binaries < <(elf_files "$root" | sort)
 	for file in "${binaries[@]}"; do
 		bundle_needed "$file"
 	done
@@ -94,11 +97,13 @@ build_rpm() {
 	local bundled capabilities
 	stage_install "$rpm_prefix" lib64 ${spdk:+enabled}
 	bundle_libraries
-	bundled=$(find "$stage/all" -name '*.so.*' -printf '%f\n' | paste -s -d '|')
+	bundled=$(find "$stage/all" -name '*.so.*' -printf '%f\n' | sort | paste -s -d '|')
 	capabilities=$(bundled_capabilities)
 	"$top/packaging/rpm/arrange" "$stage" "$stage/buildroot"
 	{ cat "$top/packaging/rpm/main.spec" && rpm_subpackages; } >"$stage/$name.spec"
-	logged rpmbuild -bb "$stage/$name.spec" -D "_topdir $stage/rpmbuild" -D "_rpmdir $output" -D "lists $stage" \
+	set_file_times "$stage/buildroot"
+	logged rpmbuild -bb "$stage/$name.spec" "${rpm_reproducible[@]}" \
+		-D "_topdir $stage/rpmbuild" -D "_rpmdir $output" -D "lists $stage" \
 		-D "staged $stage/buildroot" -D "package_version $version" -D "package_release $release" \
 		-D "package_epoch $epoch" -D "packager $maintainer" -D "bundled $bundled" \
 		-D "libs_dependencies Provides: $capabilities" -D "spdk_version $rpm_spdk" ${spdk:+--with spdk}
@@ -125,5 +130,9 @@ build_srpm() {
 		printf '\n%%changelog\n* %s %s - %s\n- See docs/upgrade.md.\n' \
 			"$(LC_ALL=C date -u -d "@$committed" '+%a %b %d %Y')" "$maintainer" "$epoch:$version-$release"
 	} >"$spec"
-	logged rpmbuild -bs "$spec" -D "_topdir $stage/rpmbuild" -D "_sourcedir $output" -D "_srcrpmdir $output"
+	# The package contains the expanded spec file, so rpmbuild's directories must have the same names in every checkout.
+	mkdir -p "$stage/srpm"
+	ln -sfn "$output" "$stage/srpm/SOURCES"
+	(cd "$stage/srpm" && logged rpmbuild -bs "$spec" "${rpm_reproducible[@]}" \
+		-D '_topdir /proc/self/cwd' -D '_sourcedir /proc/self/cwd/SOURCES' -D "_srcrpmdir $output")
 }

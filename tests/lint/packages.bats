@@ -195,3 +195,29 @@ add_module() { printf '%s\n' "Name: $1" Description: 'Version: 1.0.0' "${@:2}" >
 	grep -q plain_spdk_vmd build/build.ninja
 	run -1 grep daos_srv build/build.ninja
 }
+
+@test "dpkg and rpm sort each release, and this version, after the one before" {
+	command -v rpmbuild >/dev/null && command -v dpkg >/dev/null || skip "needs dpkg and rpmbuild"
+	mapfile -t versions < <({
+		awk '/^[0-9]/ { print $1 }' "$SOURCE_DIR/tests/releases.txt"
+		sed -n "s/^  version: '\(.*\)',$/\1/p" "$SOURCE_DIR/meson.build"
+	} | uniq)
+	[ ${#versions[@]} -ge 10 ]
+	for ((i = 1; i < ${#versions[@]}; i++)); do
+		# The earlier release has the later commit, so only the release's number can decide.
+		earlier=1:${versions[i - 1]}+git20990101000000.fffffff-1 later=1:${versions[i]}+git20270101000000.0000000-1
+		dpkg --compare-versions "$earlier" lt "$later"
+		[ "$(rpm --eval "%[v\"$earlier\" < v\"$later\"]")" = 1 ]
+	done
+}
+
+@test "two clones give the same source RPM" {
+	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
+	git --git-dir "$SOURCE_DIR/.git" rev-parse HEAD || skip "needs a git clone"
+	for clone in one another; do
+		git clone --quiet --shared --no-checkout "$SOURCE_DIR/.git" "$clone"
+		cp -r "$SOURCE_DIR"/{meson.build,packaging,scripts} "$clone"
+		"$clone/scripts/package" srpm
+	done
+	cmp {one,another}/build-package/packages/*.src.rpm
+}
