@@ -38,8 +38,9 @@ enum daosctl_maintenance_flags {
 };
 
 /*
- * Reserves the hosts, moves the leadership away and stops their ranks. -EBUSY: the system cannot
- * spare them. *ret_reasons then says why. Release it with daosctl_health_report_fini() in any case.
+ * Puts the hosts into maintenance, moves the leadership away and stops their ranks.
+ * -EBUSY: the system cannot spare them. *ret_reasons then says why.
+ * Release it with daosctl_health_report_fini() in any case.
  * After a success it has a warning if a reboot of the hosts may erase pool data.
  */
 int daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_req *req,
@@ -48,13 +49,14 @@ int daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenanc
 int daosctl_maintenance_enter_with(struct daosctl *c, const struct daosctl_maintenance_req *req,
 				   unsigned flags, struct daosctl_health_report *ret_reasons,
 				   struct daosctl_error *e);
-/* Starts the ranks, ends the reservations, and waits until the pools' redundancy is whole. */
+/* Starts the ranks, ends the maintenance, and waits until the pools are fully redundant. */
 int daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			     struct daosctl_error *e);
 /* Drains the hosts and removes them from the replicas and the members. -EBUSY as above. */
 int daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			  struct daosctl_health_report *ret_reasons, struct daosctl_error *e);
 
+/* One maintenance. The state "reserved" of a host is a hold. */
 struct daosctl_reservation {
 	const char *host;  /* ip:port; empty for the kinds power_on and rolling_restart */
 	const char *kind;  /* maintenance, removal, restart, power_on, rolling_restart */

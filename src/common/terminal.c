@@ -46,7 +46,7 @@ static const char *const warning_words[] = {
     "destroying",
     "targetsexcluded",
     "busy",
-    "reserved",
+    "unfinished",
     "maintenance",
     "in maintenance",
     "drain",

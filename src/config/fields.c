@@ -275,7 +275,7 @@ static const struct cfg_field server_fields[] = {
 		"begins no delay; 0: the default"),
     ROW(cfg_server, disable_engine_corrections, "disable_engine_corrections", BOOL, .applies = CFG_AT_LAUNCH,
 	.flags = CFG_FIELD_OURS | CFG_FIELD_CORRECTIONS,
-	.help  = "true: start upstream's engine without the library that corrects its faults"),
+	.help  = "true: start upstream's engine without the library that corrects its defects"),
     ROW(cfg_server, engine_path, "engine_path", STRING, .applies = CFG_AT_LAUNCH, .flags = CFG_FIELD_OURS,
 	.unset = "the first on PATH, else the one beside daos_server",
 	.help  = "daos_engine program of all engines"),

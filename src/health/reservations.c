@@ -128,7 +128,7 @@ describe_phase(const Admin__Reservation *r)
 	if (r->degrade)
 		return "in maintenance with degraded pools";
 	if (drain_has_stopped(r))
-		return "reserved, but not drained,";
+		return "in maintenance, but not drained,";
 	if (reservation_is_draining(r))
 		return "being drained for maintenance";
 	return reservation_is_drained(r) ? "drained and in maintenance" : "in maintenance";
@@ -197,7 +197,7 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	health_add(run, HEALTH_HOST_MAINTENANCE, finding);
 	if (!overdue || reservation_keeps_data(r))
 		return;
-	finding.summary = "the reservation is past its end, and the pools still lack these hosts";
+	finding.summary = "the maintenance is past its end, and the pools still lack these hosts";
 	finding.kind    = HEALTH_KIND_PAST_END;
 	finding.object  = NULL;
 	health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);

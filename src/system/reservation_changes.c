@@ -105,7 +105,7 @@ change_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 
 	sys_db_attrs(op->db, SYS_ATTR_RESERVATION, sys_reservations_digest_add, &digest);
 	if (digest != x->seen)
-		return fault_plain(f, -ESTALE, "the reservations have changed meanwhile");
+		return fault_plain(f, -ESTALE, "other maintenance has changed meanwhile");
 	return store_entries(x, t, f);
 }
 

@@ -75,8 +75,8 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	new_hosts_system 3
 	leader=$(leader_host) && reserved=$((leader % 3 + 1)) && other=$((reserved % 3 + 1))
 	dmg system maintenance enter "$NET.$reserved"
-	refused 'is reserved' system replica transfer "$NET.$reserved"
-	refused "would lose the quorum*$NET.$reserved:$PORT (reserved)" system replica remove "$NET.$other"
+	refused 'is in maintenance' system replica transfer "$NET.$reserved"
+	refused "would lose the quorum*$NET.$reserved:$PORT (in maintenance)" system replica remove "$NET.$other"
 	grep -x '    dmg system maintenance exit HOST' <<<"$output"
 	refused 'would lose the quorum' system replica remove "$NET.$leader"
 	dmg system replica remove "$NET.$reserved"

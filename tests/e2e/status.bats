@@ -40,7 +40,7 @@ shows() {
 
 	dmg system maintenance enter "$NET.3" --allow-unavailable
 	wait_until 30 shows '^Health: +WARN, 1 problem$' HOST_MAINTENANCE '^Ranks: .*1 maintenance' '^Pools: +1 Held' \
-		'^Maintenance: .* reserved; ranks [0-2]$' 'run dmg system health$'
+		'^Maintenance: .* held; ranks [0-2]$' 'run dmg system health$'
 	kill -STOP "${HOSTS[1]}" "${HOSTS[2]}"
 	wait_until 30 shows MS_NO_QUORUM '1 of 3 up, no leader' '^Ranks: .*2 unresponsive'
 	[[ $(dmg system status | tr -s '\n ' ' ') == *"$(dmg_json system health | jq -r '.response.problems[0].summary')"* ]]

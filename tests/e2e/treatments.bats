@@ -163,7 +163,7 @@ release_directly() {
 	dmg system start # the leader keeps its connection to the host
 	kill -STOP "${HOSTS[2]}"
 	"$DMG" -o "$H/conf/control.yml" system maintenance enter "$NET.2" --force 3>&- &
-	wait_until 60 grep -q "reservation $NET.2:$PORT is stopping" "$H/1/log/server.log"
+	wait_until 60 grep -q "maintenance of $NET.2:$PORT is stopping" "$H/1/log/server.log"
 	kill $!
 	run release_directly 2
 	echo "$output"

@@ -64,7 +64,7 @@ self_heal_is() { [ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0
 ends_its_hold() {
 	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/$1.tar.gz"
 	start_and_compare "$1"
-	[[ $(dmg system maintenance list) == *"$NET.3:$PORT"*maintenance*reserved*stored* ]]
+	[[ $(dmg system maintenance list) == *"$NET.3:$PORT"*maintenance*held*stored* ]]
 	wait_until 60 self_heal_is rebuild
 	dmg system maintenance exit "$NET.3"
 	self_heal_is 'exclude;rebuild'

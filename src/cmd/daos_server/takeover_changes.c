@@ -42,13 +42,13 @@ add_library(const struct preview *p, const struct engine_program *program,
 			   "read the pools of upstream's engine.\n");
 	else if (p->cfg->disable_engine_corrections)
 		strbuf_add(p->out, "gets no corrections, because disable_engine_corrections is "
-				   "set. It keeps all its faults (docs/engine-faults.md).\n");
+				   "set. It keeps all its defects (docs/engine-faults.md).\n");
 	else if (forecast->has_result && engine_faults_are_uncorrected(forecast->left))
 		strbuf_add(p->out, "counts as uncorrected, because daos_qualify found no fault "
 				   "corrected (docs/engine-faults.md).\n");
 	else if (!program->is_script && engine_faults_are_uncorrected(forecast->left))
 		strbuf_add(p->out, "gets no corrections, because there are none for its version. "
-				   "It keeps all its faults (docs/engine-faults.md).\n"
+				   "It keeps all its defects (docs/engine-faults.md).\n"
 				   "      To get corrections, test it with daos_qualify "
 				   "(docs/qualification.md).\n");
 	else if (har_corrections_find_library(&library, &f) < 0)
@@ -56,7 +56,7 @@ add_library(const struct preview *p, const struct engine_program *program,
 	else
 		strbuf_addf(
 		    p->out,
-		    "gets the library %s through LD_PRELOAD.\n      %s faults that return "
+		    "gets the library %s through LD_PRELOAD.\n      %s defects that return "
 		    "wrong data (docs/engine-faults.md). The engine's files and data format "
 		    "stay the same.\n      To run without it, set "
 		    "disable_engine_corrections: true.\n",

@@ -13,6 +13,7 @@
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "dmg.h"
+#include "maintenance.h"
 
 #define HOSTS_WIDTH 32
 #define RANKS_WIDTH 16
@@ -73,7 +74,7 @@ find_words(const Admin__HostSummary *host, struct strbuf words[WORD_MAX])
 	if (m != NULL && !str_eq(m->kind, "maintenance"))
 		strbuf_addf(&words[WORD_MAINTENANCE], "%s: ", m->kind);
 	if (m != NULL)
-		strbuf_add(&words[WORD_MAINTENANCE], m->state);
+		strbuf_add(&words[WORD_MAINTENANCE], dmg_maintenance_state(m->state, true));
 	if (!str_empty(host->project_version))
 		strbuf_add(&words[WORD_RELEASE], host->project_version);
 	else if (!str_empty(host->version))

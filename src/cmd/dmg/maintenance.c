@@ -337,6 +337,14 @@ dmg_system_remove(struct cli_call *call, void *args, struct cli_error *e)
 
 /* ---- list ---- */
 
+const char *
+dmg_maintenance_state(const char *state, bool is_of_host)
+{
+	if (!str_eq(state, "reserved"))
+		return state;
+	return is_of_host ? "held" : "unfinished";
+}
+
 static void
 write_reservations(struct cli_json *j, const void *data)
 {
@@ -386,7 +394,7 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 		const char                       *cells[] = {host ?: row->host,
 				       row->ranks,
 				       row->kind,
-				       row->state,
+				       dmg_maintenance_state(row->state, !str_empty(row->host)),
 				       dmg_mute_end(row->end_ms, end),
 				       row->owner,
 				       row->reason};
@@ -396,7 +404,7 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 			cli_table_cell(t, k, "%s", str_empty(cells[k]) ? "-" : cells[k]);
 	}
 	if (list.n == 0)
-		print_line("No reservations", call);
+		print_line("No host is in maintenance", call);
 	else
 		r = dmg_print_table(call, t, "", e);
 	cli_print_envelope(call, write_reservations, &list, NULL);

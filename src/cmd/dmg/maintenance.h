@@ -36,6 +36,9 @@ extern const struct cli_option dmg_maintenance_plan_options[];
 extern const struct cli_option dmg_remove_options[];
 extern const struct cli_option dmg_rolling_restart_options[];
 
+/* The word that text has for a state of the JSON, which calls a hold "reserved". */
+const char *dmg_maintenance_state(const char *state, bool is_of_host);
+
 /* The first three take a struct daosctl_maintenance_req. */
 int dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e);

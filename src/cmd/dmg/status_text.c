@@ -8,6 +8,7 @@
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "health.h"
+#include "maintenance.h"
 #include "status.h"
 
 #define LABEL_WIDTH       13
@@ -280,7 +281,8 @@ static void
 add_reservation(struct strbuf *line, const struct ctl_maintenance *m)
 {
 	if (m->outage == NULL)
-		strbuf_addf(line, "%s %s", str_empty(m->host) ? m->kind : m->host, m->state);
+		strbuf_addf(line, "%s %s", str_empty(m->host) ? m->kind : m->host,
+			    dmg_maintenance_state(m->state, !str_empty(m->host)));
 	else if (str_eq(m->state, "reserved"))
 		strbuf_add(line, m->outage);
 	else

@@ -276,7 +276,7 @@ ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req)
 	r = call(w->c, "Reserve", &req.base, take_outdated, &outdated, &w->was_repeated, w->e);
 	if (r == 0 && outdated)
 		return ctl_error_set(w->e, -ESTALE,
-				     "other reservations keep changing; " MARK_FIX "try again");
+				     "other maintenance keeps changing; " MARK_FIX "try again");
 	return r;
 }
 

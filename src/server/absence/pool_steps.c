@@ -136,7 +136,7 @@ reason_to_pause(const struct avail_step *s, const struct avail_pool *p)
 	if (p->stored->saved != NULL)
 		return NULL;
 	if (p->asked || p->lacked_quorum)
-		return "a pool that may have a reserved rank has not answered";
+		return "a pool that may have a rank in maintenance has not answered";
 	return NULL;
 }
 

@@ -12,7 +12,7 @@
 #include "rpc/message.h"
 #include "server/absence/machine_private.h"
 
-#define NOT_RESERVED "nothing was stopped: %.64s is not reserved"
+#define NOT_RESERVED "nothing was stopped: %.64s is not in maintenance"
 
 #define DURATION_MAX_S (366 * 86400ULL)
 #define NAMES_MAX      1024
@@ -92,11 +92,11 @@ avail_check_reserve(const Admin__ReserveReq *req, struct fault *f)
 	    is_plan != (req->n_addresses == 0) ||
 	    (req->degrade && (req->drain || req->phase != ADMIN__RESERVATION__PHASE__DOWN)) ||
 	    (!is_plan && (req->drain || req->max_hosts != 0)))
-		return fault_plain(f, -EINVAL, "the request describes no valid reservation");
+		return fault_plain(f, -EINVAL, "the request describes no valid maintenance");
 	if (req->max_hosts > HEALTH_STEP_HOSTS_MAX)
 		return fault_plain(f, -EINVAL, "a step has 1 to %d hosts", HEALTH_STEP_HOSTS_MAX);
 	if (req->n_addresses > NAMES_MAX)
-		return fault_plain(f, -E2BIG, "at most %d hosts can be reserved at once",
+		return fault_plain(f, -E2BIG, "at most %d hosts can enter maintenance at once",
 				   NAMES_MAX);
 	if (strlen(req->reason) > AVAIL_REQUEST_TEXT_MAX ||
 	    strlen(req->login) > AVAIL_REQUEST_TEXT_MAX)
@@ -213,7 +213,7 @@ check_size(struct editor *e, const Admin__Reservation *msg, const Admin__Reserva
 	if (e->put_bytes > REQUEST_MAX_BYTES)
 		return fault_plain(
 		    e->fault, -E2BIG,
-		    "the reservations of this request take more than %llu KiB; " MARK_FIX
+		    "the records of this maintenance take more than %llu KiB; " MARK_FIX
 		    "name fewer hosts",
 		    REQUEST_MAX_BYTES / KIB);
 	/* A renewal may change the phase and the texts of a full table. */
@@ -221,7 +221,7 @@ check_size(struct editor *e, const Admin__Reservation *msg, const Admin__Reserva
 	    ((old == NULL || bytes > before + 2 * (size_t)AVAIL_REQUEST_TEXT_MAX) &&
 	     e->table_bytes > TABLE_MAX_BYTES))
 		return fault_plain(e->fault, -E2BIG,
-				   "all reservations would exceed %d hosts or %llu KiB; " MARK_FIX
+				   "all maintenance would exceed %d hosts or %llu KiB; " MARK_FIX
 				   "end some with " CMD_NAME("dmg system maintenance exit"),
 				   TABLE_MAX_HOSTS, TABLE_MAX_BYTES / KIB);
 	return 0;

@@ -23,7 +23,7 @@ static const struct {
 } states[] = {
 #define STATE(state, name, rule, next) [AVAIL_STATE(state)] = {name, rule, next}
     STATE(NEW, "new", NULL, TO(RESERVED) | TO(CHECKING) | RELEASE),
-    STATE(RESERVED, "reserved", avail_in_reserved,
+    STATE(RESERVED, "idle", avail_in_reserved,
 	  TO(DRAINING_POOLS) | TO(CHECKING) | TO(EXPIRED) | RELEASE),
     STATE(DRAINING_POOLS, "draining", avail_in_draining, TO(CHECKING) | TO(RESERVED) | RELEASE),
     STATE(CHECKING, "checking", avail_in_checking,

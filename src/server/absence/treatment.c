@@ -356,7 +356,7 @@ reason_to_wait(const struct avail_step *s, const struct avail_pool *p)
 	if (p->data_at_risk)
 		return "excluding its absent ranks would lose data";
 	if (avail_overlap(&s->protected_ranks, &p->map.used))
-		return "it must keep a reserved rank";
+		return "it must keep a rank that is in maintenance or awaited";
 	/* Its queue may still have the deaths of those ranks. */
 	if (is_waiting && s->a->absences.is_settling)
 		return "not all engines know yet that ranks have returned";

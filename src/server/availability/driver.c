@@ -125,8 +125,7 @@ srv_availability_stored(int err, const struct fault *f, void *arg)
 	if (err == 0 || err == -ESTALE) {
 		(void)srv_availability_wake(s, s->term);
 	} else if (srv_availability_db(s) != NULL) {
-		log_notice("a change of the reservations failed and is repeated: %s",
-			   strerror(-err));
+		log_notice("a change of maintenance failed and is repeated: %s", strerror(-err));
 		loop_timer_start(s->timer, RETRY_MS, 0);
 	}
 }
@@ -169,10 +168,10 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 		srv_eventlog_note(s->deps.eventlog, "reservation_stalled", SRV_SEV_WARNING,
 				  "%s: %s", msg->name, msg->note);
 	if (change->drop)
-		log_info("the reservation %s has ended", msg->name);
+		log_info("the maintenance of %s has ended", msg->name);
 	if (change->drop || change->from == msg->state)
 		return;
-	log_info("the reservation %s is %s%s%s", msg->name, avail_state_name(msg->state),
+	log_info("the maintenance of %s is %s%s%s", msg->name, avail_state_name(msg->state),
 		 str_empty(why) ? "" : ": ", why);
 	if (msg->state == AVAIL_STATE(STOPPING) && msg->drive)
 		srv_eventlog_note(s->deps.eventlog, "reservation_stop_ranks", SRV_SEV_NOTICE,

@@ -70,8 +70,9 @@ count_change(struct srv_availability *s, int r)
 	if (r == 0)
 		s->storing++;
 	else
-		log_error("the ranks could not be reserved, so pools may exclude late ones: %s",
-			  strerror(-r));
+		log_error(
+		    "the wait for the ranks was not stored, so pools may exclude late ones: %s",
+		    strerror(-r));
 }
 
 /* Changes are applied in order, so the reservation precedes the first join. */

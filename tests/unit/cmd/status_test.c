@@ -90,6 +90,23 @@ everything_at_once_fits_24_lines_of_80_columns(void **state)
 }
 
 static void
+the_state_reserved_is_shown_in_the_manuals_words(void **state)
+{
+	static const struct ctl_maintenance rows[] = {
+	    {.host = "host3", .kind = "maintenance", .state = "reserved"},
+	    {.host = "", .kind = "rolling_restart", .state = "reserved"},
+	};
+	_cleanup_(ctl_overview_fini) struct ctl_overview o   = {.name = "daos_server"};
+	_cleanup_(strbuf_fini) struct strbuf             out = STRBUF_INIT;
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		assert_int_equal(vec_push(&o.maintenance, rows[i]), 0);
+	dmg_add_status(&out, &o, 80);
+	assert_non_null(strstr(strbuf_str(&out), "host3 held\n"));
+	assert_non_null(strstr(strbuf_str(&out), "rolling_restart unfinished\n"));
+}
+
+static void
 show(struct strbuf *out, const struct daosctl_health_problem *problems, size_t n)
 {
 	struct ctl_overview o = {.name = "daos_server"};
@@ -177,6 +194,7 @@ __wrap_cli_main(const struct cli_app *program, int argc, char *const *argv)
 {
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(everything_at_once_fits_24_lines_of_80_columns),
+	    cmocka_unit_test(the_state_reserved_is_shown_in_the_manuals_words),
 	    cmocka_unit_test(the_gravest_problem_is_shown_in_full),
 	    cmocka_unit_test(results_and_repeats_are_not_counted),
 	    cmocka_unit_test(causes_are_counted_as_such_if_their_effects_are_listed),

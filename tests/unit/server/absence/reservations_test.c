@@ -204,13 +204,13 @@ one_host_without_ranks_refuses_the_whole_request(void **state)
 static void
 malformed_and_outdated_requests_are_refused(void **state)
 {
-	assert_refused(reserve(NULL), -EINVAL, "no valid reservation");
+	assert_refused(reserve(NULL), -EINVAL, "no valid maintenance");
 	x.req.kind = KIND(POWER_ON);
-	assert_refused(reserve("a:1"), -EINVAL, "no valid reservation");
+	assert_refused(reserve("a:1"), -EINVAL, "no valid maintenance");
 	x.req.kind    = KIND(MAINTENANCE);
 	x.req.phase   = PHASE(DRAINING);
 	x.req.degrade = true;
-	assert_refused(reserve("a:1"), -EINVAL, "no valid reservation");
+	assert_refused(reserve("a:1"), -EINVAL, "no valid maintenance");
 	x.req.degrade    = false;
 	x.req.duration_s = 366 * 86400ULL + 1;
 	assert_refused(reserve("a:1"), -EINVAL, "at most 366 days");
@@ -467,7 +467,7 @@ only_force_releases_during_a_stop_or_ends_a_reintegration(void **state)
 static void
 a_stop_needs_a_reservation_that_lets_the_ranks_go(void **state)
 {
-	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not reserved");
+	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
 	assert_int_equal(stop("a:1", true), 0);
 
 	given(AVAIL_STATE(EXPIRED));
@@ -477,13 +477,13 @@ a_stop_needs_a_reservation_that_lets_the_ranks_go(void **state)
 	assert_int_equal(x.n_put, 0);
 
 	given(AVAIL_STATE(CONVERGING));
-	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not reserved");
+	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
 	assert_int_equal(stop("a:1", true), 0);
 	assert_int_equal(x.n_put, 0);
 
 	x.req.phase = PHASE(DRAINING);
 	given(AVAIL_STATE(RESERVED));
-	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not reserved");
+	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
 }
 
 static void
