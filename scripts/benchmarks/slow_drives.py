@@ -14,6 +14,7 @@ from .table import Floor
 NAME = "slow drives"
 SHUTDOWN_S = 14  # upstream's measurement for drives of 16 TB
 READY_S = 2
+TIERS = 6  # of both engines
 DELAYS_S = {"start": READY_S, "shutdown": SHUTDOWN_S, "unbind": SHUTDOWN_S}
 NAMESPACES = ["--mount", "--net", "--pid"]
 HOW = f"emulated drives: ready in {READY_S} s, shut down or unbound in {SHUTDOWN_S} s"
@@ -21,11 +22,12 @@ Figures = dict[str, float]
 
 
 class Host:
-    """See tests/lib/emulated_host. Without `helper`, ours runs."""
+    """See tests/lib/emulated_host. Without `helper`, ours runs. With enough drives, each engine has three tiers."""
 
     def __init__(self, bench: Bench, driver: str, drives: int, vmds: int = 0, helper: Optional[Path] = None) -> None:
         self.dir = Path(tempfile.mkdtemp(dir=bench.scratch))
-        env = {**os.environ, "BUILD_DIR": str(bench.build), "HELPER": str(helper or "")}
+        env = {**os.environ, "BUILD_DIR": str(bench.build), "HELPER": str(helper or ""),
+               "MD_ON_SSD": "1" if (vmds or drives) >= TIERS else ""}
         self.machine = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "unshare", *NAMESPACES, "--kill-child", "--mount-proc",
              str(TOP / "tests/lib/emulated_host/init"), str(self.dir), driver, str(drives), str(vmds)], env=env)

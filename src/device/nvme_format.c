@@ -13,7 +13,7 @@
 #include "nvme.h"
 #include "session.h"
 
-#define DISCARD_LIMIT_S 30 /* a drive; dmg waits 5 minutes for all tiers of a host */
+#define DISCARD_LIMIT_S 30 /* a drive; dmg waits 5 minutes for the whole host */
 
 static int
 failed(const struct dev_drive *d, const char *why, struct fault *f)

@@ -335,8 +335,10 @@ judge(struct run *run, const char *method, int err, int status, const struct pbi
 	char what[96];
 	int  r;
 
-	if (err == -ETIMEDOUT)
-		return failed(run, method, "gave no answer in time", f);
+	if (err == -ETIMEDOUT) {
+		(void)failed(run, method, "gave no answer in time", f);
+		return err; /* unlike after other failures, the helper may still run */
+	}
 	if (err < 0)
 		return fault_plain(f, err, "cannot run %s: %s", run->program, strerror(-err));
 	if (refuses_replaced_caller(run))

@@ -29,7 +29,7 @@ struct pbin_opts {
  * BLOCKING, any thread. Runs the helper for one request. *resp is filled and owns its memory
  * (pbin_fini()). Errors: the helper's own fault with -EREMOTEIO; fault 4 when there is no helper or
  * it may not be run; fault 5 when it ended without an answer, answered something else, or gave none
- * in time.
+ * in time, which alone returns -ETIMEDOUT.
  */
 int pbin_call(const struct pbin_opts *o, const char *method, const struct pbin_message *req_type,
 	      const void *req, const struct pbin_message *resp_type, void *resp, struct fault *f);

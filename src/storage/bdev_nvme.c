@@ -1,9 +1,11 @@
 /*
  * Block devices of class nvme, and the table of all classes. Drives are examined and erased by the
- * privileged helper, all of a tier at the same time.
+ * privileged helper. Ours erases all drives of a host at the same time, and upstream's those of a tier.
  */
 #include <string.h>
 
+#include "by_helper.h"
+#include "common/log.h"
 #include "common/pci.h"
 #include "common/str.h"
 #include "pbin/messages.h"
@@ -60,41 +62,96 @@ take_result(const struct pbin_bdev_format_resp *resp, const char *device, struct
 				device); /* the fault is the result */
 }
 
+/* One request. If it fails as a whole, no drive has a result. t is NULL for drives of several tiers. */
 static int
-nvme_format_tier(const struct stor_host *h, const struct stor_tier *t, struct fault *results,
-		 struct fault *f)
+request_erase(const struct stor_host *h, const struct stor_tier *t,
+	      const struct stor_erasure *drives, size_t n, struct fault *f)
 {
 	struct pbin_bdev_format_resp resp;
 	struct pbin_bdev_format_req  req = {.forwarded        = true,
-					    .properties.class = (char *)(uintptr_t) "nvme",
-					    .properties.tier  = t->number,
-					    .properties.roles = t->role_bits,
+					    .properties.class = TEXT("nvme"),
+					    .properties.tier  = t != NULL ? t->number : 0,
+					    .properties.roles = t != NULL ? t->role_bits : 0,
 					    .owner_uid        = h->uid,
 					    .owner_gid        = h->gid,
 					    .hostname         = h->hostname,
 					    .vmd_enabled      = h->prep.vmd_prepared};
-	size_t                       n   = t->n_devices;
 	int                          r   = 0;
 
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		if (!results[i].set)
-			r = vec_push(&req.properties.devices, t->devices[i]);
-	}
-	if (r == 0 && req.properties.devices.n > 0) {
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = vec_push(&req.properties.devices, TEXT(drives[i].step->object));
+	if (r == 0)
 		r = h->ops->helper(h->ops, PBIN_HELPER, PBIN_BDEV_FORMAT, &PBIN_BDEV_FORMAT_REQ,
 				   &req, &PBIN_BDEV_FORMAT_RESP, &resp, f);
-		for (size_t i = 0; r == 0 && i < n; i++) {
-			if (!results[i].set)
-				take_result(&resp, t->devices[i], &results[i]);
-			/* It was in use at the server's start. A failure is the drive's result. */
-			if (!results[i].set && stor_drive_is_unprepared(h, t->devices[i]))
-				(void)stor_nvme_rebind(h, t->devices[i], &results[i]);
-		}
-		if (r == 0)
-			pbin_fini(&PBIN_BDEV_FORMAT_RESP, &resp);
-	}
 	vec_fini(&req.properties.devices);
-	return r;
+	if (r < 0)
+		return r;
+	for (const struct stor_erasure *d = drives; d < drives + n; d++) {
+		take_result(&resp, d->step->object, d->result);
+		/* It was in use at the server's start. A failure is the drive's result. */
+		if (!d->result->set && stor_drive_is_unprepared(h, d->step->object))
+			(void)stor_nvme_rebind(h, d->step->object, d->result);
+	}
+	pbin_fini(&PBIN_BDEV_FORMAT_RESP, &resp);
+	return 0;
+}
+
+static void
+fail_all(const struct stor_erasure *drives, size_t n, int err, struct fault *f)
+{
+	if (!f->set)
+		(void)fault_plain(f, err, "format of the drives failed: %s", strerror(-err));
+	for (size_t i = 0; i < n; i++)
+		*drives[i].result = *f;
+}
+
+static void
+erase_tier(const struct stor_host *h, const struct stor_erasure *drives, size_t n)
+{
+	struct fault f = FAULT_INIT;
+	int          r = request_erase(h, drives->step->tier, drives, n, &f);
+
+	if (r < 0)
+		fail_all(drives, n, r, &f);
+}
+
+/* Returns whether each drive has its result. */
+static bool
+erase_all_tiers(const struct stor_host *h, const struct stor_erasure *drives, size_t n)
+{
+	struct fault f       = FAULT_INIT;
+	bool         is_ours = false;
+	int          r;
+
+	if (stor_helper_is_ours(h, &is_ours, &f) < 0 || !is_ours)
+		return false;
+	r = request_erase(h, NULL, drives, n, &f);
+	/* That helper may still run, and could erase a drive after its engine has used it. */
+	if (r == -ETIMEDOUT)
+		fail_all(drives, n, r, &f);
+	else if (r < 0)
+		log_debug("the format of all drives has failed, so each tier is tried alone: %s",
+			  f.description);
+	return r == 0 || r == -ETIMEDOUT;
+}
+
+/*
+ * Each request waits until its drives have shut down, so one for all of them is fastest. A single drive
+ * can fail a whole request, by vanishing or by ending the helper. It must then fail only its own tier.
+ */
+void
+stor_nvme_erase(const struct stor_host *h, const struct stor_erasure *drives, size_t n)
+{
+	size_t first = 0;
+
+	if (n > 0 && drives[0].step->tier != drives[n - 1].step->tier &&
+	    erase_all_tiers(h, drives, n))
+		return;
+	for (size_t i = 1; i <= n; i++)
+		if (i == n || drives[i].step->tier != drives[first].step->tier) {
+			erase_tier(h, &drives[first], i - first);
+			first = i;
+		}
 }
 
 static int
@@ -105,8 +162,7 @@ unknown_refuse(const struct stor_host *h, const struct stor_tier *t, const char 
 			 "format of %s: bdev class is not known", device);
 }
 
-const struct stor_bdev_provider        stor_bdev_nvme    = {.check       = nvme_check,
-							    .format_tier = nvme_format_tier};
+const struct stor_bdev_provider        stor_bdev_nvme    = {.check = nvme_check};
 static const struct stor_bdev_provider stor_bdev_unknown = {.check  = unknown_refuse,
 							    .format = unknown_refuse};
 

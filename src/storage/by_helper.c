@@ -21,15 +21,25 @@ ask(const struct stor_host *h, const char *method, const struct pbin_message *re
 }
 
 int
-stor_helper_check(const struct stor_host *h, struct fault *f)
+stor_helper_is_ours(const struct stor_host *h, bool *ret, struct fault *f)
 {
 	struct pbin_nothing   none = {0};
-	struct pbin_ping_resp resp;
-	int r = ask(h, PBIN_PING, &PBIN_NOTHING, &none, &PBIN_PING_RESP, &resp, f);
+	struct pbin_ping_resp ping;
+	int r = ask(h, PBIN_PING, &PBIN_NOTHING, &none, &PBIN_PING_RESP, &ping, f);
 
-	if (r == 0)
-		pbin_fini(&PBIN_PING_RESP, &resp);
-	return r;
+	if (r < 0)
+		return r;
+	*ret = ping.kernel_nvme;
+	pbin_fini(&PBIN_PING_RESP, &ping);
+	return 0;
+}
+
+int
+stor_helper_check(const struct stor_host *h, struct fault *f)
+{
+	bool is_ours;
+
+	return stor_helper_is_ours(h, &is_ours, f);
 }
 
 /* ---- SCM ---- */

@@ -22,3 +22,6 @@ int stor_helper_meta_format(const struct stor_host *h, struct fault *f);
 int stor_helper_meta_check(const struct stor_host *h, bool *ret_needs, struct fault *f);
 int stor_helper_meta_mount(const struct stor_host *h, struct fault *f);
 int stor_helper_meta_unmount(const struct stor_host *h, struct fault *f);
+
+/* Asks whether the installed helper is ours or upstream's. */
+int stor_helper_is_ours(const struct stor_host *h, bool *ret, struct fault *f);

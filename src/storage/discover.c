@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "by_helper.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "pbin/in_use.h"
@@ -12,22 +13,6 @@
 #include "storage/device.h"
 #include "storage/drivers.h"
 #include "storage_private.h"
-
-static int
-helper_needs_spdk(const struct stor_host *h, bool *ret, struct fault *f)
-{
-	struct pbin_nothing   none = {0};
-	struct pbin_ping_resp ping;
-	int                   r;
-
-	r = h->ops->helper(h->ops, PBIN_HELPER, PBIN_PING, &PBIN_NOTHING, &none, &PBIN_PING_RESP,
-			   &ping, f);
-	if (r < 0)
-		return r;
-	*ret = !ping.kernel_nvme;
-	pbin_fini(&PBIN_PING_RESP, &ping);
-	return 0;
-}
 
 /* Adds the unused VMDs, or else the unused drives, that still lack a user-space driver. */
 static int
@@ -95,17 +80,17 @@ bind_unused(const struct stor_host *h, bool with_vmds, struct fault *f)
 int
 stor_nvme_discover(const struct stor_host *h, struct pbin_bdev_scan_resp *ret, struct fault *f)
 {
-	_cleanup_(pci_set_fini) struct pci_set vmds       = PCI_SET_INIT;
-	struct pbin_bdev_scan_req              req        = {.forwarded = true};
-	bool                                   needs_spdk = false;
+	_cleanup_(pci_set_fini) struct pci_set vmds    = PCI_SET_INIT;
+	struct pbin_bdev_scan_req              req     = {.forwarded = true};
+	bool                                   is_ours = false;
 	char                                   text[PCI_ADDR_TEXT_MAX];
 	int                                    r = h->prep.vmd ? stor_find_vmds(h, &vmds) : 0;
 
 	memset(ret, 0, sizeof(*ret));
 	if (r < 0 || (vmds.n == 0 && hw_count_nvme(h->hw) == 0))
 		return r;
-	r = helper_needs_spdk(h, &needs_spdk, f);
-	if (r == 0 && needs_spdk)
+	r = stor_helper_is_ours(h, &is_ours, f);
+	if (r == 0 && !is_ours)
 		r = bind_unused(h, vmds.n > 0, f);
 	if (r < 0)
 		return r;

@@ -1,6 +1,7 @@
 /*
- * StorageFormat of a host (storage.md §8): executes the plan of format_plan.c engine by engine, and
- * turns each outcome into a row. The order that makes a format resumable is described in README.md.
+ * StorageFormat of a host (storage.md §8): executes the plan of format_plan.c, and turns each outcome
+ * into a row. It begins each engine, erases the NVMe drives of all together, and then finishes each
+ * engine. The order that makes a format resumable is described in README.md.
  */
 #include <assert.h>
 #include <string.h>
@@ -10,12 +11,20 @@
 #include "format_row.h"
 #include "ramdisk.h"
 
+/* What has happened to one engine. */
+struct outcome {
+	struct fault  scm;
+	struct fault *bdevs; /* one for each of the plan's steps; NULL if those are skipped */
+	bool          has_unfit_drive;
+};
+
 struct run {
-	struct stor_exec               exec;
-	struct stor_format_resp        resp;
-	struct stor_engine_plan       *engine; /* the current one */
-	bool                           failed; /* it has an error row */
-	bool                     has_unfit_drive;
+	struct stor_exec        exec;
+	struct stor_format_resp resp;
+	struct outcome          outcomes[STOR_MAX_ENGINES];
+	VEC(struct stor_erasure) erasures;
+	struct stor_engine_plan *engine; /* the one that is being finished */
+	bool                     failed; /* it has an error row */
 };
 
 /* ---- rows ---- */
@@ -60,109 +69,141 @@ note_failure(int r, const char *object, struct fault *f)
 		(void)fault_plain(f, r, "format of %s failed: %s", object, strerror(-r));
 }
 
-/* ---- block devices ---- */
+/* ---- before the drives are erased ---- */
 
 /*
  * The NVMe drives of an engine are checked together, unless the plan has done that. Only if that fails
  * is each checked alone, so that its row has its own result.
  */
 static int
-check_device(struct run *run, const struct stor_tier *t, const char *device, struct fault *f)
+check_device(struct run *run, struct stor_engine_plan *p, const struct stor_step *s,
+	     struct fault *f)
 {
-	struct stor_engine_plan *p     = run->engine;
-	struct fault             joint = FAULT_INIT;
+	struct outcome         *o     = &run->outcomes[p->e->idx];
+	const struct stor_tier *t     = s->tier;
+	struct fault            joint = FAULT_INIT;
 
 	if (t->class == STOR_CLASS_NVME && !p->has_checked_drives) {
 		p->has_checked_drives = true;
-		run->has_unfit_drive  = stor_nvme_check(run->exec.host, p->e, &p->drives, &joint) < 0;
+		o->has_unfit_drive = stor_nvme_check(run->exec.host, p->e, &p->drives, &joint) < 0;
 	}
-	if (t->class == STOR_CLASS_NVME && !run->has_unfit_drive)
+	if (t->class == STOR_CLASS_NVME && !o->has_unfit_drive)
 		return 0;
-	return stor_bdev_provider(t->class)->check(run->exec.host, t, device, f);
+	return stor_bdev_provider(t->class)->check(run->exec.host, t, s->object, f);
 }
 
-/* steps: one for each of the first n devices of a tier. */
+/* Formats a device. An NVMe drive is only added to those that are erased together. */
 static int
-format_tier(struct run *run, const struct stor_step *steps, size_t n)
+begin_device(struct run *run, struct stor_engine_plan *p, const struct stor_step *s,
+	     struct fault *f)
 {
-	const struct stor_bdev_provider *p       = stor_bdev_provider(steps->tier->class);
-	_cleanup_(freep) struct fault   *results = calloc(n, sizeof(*results));
-	struct stor_tier                 t       = *steps->tier;
-	struct fault                     f       = FAULT_INIT;
-	int                              r;
+	struct stor_erasure drive = {.step = s, .result = f};
+	int                 r     = check_device(run, p, s, f);
 
-	if (results == NULL)
+	if (r < 0)
+		return r;
+	if (s->tier->class != STOR_CLASS_NVME)
+		return stor_exec_step(&run->exec, s, f);
+	r = stor_begin_step(&run->exec, s, f);
+	return r < 0 ? r : vec_push(&run->erasures, drive);
+}
+
+static int
+begin_engine(struct run *run, struct stor_engine_plan *p)
+{
+	struct outcome *o        = &run->outcomes[p->e->idx];
+	bool            has_work = p->scm.steps.n > 0;
+
+	o->scm = p->refusal;
+	if (has_work && !p->is_unformatted)
+		stor_ramdisk_report_loss(run->exec.host, p->e, &p->state);
+	note_failure(stor_exec_plan(&run->exec, &p->scm, &o->scm), p->e->scm_mount, &o->scm);
+	if (run->exec.req->no_hugepages || o->scm.set || !has_work)
+		return 0;
+	o->bdevs = calloc(MAX(p->bdevs.steps.n, 1), sizeof(*o->bdevs));
+	if (o->bdevs == NULL)
 		return -ENOMEM;
-	t.n_devices = n; /* a drive that was added meanwhile has no proof */
-	for (size_t i = 0; i < n; i++) {
-		assert(steps[i].object == t.devices[i]);
-		r = check_device(run, &t, t.devices[i], &results[i]);
-		if (r == 0)
-			r = (p->format_tier ? stor_begin_step : stor_exec_step)(&run->exec, &steps[i],
-										&results[i]);
-		note_failure(r, t.devices[i], &results[i]);
+	for (size_t i = 0; i < p->bdevs.steps.n; i++) {
+		const struct stor_step *s = &p->bdevs.steps.v[i];
+
+		if (s->kind == STOR_STEP_BDEV_FORMAT)
+			note_failure(begin_device(run, p, s, &o->bdevs[i]), s->object,
+				     &o->bdevs[i]);
 	}
-	r = p->format_tier ? p->format_tier(run->exec.host, &t, results, &f) : 0;
-	note_failure(r, "the drives", &f);
-	r = 0;
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = add_bdev_row(run, t.devices[i], results[i].set ? &results[i] : &f, NULL,
-				 t.role_bits);
+	return 0;
+}
+
+/* ---- afterwards ---- */
+
+/* Adds the row of each device, and writes daos_nvme.conf if none has failed. */
+static int
+finish_bdevs(struct run *run, struct fault *results)
+{
+	const struct stor_plan *plan = &run->engine->bdevs;
+	int                     r    = 0;
+
+	for (size_t i = 0; r == 0 && i < plan->steps.n; i++) {
+		const struct stor_step *s = &plan->steps.v[i];
+		struct fault           *f = &results[i];
+
+		if (s->kind == STOR_STEP_BDEV_FORMAT) {
+			r = add_bdev_row(run, s->object, f, NULL, s->tier->role_bits);
+		} else if (!run->failed) {
+			assert(s->kind == STOR_STEP_NVME_CONF && i == plan->steps.n - 1);
+			note_failure(stor_exec_step(&run->exec, s, f), s->object, f);
+			r = f->set ? add_bdev_row(run, STOR_NIL_NAME, f, NULL, 0) : 0;
+		}
+	}
 	return r;
 }
 
 static int
-format_bdevs(struct run *run)
+finish_engine(struct run *run, struct stor_engine_plan *p)
 {
-	const struct stor_step *steps = run->engine->bdevs.steps.v;
-	size_t                  n     = run->engine->bdevs.steps.n;
-	size_t                  first = 0;
-	struct fault            f     = FAULT_INIT;
-	int                     r     = 0;
-
-	for (size_t i = 1; r == 0 && i < n; i++)
-		if (steps[i].tier != steps[first].tier) {
-			r     = format_tier(run, &steps[first], i - first);
-			first = i;
-		}
-	if (r < 0 || n == 0 || run->failed)
-		return r;
-	assert(steps[first].kind == STOR_STEP_NVME_CONF);
-	note_failure(stor_exec_step(&run->exec, &steps[first], &f), steps[first].object, &f);
-	return f.set ? add_bdev_row(run, STOR_NIL_NAME, &f, NULL, 0) : 0;
-}
-
-/* ---- engines ---- */
-
-static int
-format_engine(struct run *run, struct stor_engine_plan *p)
-{
-	struct stor_step seal = {.kind = STOR_STEP_SCM_SEAL, .engine = p->e, .object = p->e->marker};
-	struct fault f        = p->refusal;
-	bool         has_work = p->scm.steps.n > 0;
-	int          r;
+	struct stor_step seal = {
+	    .kind = STOR_STEP_SCM_SEAL, .engine = p->e, .object = p->e->marker};
+	struct outcome *o        = &run->outcomes[p->e->idx];
+	struct fault   *f        = &o->scm;
+	bool            has_work = p->scm.steps.n > 0;
+	int             r;
 
 	run->engine      = p;
 	run->failed      = false;
-	run->has_unfit_drive = false;
 	run->exec.drives = &p->drives;
-	if (has_work && !p->is_unformatted)
-		stor_ramdisk_report_loss(run->exec.host, p->e, &p->state);
-	note_failure(stor_exec_plan(&run->exec, &p->scm, &f), p->e->scm_mount, &f);
-	if (run->exec.req->no_hugepages)
+	if (o->bdevs != NULL)
+		r = finish_bdevs(run, o->bdevs);
+	else if (run->exec.req->no_hugepages)
 		r = add_skip_row(run, "use of hugepages disabled in config");
-	else if (f.set)
+	else if (f->set)
 		r = add_skip_row(run, "SCM format failed");
-	else if (!has_work)
-		r = add_skip_row(run, "SCM was not formatted");
 	else
-		r = format_bdevs(run);
+		r = add_skip_row(run, "SCM was not formatted");
 	/* After a failure the markers stay: the next format begins anew. */
-	if (r == 0 && has_work && !f.set && !run->failed)
-		note_failure(stor_exec_step(&run->exec, &seal, &f), p->e->marker, &f);
+	if (r == 0 && has_work && !f->set && !run->failed)
+		note_failure(stor_exec_step(&run->exec, &seal, f), p->e->marker, f);
 	if (r == 0)
-		r = add_scm_row(run, &f, has_work ? NULL : "SCM is already formatted");
+		r = add_scm_row(run, f, has_work ? NULL : "SCM is already formatted");
 	run->resp.ready[p->e->idx] = r == 0 && !run->failed;
+	return r;
+}
+
+/* ---- the host ---- */
+
+static int
+format_engines(struct run *run, struct stor_format_plan *plan)
+{
+	const struct stor_host *h = run->exec.host;
+	int                     r = 0;
+
+	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
+		r = begin_engine(run, &plan->engines[i]);
+	if (r == 0)
+		stor_nvme_erase(h, run->erasures.v, run->erasures.n);
+	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
+		r = finish_engine(run, &plan->engines[i]);
+	for (unsigned i = 0; i < h->n_engines; i++)
+		free(run->outcomes[i].bdevs);
+	vec_fini(&run->erasures);
 	return r;
 }
 
@@ -171,9 +212,9 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 	    struct stor_format_resp *ret, struct fault *f)
 {
 	_cleanup_(stor_format_plan_fini) struct stor_format_plan plan = {0};
-	struct run run = {.exec = {.host = h, .req = req}};
+	struct run run        = {.exec = {.host = h, .req = req}};
 	bool       is_changed = false;
-	int        r   = stor_format_plan(h, req, STOR_PLAN_FORMAT, &plan, f);
+	int        r          = stor_format_plan(h, req, STOR_PLAN_FORMAT, &plan, f);
 
 	if (r < 0)
 		return r;
@@ -183,8 +224,8 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 		return r;
 	}
 	run.resp.metadata_formatted = plan.metadata.steps.n > 0;
-	for (unsigned i = 0; r == 0 && i < h->n_engines; i++) {
-		r          = format_engine(&run, &plan.engines[i]);
+	r                           = format_engines(&run, &plan);
+	for (unsigned i = 0; i < h->n_engines; i++) {
 		is_changed = is_changed || plan.engines[i].scm.steps.n > 0;
 		if (!run.resp.refusal.set)
 			run.resp.refusal = plan.engines[i].refusal;

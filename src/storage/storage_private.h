@@ -304,15 +304,19 @@ struct stor_bdev_provider {
 	 */
 	int (*check)(const struct stor_host *h, const struct stor_tier *t, const char *device,
 		     struct fault *f);
+	/* NULL for class nvme, whose drives go to stor_nvme_erase() together. */
 	int (*format)(const struct stor_host *h, const struct stor_tier *t, const char *device,
 		      struct fault *f);
-	/*
-	 * Instead of format(): all devices of a tier at the same time. results has an entry a device;
-	 * one that is set already is left out. An error is one of the request as a whole.
-	 */
-	int (*format_tier)(const struct stor_host *h, const struct stor_tier *t,
-			   struct fault *results, struct fault *f);
 };
+
+/* A drive that has passed its check, and whose step has begun. */
+struct stor_erasure {
+	const struct stor_step *step;
+	struct fault           *result; /* set if the drive fails */
+};
+
+/* Erases these drives, and no others. Those of one tier must be adjacent. */
+void stor_nvme_erase(const struct stor_host *h, const struct stor_erasure *drives, size_t n);
 
 /*
  * Whether all NVMe drives of an engine are present, unused and within the helper's reach. It starts SPDK

@@ -103,8 +103,8 @@ format_all() {
 	for drive in "${DRIVES[@]}"; do mark_ends "$drive"; done
 	start_emulated_server
 	hold shutdown
-	in_background dmg storage format
-	wait_until 60 counted shutdown 8
+	in_background dmg storage format --verbose
+	wait_until 60 counted shutdown 16
 	"$@"
 	release shutdown
 	finish
@@ -113,9 +113,30 @@ format_all() {
 	counted queue 16
 }
 
-@test "a format shuts the drives of a tier down together, once, and the log shows the wait" {
+@test "a format shuts the drives of both engines down together, once, and the log shows the wait" {
 	new_emulated_host vfio-pci 16
-	format_all wait_until 60 server_said 'worked on BdevFormat for .*: waiting until 8 drives have shut down'
+	format_all wait_until 60 server_said 'worked on BdevFormat for .*: waiting until 16 drives have shut down'
+}
+
+@test "a format shuts the drives of all tiers down together, and each keeps its role" {
+	MD_ON_SSD=1 new_emulated_host vfio-pci 16
+	format_all true
+	[ "$(awk '/^0000:/ { print $1 }' "$H/command.out")" = "$(cat "$H/addresses")" ]
+	[ "$(awk '/^0000:/ { print $3 }' "$H/command.out" | uniq | xargs)" = 'wal meta data wal meta data' ]
+}
+
+@test "a drive that fails in a format of all tiers fails only its engine" {
+	local drive
+	MD_ON_SSD=1 new_emulated_host vfio-pci 6
+	for drive in "${DRIVES[@]}"; do mark_ends "$drive"; done
+	start_emulated_server
+	touch "$H/drives/${DRIVES[1]}/dead"
+	run dmg storage format
+	[[ $status = 1 && $output = *"SPDK cannot attach drive ${DRIVES[1]}"* ]]
+	for drive in "${DRIVES[0]}" "${DRIVES[@]:2}"; do is_erased "$drive"; done
+	[ "$(grep -ca precious "$H/drives/${DRIVES[1]}/media")" = 2 ]
+	[ ! -e "$H/meta/daos_control/engine0/daos_nvme.conf" ]
+	[ -e "$H/meta/daos_control/engine1/daos_nvme.conf" ]
 }
 
 @test "a format erases the drives behind VMDs, and names them to the engines" {

@@ -21,8 +21,8 @@
 #define STOP_COMMAND  CMD_HARM(STOP_RANKS, "dmg system stop")
 #define ERASE_COMMAND CMD_HARM(ERASE_SYSTEM, "dmg system erase")
 #define WAITS_FOR_REPLICAS                                                                         \
-	"the format has not ended; large drives take about 15 s for each tier, and if a device "   \
-	"is not blank, its host waits until the replicas run"
+	"the format has not ended; large drives take about 15 s (for each tier with upstream's "   \
+	"helper), and if a device is not blank, its host waits until the replicas run"
 
 /* Without a quorum, a stop and an erase cannot work. */
 static void

@@ -52,7 +52,7 @@ every_failure_is_named(void **state)
 	    {"echo PROGRESS: a >&2; echo no luck >&2; echo PROGRESS: b >&2; exit 1",
 	     PBIN_NO_TIMEOUT, -EPERM, 5, "exit status 1: no luck; its last step: b"},
 	    {"kill -9 $$", 0, -EPERM, 5, "signal 9"},
-	    {"exec sleep 1000", 100, -EPERM, 5, "gave no answer in time"},
+	    {"exec sleep 1000", 100, -ETIMEDOUT, 5, "gave no answer in time"},
 	    {"echo hello", 0, -EPERM, 5, "not understood"},
 	    {"echo '{\"Error\":null}'", 0, -EPERM, 5, "not understood"},
 	    {"echo '{\"Error\":null,\"Payload\":{\"Mounted\":\"yes\"}}'", 0, -EPERM, 5, ""},

@@ -3,6 +3,7 @@ unit_tests = [
   'device',
   'engine',
   'format',
+  'format_drives',
   'format_resume',
   'gate',
   'helper_limit',
