@@ -87,16 +87,23 @@ open_failed(const struct file *file, int err)
 	struct stat  st;
 	int          r;
 
-	if (err == EACCES || err == EPERM)
+	if (err == EACCES || err == EPERM) {
 		r = unreadable(&f, file->path, "permission denied");
-	else if (err != ENOENT && err != ENOTDIR)
+		/* Whoever can read a key has its role. */
+		fault_resolve(&f,
+			      "run this as the owner of %s, or name this user's own certificate in "
+			      "transport_config; correct owner and mode only if the file is meant "
+			      "for this user",
+			      file->path);
+	} else if (err != ENOENT && err != ENOTDIR) {
 		r = unreadable(&f, file->path, strerror(err));
-	else
+	} else {
 		r = fault_set(&f, FAULT_SECURITY_MISSING_CERT_FILE,
 			      "certificates are enabled, but %s %s", file->path,
 			      lstat(file->path, &st) < 0 ? "was not found"
 			      : err == ENOTDIR           ? "is not a directory"
 							 : "is a symbolic link to a missing file");
+	}
 	sec_report_add(file->report, SEC_PROBLEM_INACCESSIBLE, file->key, r, &f);
 }
 

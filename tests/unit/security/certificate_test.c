@@ -155,17 +155,20 @@ test_missing_client_directory(void **state)
 static void
 test_unreadable_file(void **state)
 {
-	struct files *f = *state;
-
-	bool root = geteuid() == 0;
+	struct files   *f     = *state;
+	struct fault    fault = FAULT_INIT;
+	struct sec_tls *tls   = NULL;
+	bool            root  = geteuid() == 0;
 
 	chmod(f->dir, 0755);
 	chmod(f->key, 0);
 	if (root) /* who reads everything */
 		assert_int_equal(seteuid(65534), 0);
 	expect(f, SEC_ROLE_SERVER, FAULT_SECURITY_UNREADABLE_CERT_FILE, f->key);
+	assert_true(sec_tls_load(&f->t, SEC_ROLE_SERVER, &tls, &fault) < 0);
 	if (root)
 		assert_int_equal(seteuid(0), 0);
+	assert_non_null(strstr(fault.resolution, "this user's own certificate"));
 }
 
 static void
