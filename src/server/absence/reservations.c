@@ -243,6 +243,10 @@ changes_treatment(const Admin__ReserveReq *req, const Admin__Reservation *old)
 	       (req->degrade && !old->degrade);
 }
 
+#define FIX_TAKE_OVER                                                                              \
+	"only to take it over, run " CMD_NAME("dmg system maintenance enter") " with --force, "    \
+	"which also skips the safety checks"
+
 /* Whether the request may renew or replace `old`. `name` is the host's present address. */
 static int
 check_takeover(const struct editor *e, const Admin__ReserveReq *req, const Admin__Reservation *old,
@@ -253,7 +257,7 @@ check_takeover(const struct editor *e, const Admin__ReserveReq *req, const Admin
 	if (lasts && !may_take_over(req, old, e->in->owner))
 		return fault_plain(e->fault, -EEXIST,
 				   "%s is already in maintenance by %s (%s); " MARK_FIX
-				   "see " CMD_NAME("dmg system maintenance list"),
+				   "see " CMD_NAME("dmg system maintenance list") "; " FIX_TAKE_OVER,
 				   old->name, old->owner,
 				   str_empty(old->reason) ? "no reason" : old->reason);
 	/* Upstream's engine does not finish a reintegration whose rank was restarted. */

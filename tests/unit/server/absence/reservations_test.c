@@ -268,6 +268,7 @@ another_owner_needs_force_until_the_reservation_ends(void **state)
 	given(AVAIL_STATE(RESERVED));
 	x.in.owner = "bob";
 	assert_refused(reserve("a:1"), -EEXIST, "a:1 is already in maintenance by ann (no reason)");
+	assert_refused(reserve("a:1"), -EEXIST, "with --force, which also skips the safety checks");
 	x.req.force = true;
 	assert_int_equal(reserve("a:1"), 0);
 	assert_string_equal(stored("a:1")->owner, "bob");
