@@ -155,7 +155,7 @@ static const struct cfg_field engine_fields[] = {
 	.unset = "none", .help = "first core of the engine; not together with pinned_numa_node"),
     ROW(cfg_engine, log_mask, "log_mask", STRING, .applies = CFG_AT_LAUNCH,
 	.unset = "D_LOG_MASK of env_vars, else the engine's default",
-	.help  = "engine log mask, e.g. ERR,mgmt=DEBUG"),
+	.help  = "engine log mask: ERR, WARN, INFO or DEBUG, also for a facility, e.g. ERR,mgmt=DEBUG"),
     ROW(cfg_engine, log_file, "log_file", STRING, .applies = CFG_AT_LAUNCH, .help = "engine log file"),
     ROW(cfg_engine, storage, "storage", TIERS, .schema = &cfg_tier_schema,
 	.flags = CFG_FIELD_ALWAYS, .unset = "required",
