@@ -281,7 +281,10 @@ ace_format(const struct ace *ace)
 	add_letters(&out, type_letters, ace->types);
 	strbuf_add_char(&out, ':');
 	add_letters(&out, flag_letters, ace->flags);
-	strbuf_addf(&out, ":%s:", ace->principal);
+	strbuf_add_char(&out, ':');
+	/* The name is data, and need not be UTF-8: formatting would take marks out of it. */
+	strbuf_add_len(&out, ace->principal, strlen(ace->principal));
+	strbuf_add_char(&out, ':');
 	add_letters(&out, perm_letters, ace->perms);
 	return strbuf_take(&out);
 }
