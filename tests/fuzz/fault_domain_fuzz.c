@@ -61,7 +61,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		(void)size_format_si(bytes, buf);
 		(void)size_format_iec(bytes, buf);
 	}
-	if (logmask_merge(text, "vos,bio", &merged, NULL) == 0)
+	/* Unknown names and levels pass through, for the engine to judge. */
+	if (logmask_merge(text, "vos,bio", &merged, NULL) == 0 && logmask_check(text, NULL) == 0)
 		assert(logmask_check(merged, NULL) == 0);
 	free(merged);
 	return 0;
