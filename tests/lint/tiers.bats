@@ -96,7 +96,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 # The programs that get the campaign's seed note their arguments in `seeded`.
 mock_seeded_programs() {
 	local program
-	for program in scripts/faults tests/e2e/isolated build/tests/sim/{db,availability/availability,eventlog/eventlog}_sim; do
+	for program in scripts/{faults,fuzz} tests/e2e/isolated build/tests/sim/{db,availability/availability,eventlog/eventlog}_sim; do
 		install -D /dev/stdin "$program" <<-'END'
 			#!/bin/sh
 			echo "${0##*/} $* $FAULTS_SEED" >>seeded
@@ -129,13 +129,16 @@ mock_seeded_programs() {
 	seed=${BASH_REMATCH[1]}
 	[[ ${lines[-1]} == *' passed, 1 failed, 0 skipped' && ${lines[-2]} == "FAILED  build/tests/sim/db_sim seeds 10000 $seed:"* ]]
 	[[ $(ran) == build-sanitize:long*' build:twice spdk--release vm--release' ]]
-	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated isolated faults faults" ]
+	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated isolated faults faults fuzz" ]
+	grep "^fuzz --seconds 120 --seed $seed" seeded
 	grep "SEED=$seed" build/meson-logs/testlog-seeds.txt
 
 	run -0 scripts/campaign faults
 	[[ $(tail -n 1 seeded) != *" $seed" ]]
 	run -0 scripts/campaign --seed "$seed" faults
 	[ "$(tail -n 2 seeded | xargs)" = "faults $seed faults --defects $seed" ]
+	run -0 scripts/campaign --seed "$seed" fuzz
+	[ "$(tail -n 1 seeded | xargs)" = "fuzz --seconds 10 --seed $seed" ]
 	run -1 scripts/campaign --seed faults
 	[[ $output == *"--seed takes a number"* ]]
 }
