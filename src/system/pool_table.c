@@ -17,9 +17,9 @@ struct stored {
 void
 sys_state_pool_unref(struct sys_pool *p)
 {
-	struct stored *st = container_of(p, struct stored, p);
+	struct stored *st = p != NULL ? container_of(p, struct stored, p) : NULL;
 
-	if (p == NULL || --st->refs > 0)
+	if (st == NULL || --st->refs > 0)
 		return;
 	sys_pool_fini(p);
 	free(st);

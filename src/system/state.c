@@ -32,9 +32,9 @@ sys_stored_new(void)
 void
 sys_stored_unref(struct sys_member *m)
 {
-	struct stored *st = container_of(m, struct stored, m);
+	struct stored *st = m != NULL ? container_of(m, struct stored, m) : NULL;
 
-	if (m == NULL || --st->refs > 0)
+	if (st == NULL || --st->refs > 0)
 		return;
 	sys_member_fini(m);
 	free(st);
