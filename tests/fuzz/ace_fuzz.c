@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/acl.h"
+#include "common/marks.h"
 #include "common/str.h"
 
 #define MAX_TEXT 400
@@ -40,7 +41,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_entry(text);
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		check_entry(line);
-		assert(vec_push(&acl.entries, line) == 0);
+		/* dmg prints lists from answers, which are defused. */
+		assert(vec_push(&acl.entries, marks_defuse(line)) == 0);
 	}
 	printed = acl_format(&acl, true);
 	assert(printed != NULL);

@@ -7,6 +7,7 @@
 
 #include "common/fault_domain.h"
 #include "common/logmask.h"
+#include "common/marks.h"
 #include "common/pci.h"
 #include "common/size.h"
 #include "common/str.h"
@@ -55,6 +56,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size = MIN(size, (size_t)MAX_TEXT);
 	memcpy(text, data, size);
 	text[size] = '\0';
+	(void)marks_defuse(text); /* as every source of these texts does, unless it is UTF-8 */
 	check_domain(text);
 	check_pci(text);
 	if (size_parse(text, &bytes, NULL) == 0) {
