@@ -131,6 +131,16 @@ ps_state_settle(const struct ps_state *s, const struct ps_cont *gone, struct ps_
 
 /* ---- applying ---- */
 
+/* Records refer to each other by UUID, whatever a label spells. */
+static struct ps_cont *
+cont_by_uuid(const struct ps_state *s, const struct uuid *uuid)
+{
+	vec_foreach (&s->conts, c)
+		if (str_eq(c->uuid.s, uuid->s))
+			return c;
+	return NULL;
+}
+
 /* Removes openings of a connection or of a container. */
 static void
 remove_openings(struct ps_state *s, const char *handle, const char *cont)
@@ -186,7 +196,7 @@ put_cont(struct ps_state *s, const Pooldb__Container *pb, struct fault *f)
 
 	if (r < 0)
 		return r;
-	old = ps_state_cont(s, c.uuid.s, true);
+	old = cont_by_uuid(s, &c.uuid);
 	if (old != NULL) {
 		ps_cont_fini(old);
 		*old = c;
@@ -205,7 +215,7 @@ put_opening(struct ps_state *s, const Pooldb__Opening *pb, struct fault *f)
 
 	if (r < 0)
 		return r;
-	if (ps_state_handle(s, o.handle.s) == NULL || ps_state_cont(s, o.cont.s, true) == NULL)
+	if (ps_state_handle(s, o.handle.s) == NULL || cont_by_uuid(s, &o.cont) == NULL)
 		return fault_plain(f, -EPROTO, "a container is open that is not there");
 	old = ps_state_opening(s, o.uuid.s);
 	if (old == NULL)
@@ -247,9 +257,9 @@ remove_cont(struct ps_state *s, const char *uuid)
 
 	if (c == NULL)
 		return;
+	remove_openings(s, NULL, c->uuid.s);
 	ps_cont_fini(c);
 	vec_remove(&s->conts, (size_t)(c - s->conts.v));
-	remove_openings(s, NULL, uuid);
 }
 
 static void
