@@ -39,6 +39,18 @@ is_selected(const struct work *w, struct ndctl_region *region)
 
 /* ---- namespaces ---- */
 
+static int
+remove_namespace(struct ndctl_namespace *ns)
+{
+	int r = ndctl_namespace_disable_safe(ns);
+
+	if (r != 0 || ndctl_namespace_get_type(ns) != ND_DEVICE_NAMESPACE_PMEM)
+		return r;
+	/* else the next namespace at this place would be what this one was */
+	(void)ndctl_namespace_set_enforce_mode(ns, NDCTL_NS_MODE_RAW);
+	return ndctl_namespace_delete(ns);
+}
+
 /* A new namespace shows what was in this memory before. */
 static int
 wipe(struct ndctl_pfn *pfn)
@@ -92,8 +104,12 @@ dev_pmem_namespace_create(struct ndctl_region *region, uint64_t size_bytes)
 		r = ndctl_pfn_set_namespace(pfn, ns);
 	if (r == 0)
 		r = ndctl_pfn_enable(pfn);
-	if (r == 0)
-		return wipe(pfn);
+	if (r == 0) {
+		r = wipe(pfn);
+		if (r < 0) /* the next prepare would accept it with its old contents */
+			(void)remove_namespace(ns);
+		return r;
+	}
 	/* the seed takes part in the next try again; r is the error that matters */
 	(void)ndctl_pfn_set_namespace(pfn, NULL);
 	(void)ndctl_namespace_delete(ns);
@@ -145,12 +161,7 @@ dev_pmem_namespaces_remove(struct ndctl_region *region)
 	{
 		if (ndctl_namespace_get_size(ns) == 0)
 			continue; /* the seed */
-		r = ndctl_namespace_disable_safe(ns);
-		if (r == 0 && ndctl_namespace_get_type(ns) == ND_DEVICE_NAMESPACE_PMEM) {
-			/* else the next namespace at this place would be what this one was */
-			(void)ndctl_namespace_set_enforce_mode(ns, NDCTL_NS_MODE_RAW);
-			r = ndctl_namespace_delete(ns);
-		}
+		r = remove_namespace(ns);
 		if (r != 0)
 			return r;
 	}

@@ -1,6 +1,6 @@
-unit_tests = ['hugepages', 'in_use', 'ipmctl', 'module', 'nvme', 'pci', 'pmem', 'pmem_state', 'prepare', 'smbios',
-  'unfit_module', 'vmd']
-unit_wraps = {'prepare': ['unlinkat'], 'unfit_module': ['dev_module_check']}
+unit_tests = ['hugepages', 'in_use', 'ipmctl', 'module', 'nvme', 'pci', 'pmem', 'pmem_prepare', 'pmem_state', 'prepare',
+  'smbios', 'unfit_module', 'vmd']
+unit_wraps = {'pmem_prepare': ['blk_claim', 'blk_zero_ends'], 'prepare': ['unlinkat'], 'unfit_module': ['dev_module_check']}
 
 # Modules that cannot be loaded. SPDK's libraries have their ABI version in their names, and no file has this one.
 unfit = {'name_prefix': '', 'sources': 'unfit_spdk.c', 'include_directories': public_include,
