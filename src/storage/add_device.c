@@ -92,7 +92,12 @@ stor_nvme_add_device(struct stor_host *h, unsigned engine_idx, bool is_running, 
 		r = fault_plain(f, -EINVAL, "tier %u is of class %s, not nvme", t->number,
 				stor_class_name(t->class));
 	else
-		r = stor_nvme_find(h, pci_addr, addr, f) ?: add_to_tier(h, t, addr, f);
+		r = stor_nvme_find(h, pci_addr, addr, f);
+	/* A refused VMD must not stay in the tier, or every later drive would be refused too. */
+	if (r == 0 && is_running)
+		r = stor_vmd_check_recorded(h, &h->engines[engine_idx], addr, f);
+	if (r == 0)
+		r = add_to_tier(h, t, addr, f);
 	*ret_added = r == 0;
 	if (r == 0) {
 		r = is_running ? stor_engine_conf_update(h, &h->engines[engine_idx], f)

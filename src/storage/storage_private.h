@@ -369,6 +369,9 @@ int stor_vmd_conf_write(const struct stor_host *h, const struct stor_engine *e,
 int stor_engine_conf_write(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 /* The same while the engine has its drives: those behind a VMD are taken from the present file. */
 int stor_engine_conf_update(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
+/* Refuses a device that is a VMD of which that file names no drive. */
+int stor_vmd_check_recorded(const struct stor_host *h, const struct stor_engine *e,
+			    const char *device, struct fault *f);
 
 /* ---- memory (memory.c); pure rules on top of hw ---- */
 

@@ -111,24 +111,33 @@ stor_engine_conf_write(const struct stor_host *h, const struct stor_engine *e, s
 	return r;
 }
 
+#define IN_MAINTENANCE                                                                             \
+	MARK_FIX "repeat the command while the host is in maintenance (docs/maintenance.md)"
+
+int
+stor_vmd_check_recorded(const struct stor_host *h, const struct stor_engine *e, const char *device,
+			struct fault *f)
+{
+	struct pci_addr addr;
+
+	if (h->prep.vmd_prepared && pci_addr_parse(device, &addr, NULL) == 0 && !addr.behind_vmd &&
+	    stor_is_on_vmd(h, device) && !stor_nvme_conf_names(e->nvme_conf, device))
+		return fault_plain(f, -EBUSY,
+				   "the drives behind VMD %s cannot be scanned while the engine "
+				   "runs; " IN_MAINTENANCE,
+				   device);
+	return 0;
+}
+
 static int
 check_vmds_are_recorded(const struct stor_host *h, const struct stor_engine *e,
 			const struct stor_tier *t, struct fault *f)
 {
-	for (size_t d = 0; t->class == STOR_CLASS_NVME && d < t->n_devices; d++) {
-		struct pci_addr addr;
+	int r = 0;
 
-		if (pci_addr_parse(t->devices[d], &addr, NULL) == 0 && !addr.behind_vmd &&
-		    stor_is_on_vmd(h, t->devices[d]) &&
-		    !stor_nvme_conf_names(e->nvme_conf, t->devices[d]))
-			return fault_plain(f, -EBUSY,
-					   "the drives behind VMD %s cannot be scanned while the "
-					   "engine runs; " MARK_FIX
-					   "repeat the command while the host is in maintenance "
-					   "(docs/maintenance.md)",
-					   t->devices[d]);
-	}
-	return 0;
+	for (size_t d = 0; r == 0 && t->class == STOR_CLASS_NVME && d < t->n_devices; d++)
+		r = stor_vmd_check_recorded(h, e, t->devices[d], f);
+	return r;
 }
 
 int
@@ -143,6 +152,8 @@ stor_engine_conf_update(const struct stor_host *h, const struct stor_engine *e, 
 		r = check_vmds_are_recorded(h, e, &e->bdevs[t], f);
 	if (r == 0)
 		r = stor_nvme_conf_read_drives(e->nvme_conf, &recorded);
+	if (r == -EBADMSG)
+		r = fault_plain(f, r, "%s cannot be read; " IN_MAINTENANCE, e->nvme_conf);
 	if (r == 0)
 		r = stor_vmd_conf_write(h, e, &recorded, f);
 	pbin_fini(&PBIN_BDEV_SCAN_RESP, &recorded);

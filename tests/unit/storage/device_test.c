@@ -1,6 +1,7 @@
 /* What is asked of the helper before the engines start. */
 #include "fixture.h"
 
+#include "pbin/in_use.h"
 #include "storage/add_device.h"
 #include "storage/device.h"
 
@@ -231,11 +232,74 @@ spdk_is_told_of_drives_behind_a_vmd(void **state)
 	fix_fini(&x);
 }
 
+static struct {
+	bool is_ours;
+	int  prepare_error;
+	bool has_scanned;
+} discovery;
+
+/* A helper that finds one of the host's drives unused. */
+static int
+mock_discovery(const struct stor_ops *o, const char *name, const char *method,
+	       const struct pbin_message *req_type, const void *req,
+	       const struct pbin_message *resp_type, void *resp, struct fault *f)
+{
+	memset(resp, 0, resp_type->size);
+	if (str_eq(method, PBIN_PING))
+		((struct pbin_ping_resp *)resp)->kernel_nvme = discovery.is_ours;
+	else if (str_eq(method, PBIN_IN_USE))
+		((struct pbin_in_use_resp *)resp)->unused = strdup(DRIVE);
+	else if (str_eq(method, PBIN_BDEV_SCAN))
+		discovery.has_scanned = true;
+	else if (note_request(o, name, method, req_type, req, resp_type, resp, f) == 0 &&
+		 discovery.prepare_error != 0)
+		return fault_plain(f, discovery.prepare_error, "no driver");
+	return 0;
+}
+
+static void
+a_scan_without_configured_drives_takes_only_unused_ones_from_the_kernel(void **state)
+{
+	static const struct {
+		bool        is_ours;
+		int         prepare_error, want;
+		const char *allow;
+	} rows[] = {
+	    {true, 0, 0, ""},
+	    {false, 0, 0, DRIVE},
+	    {false, -EBUSY, 0, DRIVE}, /* it has found a user meanwhile */
+	    {false, -EIO, -EIO, DRIVE},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct fix                 x;
+		struct pbin_bdev_scan_resp found;
+		struct fault               f = FAULT_INIT;
+
+		memset(&asked, 0, sizeof(asked));
+		discovery.is_ours       = rows[i].is_ours;
+		discovery.prepare_error = rows[i].prepare_error;
+		discovery.has_scanned   = false;
+		fix_init(&x);
+		x.ops.helper = mock_discovery;
+		plug_drive(&x, DRIVE);
+		plug_drive(&x, "0000:82:00.0");
+		assert_int_equal(stor_nvme_discover(&x.host, &found, &f), rows[i].want);
+		assert_int_equal(f.set, rows[i].want != 0);
+		assert_int_equal(asked.calls, !rows[i].is_ours);
+		assert_string_equal(asked.allow, rows[i].allow);
+		assert_int_equal(discovery.has_scanned, rows[i].want == 0);
+		pbin_fini(&PBIN_BDEV_SCAN_RESP, &found);
+		fix_fini(&x);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(spdk_is_told_of_drives_behind_a_vmd),
+	    cmocka_unit_test(a_scan_without_configured_drives_takes_only_unused_ones_from_the_kernel),
 	    cmocka_unit_test(what_a_killed_engine_left_is_removed),
 	    cmocka_unit_test(engines_get_what_they_need),
 	    cmocka_unit_test(a_drive_that_is_not_there_is_refused),

@@ -332,6 +332,14 @@ fix_helper(const struct stor_ops *o, const char *name, const char *method,
 		r = stor_serve_scm_format(o, req, resp, f);
 	else if (str_eq(method, PBIN_SCM_CHECK))
 		r = stor_serve_scm_check(o, req, resp, f);
+	else if (str_eq(method, PBIN_METADATA_FORMAT))
+		r = stor_serve_meta_format(o, req, f);
+	else if (str_eq(method, PBIN_METADATA_CHECK))
+		r = stor_serve_meta_check(o, req, resp, f);
+	else if (str_eq(method, PBIN_METADATA_MOUNT))
+		r = stor_serve_meta_mount(o, req, resp, f);
+	else if (str_eq(method, PBIN_METADATA_UNMOUNT))
+		r = stor_serve_meta_unmount(o, req, resp, f);
 	else if (str_eq(method, PBIN_BDEV_SCAN))
 		r = fix_scan(x, req, f);
 	else if (str_eq(method, PBIN_BDEV_FORMAT))

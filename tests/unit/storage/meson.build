@@ -1,5 +1,6 @@
 unit_extra = ['jansson']
 unit_tests = [
+  'add_device',
   'device',
   'engine',
   'format',
@@ -9,6 +10,7 @@ unit_tests = [
   'helper_limit',
   'host_config',
   'leftovers',
+  'metadata',
   'mountinfo',
   'nvme_conf',
   'ops_system',
@@ -17,4 +19,5 @@ unit_tests = [
   'serve',
   'usable',
 ]
-unit_wraps = {'helper_limit': ['pbin_call']}
+unit_wraps = {'helper_limit': ['pbin_call'],
+  'metadata': ['hw_block_read', 'pthread_mutex_lock', 'pthread_mutex_unlock']}
