@@ -72,6 +72,37 @@ without_iommu() {
 	as_nobody "$H/bin/daos_server" ms status -o "$H/conf/server.yml"
 }
 
+# as_root_for_nobody ARGUMENT...: afterwards, the server's user still owns all of the storage.
+as_root_for_nobody() {
+	"$BIN/daos_server" "$@" -o "$H/conf/server.yml"
+	find "$H/scm0" ! '(' -user nobody -group nogroup ')' -ls >"$H/foreign"
+	cat "$H/foreign"
+	[ ! -s "$H/foreign" ]
+}
+
+@test "what root writes with the offline commands belongs to the server's user" {
+	start_as_nobody
+	wait_until 20 await_format
+	dmg storage format
+	await_ranks 1
+	dmg system set-attr note:kept
+	dmg system backup "$H/backup"
+	stop_server
+
+	as_root_for_nobody ms status
+	as_root_for_nobody ms recover --force
+	as_root_for_nobody forget-system --force
+	rm -r "$H"/scm0/control_raft*
+	as_root_for_nobody ms rebuild --force
+	rm -r "$H"/scm0/control_raft*
+	as_root_for_nobody ms restore --force -p "$H/backup"
+	as_root_for_nobody ms export
+
+	start_as_nobody
+	await_ranks 1
+	[[ $(dmg system get-attr note) == *kept* ]]
+}
+
 @test "a format is refused while the helper of a crashed server still runs" {
 	export CRASHES_EXPECTED=1
 	ulimit -c 0

@@ -1,4 +1,4 @@
-/* The directory's lock, and a file system without O_TMPFILE, mocked by a seccomp filter. */
+/* The directory's lock, failed writes, and a file system without O_TMPFILE, mocked by a seccomp filter. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,8 +9,10 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -47,6 +49,42 @@ a_child_forked_during_a_read_does_not_keep_the_lock(void **state)
 	assert_int_equal(waitpid(child, NULL, 0), child);
 	assert_int_equal(fs_remove_tree(dir), 0);
 	assert_int_equal(r, 0);
+}
+
+/* The limit on a file's size stands for a full disk. It rises until the bootstrap succeeds. */
+static void
+a_bootstrap_that_cannot_write_leaves_no_database(void **state)
+{
+	char            dir[] = "/tmp/dir_test.XXXXXX", fresh[sizeof(dir) + 4];
+	struct rlimit   usual;
+	struct rep_info info;
+	unsigned        failures = 0;
+
+	assert_non_null(mkdtemp(dir));
+	(void)snprintf(fresh, sizeof(fresh), "%s.new", dir);
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+	(void)signal(SIGXFSZ, SIG_IGN);
+	for (rlim_t bytes = 0;; bytes = bytes * 4 + 1, failures++) {
+		struct fault f = FAULT_INIT;
+		int          r;
+
+		assert_true(bytes < GIB);
+		assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){bytes, usual.rlim_max}),
+				 0);
+		r = rep_dir_bootstrap(dir, 1, "10.0.0.1:10001", &f);
+		assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+		if (r == 0)
+			break;
+		if (strstr(f.description, dir) == NULL)
+			fail_msg("at %lu bytes: error %d, \"%s\"", (unsigned long)bytes, r,
+				 f.description);
+		assert_false(fs_exists(fresh));
+		assert_int_equal(rmdir(dir), 0); /* it is empty */
+	}
+	assert_true(failures > 0);
+	assert_int_equal(rep_dir_info(dir, &info, NULL), 0);
+	assert_int_equal(info.n_servers, 1);
+	assert_int_equal(fs_remove_tree(dir), 0);
 }
 
 /* For the rest of the process. */
@@ -90,6 +128,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_child_forked_during_a_read_does_not_keep_the_lock),
+	    cmocka_unit_test(a_bootstrap_that_cannot_write_leaves_no_database),
 	    cmocka_unit_test(a_file_system_that_cannot_take_snapshots_is_refused),
 	};
 

@@ -86,6 +86,55 @@ a_snapshot_cannot_be_read(void **state)
 	assert_false(c->nodes[1].fatal);
 }
 
+static int
+refuse_snapshot(void *arg, const void *buf, size_t len, struct fault *f)
+{
+	return fault_plain(f, -ENOMEM, "no room for the state");
+}
+
+static void
+a_start_that_cannot_load_its_snapshot_keeps_the_files(void **state)
+{
+	struct cluster       *c = *state;
+	struct rep_test_node *x = &c->nodes[0];
+	struct rep_opts       o = rep_test_options(x);
+	struct fault          f = FAULT_INIT;
+	struct counter        before;
+
+	apply_n(c, x, 300);
+	before = x->c;
+	close_one(c, 0);
+	o.fsm.restore = refuse_snapshot;
+	assert_int_equal(rep_node_open(c->l, &o, &x->n, &f), -EPROTO);
+	assert_null(x->n);
+	assert_non_null(strstr(f.description, "snapshot cannot be loaded: no room for the state"));
+
+	run_until(c->l, rep_test_open(x, &f) != -EBUSY); /* the failed node closes on the loop */
+	assert_non_null(x->n);
+	run_until(c->l, x->leader);
+	assert_int_equal(x->c.n, before.n);
+	assert_int_equal(x->c.hash, before.hash);
+}
+
+/* Puts libraft into the state that it is in when it has missed the commit of a change. */
+static void
+a_missed_commit_does_not_block_the_next_change(void **state)
+{
+	struct cluster       *c = *state;
+	struct rep_test_node *x = &c->nodes[0];
+	struct rep_info       stored;
+
+	add_others(c);
+	apply_n(c, x, 1);
+	x->n->raft.configuration_uncommitted_index = x->n->raft.configuration_committed_index;
+	take_out(c, x, 2);
+	close_one(c, 0);
+	assert_int_equal(rep_dir_info(x->dir, &stored, NULL), 0);
+	assert_int_equal(stored.n_servers, 2);
+	for (size_t i = 0; i < stored.n_servers; i++)
+		assert_string_equal(stored.servers[i].address, c->nodes[i].address);
+}
+
 int
 main(void)
 {
@@ -95,6 +144,8 @@ main(void)
 	    CASE(a_write_to_removed_files_is_not_acknowledged),
 	    CASE(a_snapshot_cannot_be_stored),
 	    CASE(a_snapshot_cannot_be_read),
+	    CASE(a_start_that_cannot_load_its_snapshot_keeps_the_files),
+	    CASE(a_missed_commit_does_not_block_the_next_change),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

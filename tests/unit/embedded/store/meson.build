@@ -1,1 +1,2 @@
-unit_tests = ['damage', 'descriptors', 'kill', 'store']
+unit_tests = ['bulk', 'damage', 'descriptors', 'kill', 'store']
+unit_wraps = {'bulk': ['io_uring_queue_init']}
