@@ -114,11 +114,11 @@ build_srpm() {
 	local spec=$output/$name.spec tarball=raft-$raft_version.tar.gz
 	[ -n "$committed" ] || die "a source RPM packs the last commit, so it needs a git clone"
 	git -C "$top" archive --prefix "$name-$version/" -o "$output/$name-$version.tar.gz" HEAD
-	cp "$top/packaging/rpm/rpmlintrc" "$output/$name-rpmlintrc"
+	install -m 0644 "$top/packaging/rpm/rpmlintrc" "$output/$name-rpmlintrc"
 	if [ -n "$raft" ]; then
 		[[ $(tar -xzOf "$raft" --wildcards '*/configure.ac') == *"[raft], [$raft_version]"* ]] ||
 			die "$raft is not the source tarball of libraft $raft_version"
-		[ "$raft" -ef "$output/$tarball" ] || cp "$raft" "$output/$tarball"
+		[ "$raft" -ef "$output/$tarball" ] || install -m 0644 "$raft" "$output/$tarball"
 	fi
 	{
 		printf '%%global %s %s\n' package_epoch "$epoch" package_version "$version" package_release "$release" \

@@ -218,6 +218,7 @@ add_module() { printf '%s\n' "Name: $1" Description: 'Version: 1.0.0' "${@:2}" >
 		git clone --quiet --shared --no-checkout "$SOURCE_DIR/.git" "$clone"
 		cp -r "$SOURCE_DIR"/{meson.build,packaging,scripts} "$clone"
 		"$clone/scripts/package" srpm
+		umask 077
 	done
 	cmp {one,another}/build-package/packages/*.src.rpm
 }
