@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "common/marks.h"
+
 #define ADDRESS_MS 2000 /* for an address of a name that has further ones */
 
 static uint64_t
@@ -185,6 +187,6 @@ http_get(const char *host, uint16_t port, const char *path, uint64_t limit_ms, s
 	if (status < 200 || status > 299)
 		return fault_plain(f, -ENOENT, "HTTP response error: %u from http://%s:%u/%s",
 				   status, host, port, path);
-	strbuf_add(ret, body);
+	strbuf_add(ret, marks_defuse(body));
 	return strbuf_error(ret);
 }

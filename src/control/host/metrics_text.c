@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/marks.h"
 #include "common/str.h"
 
 /* Arrays here live in the arena and grow by doubling; what is left behind goes with the arena. */
@@ -366,7 +367,8 @@ metrics_read(struct ctl_arena *a, char *text, struct daosctl_metrics *ret, struc
 	struct reader r = {.arena = a};
 	int           e = 0;
 
-	for (char *save = text, *line; e == 0 && (line = strsep(&save, "\n")) != NULL;) {
+	for (char *save = marks_defuse(text), *line;
+	     e == 0 && (line = strsep(&save, "\n")) != NULL;) {
 		r.line++;
 		line = str_trim(line);
 		if (line[0] == '#')
