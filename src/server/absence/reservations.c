@@ -244,8 +244,9 @@ changes_treatment(const Admin__ReserveReq *req, const Admin__Reservation *old)
 }
 
 #define FIX_TAKE_OVER                                                                              \
-	"only to take it over, run " CMD_NAME("dmg system maintenance enter") " with --force, "    \
-	"which also skips the safety checks"
+	"only to take it over, run " CMD_NAME(                                                     \
+	    "dmg system maintenance enter") " with --force, "                                      \
+					    "which also skips the safety checks"
 
 /* Whether the request may renew or replace `old`. `name` is the host's present address. */
 static int
@@ -255,11 +256,11 @@ check_takeover(const struct editor *e, const Admin__ReserveReq *req, const Admin
 	bool lasts = !reservation_is_ending(old);
 
 	if (lasts && !may_take_over(req, old, e->in->owner))
-		return fault_plain(e->fault, -EEXIST,
-				   "%s is already in maintenance by %s (%s); " MARK_FIX
-				   "see " CMD_NAME("dmg system maintenance list") "; " FIX_TAKE_OVER,
-				   old->name, old->owner,
-				   str_empty(old->reason) ? "no reason" : old->reason);
+		return fault_plain(
+		    e->fault, -EEXIST,
+		    "%s is already in maintenance by %s (%s); " MARK_FIX
+		    "see " CMD_NAME("dmg system maintenance list") "; " FIX_TAKE_OVER,
+		    old->name, old->owner, str_empty(old->reason) ? "no reason" : old->reason);
 	/* Upstream's engine does not finish a reintegration whose rank was restarted. */
 	if (reservation_is_reintegrating(old))
 		return fault_plain(
