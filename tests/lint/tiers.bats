@@ -82,6 +82,14 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[[ $output == *"the build with sanitizers has no test compat/abi"* ]]
 }
 
+@test "root installs the tools of the everyday tier for the user, who cannot" {
+	echo "test('lint/packages', note, protocol: 'tap', args: 'packages', suite: 'lint')" >>tests/meson.build
+	run -0 scripts/test --gate --quick
+	run -1 grep -w rpm installed
+	run -0 scripts/test --gate --quick --before-user
+	grep -w rpm installed
+}
+
 @test "the gate builds only the latest release" {
 	install /dev/stdin scripts/build-release <<<'echo "$*" >releases'
 	printf '%s\n' '# version commit' '0.1.0 a' '0.2.0 b' '0.3.0 c' >tests/releases.txt
