@@ -226,12 +226,12 @@ reply(struct agent_waiter *w, int32_t status)
 		refuse(req, -DER_AGENT_INCOMPAT);
 		return;
 	}
-	drpc_call_reply_with_tail(req->call, &resp.base, req->info->rest);
 	agent_client_log(req->caller.uid, LOG_LEVEL_INFO,
 			 "pid:%d (%s): numa:%u iface:%.64s dom:%.64s prov:%s srx:%d%s",
 			 req->caller.pid, req->caller.name, req->numa_node, hint.interface,
 			 hint.domain, hint.provider, hint.srv_srx_set,
 			 drpc_call_is_bare(req->call) ? " libdaos:2.6" : "");
+	drpc_call_reply_with_tail(req->call, &resp.base, req->info->rest); /* frees the call */
 	free(variables);
 	request_free(req);
 }
