@@ -23,6 +23,7 @@ advice_is_possible() {
 		done
 	} >"$H/advice" 2>&1
 	cat "$H/advice"
+	sed -i 's/already down, lagging or in maintenance://' "$H/advice" # a count, and no advice
 	run ! grep -E "$OURS|^Yes:" "$H/advice"
 }
 
