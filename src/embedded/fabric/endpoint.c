@@ -136,6 +136,7 @@ is_foreign(const struct sigaction *a)
 /*
  * Libraries of providers take over signals of the whole process, when they are loaded or later: a crash then looks like an
  * orderly exit with status 1. What the program itself has set stays; otherwise the default is put back.
+ * Requests to end wait until then: those handlers call exit(), which deadlocks inside fi_getinfo().
  */
 static int
 get_info(const struct fi_info *hints, const char *address, const char *port, struct fi_info **ret)
@@ -143,8 +144,14 @@ get_info(const struct fi_info *hints, const char *address, const char *port, str
 	static const int signals[] = {SIGSEGV, SIGBUS, SIGILL,  SIGABRT, SIGINT,
 				      SIGTERM, SIGHUP, SIGCHLD, SIGPIPE};
 	struct sigaction saved[ARRAY_SIZE(signals)];
+	sigset_t         endings, mask;
 	int              r;
 
+	sigemptyset(&endings);
+	sigaddset(&endings, SIGINT);
+	sigaddset(&endings, SIGTERM);
+	sigaddset(&endings, SIGHUP);
+	(void)pthread_sigmask(SIG_BLOCK, &endings, &mask);
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++) {
 		(void)sigaction(signals[i], NULL, &saved[i]); /* cannot fail for these */
 		if (is_foreign(&saved[i]))
@@ -153,6 +160,7 @@ get_info(const struct fi_info *hints, const char *address, const char *port, str
 	r = fi_getinfo(API_VERSION, address, port, FI_SOURCE | FI_NUMERICHOST, hints, ret);
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
 		(void)sigaction(signals[i], &saved[i], NULL);
+	(void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
 	return r;
 }
 

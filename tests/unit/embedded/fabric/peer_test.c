@@ -2,6 +2,9 @@
 #include "fabric/node_private.h"
 
 #include <arpa/inet.h>
+#include <dlfcn.h>
+#include <rdma/fabric.h>
+#include <rdma/fi_errno.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -455,6 +458,46 @@ test_signals(void **state)
 	}
 }
 
+static bool is_interrupted;
+
+static void
+exit_like_provider(int signum)
+{
+	_exit(1);
+}
+
+/* Stands in front of libfabric's. A provider takes SIGTERM, which arrives before the call returns. */
+int
+fi_getinfo(uint32_t version, const char *node, const char *service, uint64_t flags,
+	   const struct fi_info *hints, struct fi_info **info)
+{
+	__typeof__(fi_getinfo) *real = (__typeof__(fi_getinfo) *)dlsym(RTLD_NEXT, "fi_getinfo");
+
+	if (is_interrupted) {
+		(void)signal(SIGTERM, exit_like_provider);
+		(void)raise(SIGTERM);
+		return -FI_ENODATA;
+	}
+	return real(version, node, service, flags, hints, info);
+}
+
+static void
+test_signal_during_open(void **state)
+{
+	struct fixture *x   = *state;
+	pid_t           pid = fork();
+	int             status;
+
+	if (pid == 0) {
+		is_interrupted = true;
+		(void)open_node(x->l, "one", 0);
+		_exit(0);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_true(WIFSIGNALED(status));
+	assert_int_equal(WTERMSIG(status), SIGTERM);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -471,6 +514,7 @@ main(int argc, char **argv)
 	    cmocka_unit_test_setup_teardown(test_lost_request, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_repeated_request, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_signals, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_signal_during_open, set_up, tear_down),
 	};
 
 	if (argc == 2)
