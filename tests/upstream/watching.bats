@@ -131,13 +131,13 @@ check_answers_of_hold() {
 }
 
 # The engines' events tell this without a query.
-rebuilds() { cat "$H"/[1-3]/log/server.out | grep -c 'id: \[pool_rebuild_finished\]' || true; }
+rebuilds() { cat "$H"/[1-3]/log/server.out | grep -c 'id: \[pool_rebuild_finished\].*op: \[Rebuild\]' || true; }
 rebuilds_reach() { [ "$(rebuilds)" -ge "$1" ]; }
 fail_host() {
 	cut_power 4
 	timed "the rebuilds, $1" wait_until 400 rebuilds_reach ${#POOLS[@]}
 	timed "five new clients, $1" each_pool takes_client
-	each_pool is_rebuilt "$RANK"
+	wait_until 120 each_pool is_rebuilt "$RANK" # a pool is busy again while it reclaims the old copies
 }
 
 @test "unwatched pools rebuild a failed host" {
