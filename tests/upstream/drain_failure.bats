@@ -10,13 +10,13 @@ write_on() {
 	FIRST_STEPS=10 PAUSE_S=0.2 start_writers "${BOXES[@]}"
 }
 
-# filled_site HOSTS: most files are never written again, so only a rebuild can keep them redundant.
+# filled_site HOSTS [FILES]: most files are never written again, so only a rebuild can keep them redundant.
 filled_site() {
 	CRT_TIMEOUT_S=10 modelled_site "$1"
 	new_box RP_2G1
 	new_box EC_2P1G1
 	new_box EC_2P1G2
-	FILES=60 PAUSE_S=0 client write 70 "${BOXES[@]}"
+	FILES=${2:-60} PAUSE_S=0 client write $((${2:-60} + 10)) "${BOXES[@]}"
 	write_on
 }
 
@@ -151,13 +151,21 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	survives_loss_of 4
 }
 
-@test "a host dies while the pool is extended to it" {
-	POOL_HOSTS=4 filled_site 5
+# dies_in_extension: host 5, with the exclusions off as the manual says. The engine gives up the extension.
+dies_in_extension() {
 	RANK=$(rank_of 5)
-	dmg pool extend tank --ranks "$RANK"
+	dmg pool set-prop tank self_heal:rebuild
+	dmg system extend --ranks "$RANK"
 	await_moving 5
 	cut_power 5
-	wait_until 400 is_rebuilt_without "$RANK" # the engine gives up the extension
+	wait_until 400 is_rebuilt_without "$RANK"
+	expect POOL_REBUILD_FAILED health
+}
+
+@test "a host dies for good while the pool is extended to it" {
+	POOL_HOSTS=4 filled_site 5
+	dies_in_extension
+	dmg pool set-prop tank 'self_heal:exclude;rebuild'
 	await_steps 10
 	stop_writers
 	read_all
@@ -165,4 +173,29 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	# The engine does not count new targets as disabled, so the leader takes the rank for one with data.
 	cut_power 4
 	expect RANK_AWAITED health
+}
+
+@test "a host dies while the pool is extended to it, returns, and the extension is repeated" {
+	POOL_HOSTS=4 filled_site 5
+	dies_in_extension
+	tc qdisc del dev host5 root
+	in_host 5 tc qdisc del dev eth0 root || true # the power cut may have removed it
+	start_host ours 5
+	wait_until 240 all_joined 5
+	dmg system extend --ranks "$RANK" --wait=5m
+	dmg pool set-prop tank 'self_heal:exclude;rebuild'
+	survives_loss_of 4
+}
+
+# About one file in a hundred is hit, so this needs many. It runs with SERVER=upstream too.
+@test "files lose data if the pool excludes a new host during the extension" {
+	POOL_HOSTS=4 filled_site 5 300
+	stop_writers
+	RANK=$(rank_of 5)
+	dmg pool extend tank --ranks "$RANK"
+	await_moving 5
+	cut_power 5
+	dmg pool exclude tank --ranks "$RANK"
+	wait_until 400 is_rebuilt_without "$RANK"
+	run -1 read_all
 }
