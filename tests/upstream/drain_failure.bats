@@ -181,7 +181,7 @@ dies_in_extension() {
 	tc qdisc del dev host5 root
 	in_host 5 tc qdisc del dev eth0 root || true # the power cut may have removed it
 	start_host ours 5
-	wait_until 240 all_joined 5
+	dmg system start --ranks "$RANK" --wait
 	dmg system extend --ranks "$RANK" --wait=5m
 	dmg pool set-prop tank 'self_heal:exclude;rebuild'
 	survives_loss_of 4
