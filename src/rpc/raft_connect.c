@@ -63,7 +63,7 @@ outcome(struct rpc_msg *m)
 	if (!d->cancelled)
 		d->cb(d->fd, &d->status, d->arg);
 	else if (d->fd >= 0)
-		(void)close(d->fd); /* ends the link */
+		(void)close(d->fd); /* nothing was written */
 	unref(d);
 }
 
@@ -232,13 +232,13 @@ begin(struct rpc_msg *m)
 	rpc_dial_start(&d->dial);
 }
 
+/* Also ends a link whose outcome is on its way, because the state loop may never run again. */
 static void
 cancel(struct rpc_msg *m)
 {
 	struct rpc_raft_dial *d = container_of(m, struct rpc_raft_dial, cancel_msg);
 
-	if (!d->told)
-		give_up(d, RPC_FAILURE_OTHER, "cancelled");
+	give_up(d, RPC_FAILURE_OTHER, "cancelled");
 	unref(d);
 }
 

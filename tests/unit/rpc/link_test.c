@@ -1,4 +1,6 @@
 /* Raft links: who gets one, that bytes pass in both directions beside calls, and how they end. */
+#include <poll.h>
+
 #include "raw_peer.h"
 #include "rpc/link_private.h"
 
@@ -226,13 +228,25 @@ count_timer(struct loop_timer *t, void *arg)
 }
 
 /* Replicas that abandon slow handshakes and start new ones keep an overloaded host from finishing any. */
+static int
+listen_on_loopback(uint16_t *ret_port)
+{
+	struct sockaddr_in at  = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t          len = sizeof(at);
+	int                listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	assert_int_equal(bind(listener, (struct sockaddr *)&at, len), 0);
+	assert_int_equal(listen(listener, 1), 0);
+	assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &len), 0);
+	*ret_port = ntohs(at.sin_port);
+	return listener;
+}
+
 static void
 test_a_peer_that_accepted_may_answer_after_the_connect_timeout(void **state)
 {
-	struct sockaddr_in    at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t             len      = sizeof(at);
-	int                   listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct rpc_raft_opts  opts = {.host = "127.0.0.1", .raft_address = "a:1", .connect_ms = 1};
+	int                   listener = listen_on_loopback(&opts.port);
 	const uint8_t         answer = RPC_HELLO_ANSWER;
 	struct rpc_raft_dial *d;
 	struct loop_timer    *timer;
@@ -240,10 +254,6 @@ test_a_peer_that_accepted_may_answer_after_the_connect_timeout(void **state)
 	unsigned              late = 0;
 	int                   peer;
 
-	assert_int_equal(bind(listener, (struct sockaddr *)&at, len), 0);
-	assert_int_equal(listen(listener, 1), 0);
-	assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &len), 0);
-	opts.port = ntohs(at.sin_port);
 	start(&l, 0, false);
 	assert_int_equal(rpc_raft_connect(l.f.io, &opts, on_outcome, &l, &d), 0);
 	assert_int_equal(loop_timer_new(l.f.loop, count_timer, &late, &timer), 0);
@@ -281,6 +291,42 @@ test_cancelled_before_and_after_the_outcome_is_on_its_way(void **state)
 		if (!wait)
 			assert_int_equal(l.answered, 0);
 	}
+}
+
+static bool
+becomes_readable(int fd)
+{
+	return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, FIXTURE_WAIT_MS) == 1;
+}
+
+/* A server that stops cancels after the last turn of its loop, and then waits for the I/O threads. */
+static void
+test_a_cancel_ends_the_link_without_a_turn_of_the_state_loop(void **state)
+{
+	struct rpc_raft_opts  opts     = {.host = "127.0.0.1", .raft_address = "a:1"};
+	int                   listener = listen_on_loopback(&opts.port);
+	const uint8_t         answer   = RPC_HELLO_ANSWER;
+	uint8_t               hello[RPC_HELLO_MAX];
+	struct rpc_raft_dial *d;
+	struct rpc_io        *io;
+	struct loop          *loop;
+	int                   peer;
+
+	assert_int_equal(loop_new(&loop), 0);
+	assert_int_equal(rpc_io_new(loop, 1, &io), 0);
+	assert_int_equal(rpc_raft_connect(io, &opts, NULL, NULL, &d), 0);
+	peer = accept(listener, NULL, NULL);
+	assert_true(recv(peer, hello, sizeof(hello), 0) > 0);
+	assert_int_equal(send(peer, &answer, 1, MSG_NOSIGNAL), 1);
+	assert_true(becomes_readable(io->to_state.fd)); /* the outcome is on its way */
+
+	rpc_raft_cancel(d);
+	assert_true(becomes_readable(peer));
+	assert_int_equal(recv(peer, hello, sizeof(hello), 0), 0);
+	rpc_io_free(io);
+	loop_free(loop);
+	close(peer);
+	close(listener);
 }
 
 static void
@@ -343,6 +389,7 @@ main(void)
 	    cmocka_unit_test(test_a_server_without_replica_refuses),
 	    cmocka_unit_test(test_a_peer_that_accepted_may_answer_after_the_connect_timeout),
 	    cmocka_unit_test(test_cancelled_before_and_after_the_outcome_is_on_its_way),
+	    cmocka_unit_test(test_a_cancel_ends_the_link_without_a_turn_of_the_state_loop),
 	    cmocka_unit_test(test_greetings),
 	    cmocka_unit_test(test_wrong_and_half_greetings),
 	};
