@@ -364,5 +364,6 @@ class Administrator:
             raise Violation(f"the crash of {host} disturbed an engine")
 
     def incarnations(self):
+        self.model.write_through()
         members = self.cluster.eventually(self.model.members)
         return {host: (member["state"], member["incarnation"]) for host, member in members.items()}

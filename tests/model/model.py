@@ -117,13 +117,16 @@ class Model:
         if [pool["uuid"] for pool in pools] != ([self.pool] if self.pool else []):
             raise Violation(f"the pool must be {self.pool}, but the system has {pools}")
 
+    def write_through(self):
+        """Replicas may answer reads from before a restart, until a write has gone through them."""
+        self.cluster.eventually(lambda: ready(self.cluster.dmg("system", "set-attr", f"filler:{self.fresh_value()}")))
+
     def settle(self):
         """Ends all faults the way an administrator would, then compares the system with the model."""
         self.cluster.network.heal()
         for host in self.cluster.hosts:
             host.resume()
-        # Replicas may answer reads from before a restart, until a write has gone through them.
-        self.cluster.eventually(lambda: ready(self.cluster.dmg("system", "set-attr", f"filler:{self.fresh_value()}")))
+        self.write_through()
         for host in self.cluster.hosts:
             host.await_output("is ready: rank=")
         self.cluster.eventually(self.ranks_joined)
