@@ -8,7 +8,7 @@ from audit import AuditedModel
 from cluster import Host, Result, Violation
 from follower import envelope
 from history import History, Pool, cause
-from model import must
+from model import must, ready
 from nemesis import SHORT_S, Nemesis
 
 PLANNED_WORK = ("hold", "drain", "rolling_restart")
@@ -28,6 +28,7 @@ class Administrators:
         self.ranks = sorted(model.ranks.values())
         self.numbers = itertools.count(1)
         self.kept: list[Pool] = []
+        self.drained: set[int] = set()
         self.planned_done: set[str] = set()
         self.planned_error = "it has not ended"
         self.rivals = [self.standing_pool(label) for label in ("left", "right")]
@@ -134,6 +135,7 @@ class Administrators:
         return self.leave(host) if result.ok else result
 
     def drain(self, host: Host, _: Host) -> Result:
+        self.drained.add(self.model.ranks[host])
         result = self.enter(host, "--drain")
         return self.leave(host) if result.ok else result
 
@@ -180,6 +182,12 @@ class Administrators:
             if problem["id"] == "POOL_UNLISTED":
                 self.import_late_pool(problem["pool"])
         return health
+
+    def return_drained_ranks(self) -> None:
+        """A maintenance leaves out a rank that an administrator has excluded, and health does not miss a drained one.
+        So this takes the last step of the manual for undoing an exclusion."""
+        for rank in sorted(self.drained & self.nemesis.readmitted):
+            ready(self.cluster.dmg("system", "reintegrate", "--ranks", rank, patience=SHORT_S))
 
     def import_late_pool(self, uuid: str) -> None:
         """A paused engine can create a pool after the creation has failed. The audit refuses any other pool."""

@@ -122,6 +122,8 @@ class BusyRun:
                 self.step("lose_report")
                 self.nemesis.inject("lose_report", f"{self.seed}/last", self.model.check_repair)
                 self.heal()
+            self.cluster.eventually(self.admins.return_drained_ranks)
+            self.heal()
             self.step("audit")
             self.model.settle()
             pools = self.cluster.eventually(self.model.audit)

@@ -23,6 +23,7 @@ class Nemesis:
         self.model, self.cluster, self.history, self.note = model, model.cluster, history, note
         self.rng = random.Random()
         self.edges = 0  # beginnings and ends of faults
+        self.readmitted: set[int] = set()
 
     def inject(self, name: str, seed: str, *args: object) -> None:
         self.rng.seed(seed)
@@ -104,6 +105,7 @@ class Nemesis:
 
     def readmit(self, rank: int) -> None:
         self.cluster.eventually(lambda: ready(self.cluster.dmg("system", "clear-exclude", "--ranks", rank)))
+        self.readmitted.add(rank)
 
     def lose_report(self, check: Optional[Callable[[Pool, int], None]] = None) -> None:
         """A pool's service moves, and the server that must report it is cut off and then crashes.
