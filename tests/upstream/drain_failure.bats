@@ -187,14 +187,13 @@ dies_in_extension() {
 	survives_loss_of 4
 }
 
-# About one file in a hundred is hit, so this needs many. It runs with SERVER=upstream too.
+# About one file in a hundred is hit, so this needs many.
 @test "files lose data if the pool excludes a new host during the extension" {
 	POOL_HOSTS=4 filled_site 5 300
 	stop_writers
 	RANK=$(rank_of 5)
 	dmg pool extend tank --ranks "$RANK"
 	await_moving 5
-	cut_power 5
 	dmg pool exclude tank --ranks "$RANK"
 	wait_until 400 is_rebuilt_without "$RANK"
 	run -1 read_all
