@@ -46,7 +46,8 @@ refused() {
 	wait_until 30 logged "dmg system set-address $NET.1:$PORT $NET.9:$PORT"
 	refused 'not a numeric address' host1 "$NET.9"
 	refused 'start daos_server at' "$NET.1" "$NET.8"
-	dmg system set-address "$NET.1:$PORT" "$NET.9:$PORT"
+	output=$(dmg system set-address "$NET.1:$PORT" "$NET.9:$PORT")
+	[[ $output == *'dmg system health'* && $output != *reintegrate* ]]
 	all_joined 2
 	values_are_intact
 	refused 'nothing to move' "$NET.77" "$NET.9"

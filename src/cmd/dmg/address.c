@@ -4,6 +4,9 @@
 #include "common/escape.h"
 #include "common/ranks.h"
 
+/* A reintegration erases the data that closed containers need, and only health warns of those. */
+#define CHECK_POOLS "To see what the pools need, run: " CMD("dmg system health") "\n"
+
 #define AT(member) offsetof(struct daosctl_set_address_req, member)
 
 const struct cli_option dmg_address_options[] = {
@@ -57,10 +60,7 @@ dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 		dmg_add_warning(
 		    call, &out,
 		    "The replica has moved too: update mgmt_svc_replicas on all hosts.");
-	escape_addf(&out,
-		    "If pools have excluded them, run: " CMD(
-			"dmg system reintegrate --ranks " OPT_ARG) "\n",
-		    resp.ranks);
+	escape_addf(&out, CHECK_POOLS);
 	r = dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_result, &resp, NULL);
 	return r;
@@ -98,10 +98,6 @@ dmg_system_set_uuid(struct cli_call *call, void *args, struct cli_error *e)
 		cli_error_wrap(e, "system set-uuid failed");
 		return r;
 	}
-	escape_addf(
-	    &out,
-	    "Rank %u now has the UUID %s\n"
-	    "If pools have excluded it, run: " CMD("dmg system reintegrate --ranks %u") "\n",
-	    rank, a->uuid, rank);
+	escape_addf(&out, "Rank %u now has the UUID %s\n" CHECK_POOLS, rank, a->uuid);
 	return dmg_print_text(call, &out, e);
 }
