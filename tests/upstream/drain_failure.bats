@@ -188,13 +188,13 @@ dies_in_extension() {
 }
 
 # About one file in a hundred is hit, so this needs many.
-@test "files lose data if the pool excludes a new host during the extension" {
+@test "files lose data if the pool excludes a new host that has died during the extension" {
 	POOL_HOSTS=4 filled_site 5 300
 	stop_writers
 	RANK=$(rank_of 5)
 	dmg pool extend tank --ranks "$RANK"
-	await_moving 5
-	dmg pool exclude tank --ranks "$RANK"
+	cut_power 5
+	dmg pool exclude tank --ranks "$RANK" # before the engine can give up the extension
 	wait_until 400 is_rebuilt_without "$RANK"
 	run -1 read_all
 }
