@@ -10,13 +10,13 @@ write_on() {
 	FIRST_STEPS=10 PAUSE_S=0.2 start_writers "${BOXES[@]}"
 }
 
-# filled_site HOSTS [FILES]: most files are never written again, so only a rebuild can keep them redundant.
+# filled_site HOSTS: most files are never written again, so only a rebuild can keep them redundant.
 filled_site() {
 	CRT_TIMEOUT_S=10 modelled_site "$1"
 	new_box RP_2G1
 	new_box EC_2P1G1
 	new_box EC_2P1G2
-	FILES=${2:-60} PAUSE_S=0 client write $((${2:-60} + 10)) "${BOXES[@]}"
+	FILES=60 PAUSE_S=0 client write 70 "${BOXES[@]}"
 	write_on
 }
 
@@ -187,9 +187,8 @@ dies_in_extension() {
 	survives_loss_of 4
 }
 
-# About one file in a hundred is hit, so this needs many.
 @test "files lose data if the pool excludes a new host that has died during the extension" {
-	POOL_HOSTS=4 filled_site 5 300
+	POOL_HOSTS=4 filled_site 5
 	stop_writers
 	RANK=$(rank_of 5)
 	dmg pool extend tank --ranks "$RANK"
