@@ -187,7 +187,7 @@ class Administrators:
         """A maintenance leaves out a rank that an administrator has excluded, and health does not miss a drained one.
         So this takes the last step of the manual for undoing an exclusion."""
         for rank in sorted(self.drained & self.nemesis.readmitted):
-            ready(self.cluster.dmg("system", "reintegrate", "--ranks", rank, patience=SHORT_S))
+            ready(self.cluster.dmg("system", "reintegrate", "--ranks", rank, "--wait", patience=SHORT_S))
 
     def import_late_pool(self, uuid: str) -> None:
         """A paused engine can create a pool after the creation has failed. The audit refuses any other pool."""
