@@ -56,6 +56,7 @@ test_packages=(
 	bats clustershell git jq logrotate python3-grpcio python3-protobuf python3-yaml protobuf-compiler iproute2
 	e2fsprogs util-linux procps libfaketime
 )
+fuzz_packages=(iproute2 clang libclang-rt-dev llvm)
 # The only libraft that the code is written for: cowsql's, not DAOS's. Debian 13 has it; Debian 12 in backports only.
 raft_version=0.22.1
 # Its source, for a Debian that does not have it. The checksum is that of Debian's copy.

@@ -137,7 +137,7 @@ mock_seeded_programs() {
 	seed=${BASH_REMATCH[1]}
 	[[ ${lines[-1]} == *' passed, 1 failed, 0 skipped' && ${lines[-2]} == "FAILED  build/tests/sim/db_sim seeds 10000 $seed:"* ]]
 	[[ $(ran) == build-sanitize:long*' build:twice spdk--release vm--release' ]]
-	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated isolated faults faults fuzz" ]
+	[ "$(grep -w "$seed" seeded | cut -d ' ' -f 1 | grep -vx fuzz | xargs)" = "db_sim availability_sim eventlog_sim isolated isolated isolated faults faults" ]
 	grep "^fuzz --seconds 120 --seed $seed" seeded
 	grep "SEED=$seed" build/meson-logs/testlog-seeds.txt
 
@@ -149,6 +149,14 @@ mock_seeded_programs() {
 	[ "$(tail -n 1 seeded | xargs)" = "fuzz --seconds 10 --seed $seed" ]
 	run -1 scripts/campaign --seed faults
 	[[ $output == *"--seed takes a number"* ]]
+}
+
+@test "the fuzzers run beside the later parts, and their failure counts" {
+	mkfifo meeting
+	install /dev/stdin scripts/fuzz <<<'timeout 60 cat meeting && nice && echo 2 passed, 1 failed && exit 1'
+	install /dev/stdin scripts/test-vm <<<'timeout 60 sh -c "echo met >meeting" && echo 1 passed, 0 failed'
+	run -1 scripts/campaign fuzz vm
+	[[ $output == *$'met\n19\n'* && ${lines[-1]} == '3 passed, 1 failed, 0 skipped' && ${lines[-2]} == 'FAILED  fuzzers'* ]]
 }
 
 # shellcheck disable=SC2016 # the mocks expand their own variables
