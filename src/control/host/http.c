@@ -140,7 +140,7 @@ http_split(char *answer, size_t len, unsigned *ret_status, char **ret_body)
 	uint64_t size;
 
 	if (!str_starts(answer, "HTTP/1.") || body == NULL || strlen(answer) != len ||
-	    sscanf(answer, "HTTP/1.%*1[01] %3u", ret_status) != 1)
+	    sscanf(answer, "HTTP/1.%*1[01] %3u", ret_status) != 1 || *ret_status > 999) /* it takes a sign */
 		return -EBADMSG;
 	*body = '\0';
 	body += 4;
