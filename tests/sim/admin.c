@@ -498,23 +498,19 @@ restore(struct world *w)
 {
 	struct host       *h = any_host(w);
 	struct sys_descent d = {.source = &w->backup.generation, .system_id = h->disk.system};
-	bool               has_new_identity;
 
 	if (w->backup.kind != DIR_OWN || !h->disk.formatted || !host_is_replica(h))
 		return;
 	if (draw(w, 3) != 0)
 		stop_all(w);
 	host_kill(w, h);
-	has_new_identity =
-	    draw(w, 4) == 0 && (d.system_id == 0 || d.system_id == d.source->system_id);
-	if (has_new_identity) {
-		h->disk.system = d.system_id = 1000 + w->n_generations;
+	if (draw(w, 4) == 0 && (d.system_id == 0 || d.system_id == d.source->system_id)) {
+		h->disk.system = d.system_id = 1000 + w->n_generations; /* a new identity */
 		h->disk.follows              = (struct db_ref){0};
+		h->disk.joined               = 0;
 	}
 	note(w, "ms restore on h%u", h->index);
 	seed(w, h, SYS_ORIGIN_RESTORE, last_entry(&w->backup), d);
-	if (has_new_identity) /* the command has made the host a member */
-		h->disk.joined = h->disk.dir.generation.id;
 	start_all(w);
 }
 
@@ -563,13 +559,15 @@ forget_recovery(struct world *w)
 	change(w);
 }
 
+/* Until its first join under a new identity, a host cannot tell that system's databases apart. */
 void
 admin_order_stop(struct world *w, const struct host *leader)
 {
 	unsigned hosts = leader != NULL && host_leads(leader) ? members_obeying(w, leader) : 0;
 
 	EACH(i)
-	if ((hosts & BIT(i)) != 0 && w->hosts[i].disk.joined != leader->disk.dir.generation.id)
+	if ((hosts & BIT(i)) != 0 && w->hosts[i].disk.joined != 0 &&
+	    w->hosts[i].disk.joined != leader->disk.dir.generation.id)
 		fail(w, FOREIGN_ORDER);
 }
 
