@@ -27,6 +27,11 @@ const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT] = {
     {"faulty-targets", ENGINE_FAULT_FAULTY_TARGETS},
     {"old-headers", .has_wrappers = true, .has_case = true},
     {"draining-targets", ENGINE_FAULT_STUCK_DRAINS, .has_wrappers = true},
+    {"copying-upgrade", ENGINE_FAULT_UPGRADES},
+    {"stored-times", ENGINE_FAULT_UPGRADES},
+    {"outdated-rebuild", ENGINE_FAULT_OVERLAPS},
+    {"old-version", ENGINE_FAULT_OVERLAPS},
+    {"failed-addition", ENGINE_FAULT_OVERLAPS},
 };
 
 uint32_t

@@ -28,9 +28,14 @@ enum engine_defect {
 	DEFECT_FAULTY_TARGETS         = 1 << 20,
 	DEFECT_OLD_HEADERS            = 1 << 21,
 	DEFECT_DRAINING_TARGETS       = 1 << 22,
+	DEFECT_COPYING_UPGRADE        = 1 << 23,
+	DEFECT_STORED_TIMES           = 1 << 24,
+	DEFECT_OUTDATED_REBUILD       = 1 << 25,
+	DEFECT_OLD_VERSION            = 1 << 26,
+	DEFECT_FAILED_ADDITION        = 1 << 27,
 };
 
-#define ENGINE_DEFECT_COUNT 23
+#define ENGINE_DEFECT_COUNT 28
 
 struct engine_defect_info {
 	const char       *id;

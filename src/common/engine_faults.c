@@ -51,6 +51,10 @@ engine_fault_name(enum engine_fault fault)
 		return "stale shards";
 	case ENGINE_FAULT_STUCK_DRAINS:
 		return "stuck drains";
+	case ENGINE_FAULT_OVERLAPS:
+		return "overlapping changes";
+	case ENGINE_FAULT_UPGRADES:
+		return "damaging upgrades";
 	}
 	return "unknown fault";
 }

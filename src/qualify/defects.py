@@ -48,6 +48,11 @@ DEFECTS = [
     Defect("faulty-targets", "faulty drives", False, None),
     Defect("old-headers", "pools of 2.6", True, Case(cases.old_headers, 2, 90, restarts=True, has_drives=True)),
     Defect("draining-targets", "stuck drains", True, None),
+    Defect("copying-upgrade", "damaging upgrades", False, None),
+    Defect("stored-times", "damaging upgrades", False, None),
+    Defect("outdated-rebuild", "overlapping changes", False, None),
+    Defect("old-version", "overlapping changes", False, None),
+    Defect("failed-addition", "overlapping changes", False, None),
 ]
 
 ORDINARY_WORK = "ordinary-work"
