@@ -29,3 +29,5 @@ extern struct import aggregation_import, boundary_import, compare_import, exclus
     fetch_import, handle_import, header_import, iterate_import, last_write_import, layout_import,
     list_import, merge_import, merge_versions_import, moved_import, open_import, rebuild_import,
     remove_import, returning_import, size_import, unpack_import;
+extern struct import container_write_import, entry_import, key_time_import, object_time_import,
+    pool_read_import, pool_write_import, transaction_import;

@@ -1,12 +1,18 @@
 /* Structures of libdaos that several wrappers read. */
 #pragma once
 
+#include <stddef.h>
 #include <stdint.h>
 
 #define ARRAY_VALUE 2
 
 struct name { /* of an object or a key */
 	uint64_t words[3];
+};
+
+struct buffer { /* d_iov_t */
+	uint32_t *words;
+	size_t    capacity, length;
 };
 
 struct epochs { /* daos_epoch_range_t */

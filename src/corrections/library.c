@@ -15,7 +15,7 @@
 
 static const struct correction {
 	enum engine_defect defect;
-	struct import     *imports[4]; /* ends with NULL; all of them are installed, or none */
+	struct import     *imports[5]; /* ends with NULL; all of them are installed, or none */
 	enum engine_defect needs;      /* of an earlier row, whose imports this row has too */
 } corrections[] = {
     {DEFECT_SKIPPED_OBJECTS, {&boundary_import}},
@@ -42,6 +42,11 @@ static const struct correction {
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
     {DEFECT_DRAINING_TARGETS, {&exclusion_import}},
+    {DEFECT_COPYING_UPGRADE,
+     {&pool_read_import, &pool_write_import, &entry_import, &container_write_import}},
+    {DEFECT_STORED_TIMES,
+     {&aggregation_import, &transaction_import, &object_time_import, &key_time_import},
+     DEFECT_PARITY_AFTER_RESTART},
 };
 
 static struct corrections_writer report;

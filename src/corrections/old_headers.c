@@ -7,13 +7,9 @@
 #include <string.h>
 
 #include "corrections/correction_private.h"
+#include "corrections/layouts_private.h"
 
 #define OLD_VERSION 1
-
-struct buffer { /* d_iov_t */
-	uint32_t *words;
-	size_t    capacity, length;
-};
 
 static bool
 is_old_header(const struct buffer *b, uint32_t magic, size_t new_length)

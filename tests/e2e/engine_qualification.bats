@@ -7,7 +7,7 @@ load stand_in
 
 # Each defect with wrappers, and what the stand-in shows if only that one is not installed.
 DEFECTS='skipped-objects objects
-parity-after-restart restart rebuild keys
+parity-after-restart restart rebuild keys times
 parity-after-snapshot snapshot
 garbage-after-snapshot snapshot
 zeroed-byte zeroed
@@ -25,7 +25,9 @@ hole-epochs holes
 overlooked-writes rebuild keys
 early-aggregation encoding early
 old-headers headers
-draining-targets drains'
+draining-targets drains
+copying-upgrade copies
+stored-times times'
 export IDS='CORRECT|QUALIF'
 
 setup() {
@@ -142,6 +144,7 @@ is_ignored_because() {
 		destroyed-snapshot merged
 		removed-parity parity
 		early-aggregation encoding|early
+		stored-times nothing
 		overlooked-writes nothing
 	END
 	grep -x 'defect overlooked-writes: it needs the correction of parity-after-restart' "$REPORT"

@@ -3,8 +3,8 @@
 
 STAND_IN=$LIB/stand_in
 # shellcheck disable=SC2034 # for the tests
-ALL="objects restart epochs rebuild keys small encoding snapshot parity holes early zeroed failing undone twice merged opens discard moved headers drains"
-LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens, stale shards, stuck drains'
+ALL="objects restart epochs rebuild keys small encoding snapshot parity holes early zeroed failing undone twice merged opens discard moved headers drains copies times"
+LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens, stale shards, stuck drains, damaging upgrades'
 
 new_stand_in_host() {
 	new_host

@@ -161,6 +161,9 @@ print_faults(void)
 	(void)printf("%s", discard_gives_up() ? " discard" : "");
 	(void)printf("%s", keeps_moved_writes() ? " moved" : "");
 	(void)printf("%s", refuses_old_headers() ? " headers" : "");
-	(void)printf("%s.\n", keeps_draining_targets() ? " drains" : "");
+	(void)printf("%s", keeps_draining_targets() ? " drains" : "");
+	(void)printf("%s", upgrade_copies() ? " copies" : "");
+	(void)printf("%s", stores_times() ? " times" : "");
+	(void)printf(".\n");
 	(void)fflush(stdout);
 }

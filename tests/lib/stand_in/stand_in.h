@@ -221,6 +221,31 @@ int  ds_pool_map_tgts_update(void *pool, struct pool_map *map, const struct targ
 bool discard_gives_up(void);
 bool keeps_draining_targets(void);
 
+/* database.c: a table has one key. */
+#define NO_SUCH_KEY (-1005)
+
+struct table {
+	uint32_t layout; /* 0: the key is absent */
+	int      error;  /* of each lookup */
+};
+
+struct property {
+	uint32_t type, flags;
+	uint64_t value;
+};
+
+extern const char ds_pool_prop_obj_version, ds_cont_prop_cont_obj_version;
+
+int rdb_tx_lookup(void *tx, struct table *table, const char *key, struct blob_buffer *value);
+int rdb_tx_update(void *tx, struct table *table, const char *key, struct blob_buffer *value);
+struct property *daos_prop_entry_get(struct property *properties, uint32_t type);
+
+/* container_upgrade.c, pool_upgrade.c and times.c */
+int  upgrade_container(struct table *container, uint32_t newest);
+void create_container(struct table *container, uint32_t layout);
+bool upgrade_copies(void);
+bool stores_times(void);
+
 /* rebuild.c */
 void start_rebuild(uint64_t pool);
 bool keeps_moved_writes(void);

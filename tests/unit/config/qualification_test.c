@@ -45,7 +45,8 @@ static void
 stored_result_is_read(void **state)
 {
 	const uint32_t left = ENGINE_FAULT_STALE_READS | ENGINE_FAULT_FAULTY_TARGETS |
-			      ENGINE_FAULT_RACING_OPENS | ENGINE_FAULT_STUCK_DRAINS;
+			      ENGINE_FAULT_RACING_OPENS | ENGINE_FAULT_STUCK_DRAINS |
+			      ENGINE_FAULT_OVERLAPS | ENGINE_FAULT_UPGRADES;
 	struct cfg_qualification q;
 
 	assert_int_equal(parse_edited("{\n", "\xef\xbb\xbf{\r\n\t", &q, NULL), 0);
@@ -65,7 +66,9 @@ defect_without_a_case_needs_its_wrappers(void **state)
 
 	assert_int_equal(engine_verdicts_left(&verdicts, DEFECT_REMOVED_PARITY),
 			 DEFECT_OVERWRITTEN_SNAPSHOT | DEFECT_FAULTY_TARGETS |
-			     DEFECT_DRAINING_TARGETS);
+			     DEFECT_DRAINING_TARGETS | DEFECT_COPYING_UPGRADE |
+			     DEFECT_STORED_TIMES | DEFECT_OUTDATED_REBUILD | DEFECT_OLD_VERSION |
+			     DEFECT_FAILED_ADDITION);
 }
 
 static void
@@ -88,9 +91,11 @@ result_of_the_real_engine_equals_its_built_in_row(void **state)
 	assert_int_equal(cfg_qualification_parse(text, strlen(text), &q, NULL), 0);
 	/* That result is older than these corrections. */
 	assert_int_equal(q.verdicts.install,
-			 built_in.install & ~(DEFECT_OLD_HEADERS | DEFECT_DRAINING_TARGETS));
+			 built_in.install & ~(DEFECT_OLD_HEADERS | DEFECT_DRAINING_TARGETS |
+					      DEFECT_COPYING_UPGRADE | DEFECT_STORED_TIMES));
 	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install),
-			 faults_left(&built_in, built_in.install) | ENGINE_FAULT_STUCK_DRAINS);
+			 faults_left(&built_in, built_in.install) | ENGINE_FAULT_STUCK_DRAINS |
+			     ENGINE_FAULT_UPGRADES);
 }
 
 static void
