@@ -29,9 +29,9 @@ const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT] = {
     {"draining-targets", ENGINE_FAULT_STUCK_DRAINS, .has_wrappers = true},
     {"copying-upgrade", ENGINE_FAULT_UPGRADES, .has_wrappers = true},
     {"stored-times", ENGINE_FAULT_UPGRADES, .has_wrappers = true},
-    {"outdated-rebuild", ENGINE_FAULT_OVERLAPS},
-    {"old-version", ENGINE_FAULT_OVERLAPS},
-    {"failed-addition", ENGINE_FAULT_OVERLAPS},
+    {"outdated-rebuild", ENGINE_FAULT_OVERLAPS, .has_wrappers = true, .has_case = true},
+    {"old-version", ENGINE_FAULT_OVERLAPS, .has_wrappers = true, .has_case = true},
+    {"failed-addition", ENGINE_FAULT_OVERLAPS, .has_wrappers = true, .has_case = true},
 };
 
 uint32_t

@@ -19,8 +19,8 @@ enum engine_fault {
 	ENGINE_FAULT_RACING_OPENS = 1 << 9,  /* they stop a container on a target that returns */
 	ENGINE_FAULT_STALE_SHARDS = 1 << 10, /* a rebuild revives what its target had before */
 	ENGINE_FAULT_STUCK_DRAINS = 1 << 11, /* a pool never excludes a rank that it is draining */
-	ENGINE_FAULT_OVERLAPS     = 1 << 12, /* a change during a rebuild loses data or blocks writes */
-	ENGINE_FAULT_UPGRADES     = 1 << 13, /* a pool's upgrade damages files and their parity */
+	ENGINE_FAULT_OVERLAPS = 1 << 12, /* a change during a rebuild loses data or blocks writes */
+	ENGINE_FAULT_UPGRADES = 1 << 13, /* a pool's upgrade damages files and their parity */
 };
 
 #define ENGINE_FAULTS_ALL       ((uint32_t)((ENGINE_FAULT_UPGRADES << 1) - 1))

@@ -41,12 +41,19 @@ static const struct correction {
      DEFECT_PARITY_AFTER_RESTART},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
-    {DEFECT_DRAINING_TARGETS, {&exclusion_import}},
+    {DEFECT_DRAINING_TARGETS, {&change_import}},
     {DEFECT_COPYING_UPGRADE,
      {&pool_read_import, &pool_write_import, &entry_import, &container_write_import}},
     {DEFECT_STORED_TIMES,
      {&aggregation_import, &transaction_import, &object_time_import, &key_time_import},
      DEFECT_PARITY_AFTER_RESTART},
+    {DEFECT_OLD_VERSION, {&change_import, &start_import}},
+    {DEFECT_OUTDATED_REBUILD,
+     {&change_import, &start_import, &report_import, &discard_import},
+     DEFECT_OLD_VERSION},
+    {DEFECT_FAILED_ADDITION,
+     {&change_import, &start_import, &report_import, &discard_import},
+     DEFECT_OUTDATED_REBUILD},
 };
 
 static struct corrections_writer report;

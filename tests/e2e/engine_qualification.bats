@@ -27,7 +27,10 @@ early-aggregation encoding early
 old-headers headers
 draining-targets drains
 copying-upgrade copies
-stored-times times'
+stored-times times
+old-version version outdated added
+outdated-rebuild outdated added
+failed-addition added'
 export IDS='CORRECT|QUALIF'
 
 setup() {

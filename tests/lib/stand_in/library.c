@@ -30,6 +30,8 @@ d_errstr(int error)
 		return "DER_NOMEM";
 	case -2003:
 		return "DER_ENOENT";
+	case STALE:
+		return "DER_STALE";
 	case -2018:
 		return "DER_INPROGRESS";
 	default:

@@ -164,6 +164,10 @@ print_faults(void)
 	(void)printf("%s", keeps_draining_targets() ? " drains" : "");
 	(void)printf("%s", upgrade_copies() ? " copies" : "");
 	(void)printf("%s", stores_times() ? " times" : "");
+	(void)printf("%s", starts_for_old_version() ? " version" : "");
+	(void)printf("%s", continues_outdated_rebuild() || finishes_outdated_rebuild() ? " outdated"
+										       : "");
+	(void)printf("%s", excludes_added_targets() ? " added" : "");
 	(void)printf(".\n");
 	(void)fflush(stdout);
 }

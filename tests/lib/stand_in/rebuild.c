@@ -37,3 +37,60 @@ keeps_moved_writes(void)
 	assert(failed.discarded_to == began); /* that shard still gets the clients' writes */
 	return moved.discarded_to < written;
 }
+
+struct task {
+	uint64_t           link[2], uuid[2];
+	struct target_list targets;
+	uint32_t           operation;
+	uint64_t           reclaim_epoch, due;
+	uint32_t           version;
+};
+
+static struct pool_map map = {
+    5, {{0, IN_USE, .id = 0}, {0, DOWN, .id = 1, .failure_sequence = 2}, {0, NEW, .id = 2}}};
+
+static struct task
+start_task(uint32_t operation, uint32_t target, int last_error)
+{
+	struct task task = {.uuid = {7}, {1, &target}, operation, .version = 2};
+	uint32_t    version;
+
+	rebuilding_pool.map = &map;
+	rebuilding_pool.led = (struct rebuild_status){2, .error = last_error};
+	assert(ds_pool_svc_query_map_dist(task.uuid, &version, NULL) == 0 && version == 5);
+	task.targets.ids = NULL;
+	return task;
+}
+
+bool
+starts_for_old_version(void)
+{
+	if (start_task(REBUILD, 1, 0).version != 5)
+		return true;
+	assert(start_task(FAIL_RECLAIM, 1, 0).reclaim_epoch != 0);
+	assert(start_task(RECLAIM, 1, 0).version == 2);
+	assert(start_task(REBUILD, 2, STALE).operation == RECLAIM);
+	assert(start_task(REBUILD, 2, BUSY).operation == REBUILD);
+	return false;
+}
+
+/* Returns the error of the leader's rebuild. */
+static int
+report(uint32_t version, uint32_t rank)
+{
+	rebuilding_pool.map           = &map;
+	rebuilding_pool.led           = (struct rebuild_status){version};
+	rebuilding_pool.local_version = version;
+	assert(rebuild_iv_update(NULL,
+				 &(struct rebuild_report){{7}, .rank = rank, .version = version}, 1,
+				 0, false) == 0);
+	assert((rebuilding_pool.local_version == 0) == (rebuilding_pool.led.error != 0));
+	return rebuilding_pool.led.error;
+}
+
+bool
+continues_outdated_rebuild(void)
+{
+	assert(report(5, 0) == 0 && report(4, 1) == 0);
+	return report(4, 0) != STALE;
+}

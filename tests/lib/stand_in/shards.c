@@ -28,6 +28,14 @@ pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret
 	return 1;
 }
 
+int
+pool_map_find_domain(struct pool_map *map, int type, uint32_t id, struct pool_domain **ret)
+{
+	map->root = (struct pool_domain){{.type = (uint8_t)type}, 3, .targets = map->targets};
+	*ret      = &map->root;
+	return 1;
+}
+
 uint32_t
 pool_map_get_version(struct pool_map *map)
 {

@@ -154,15 +154,24 @@ void run_threads(void (*first)(void), void (*second)(void));
 /* shards.c */
 struct pool_target {
 	uint8_t  type, state, index, padding;
-	uint32_t id, rank, added, failure_sequence;
+	uint32_t id, rank, added, failure_sequence, changed, flags, n_children;
 };
 
 struct pool_map {
 	uint32_t           version;
 	struct pool_target targets[3];
+	struct pool_domain {
+		struct pool_target  self;
+		uint32_t            n_targets;
+		struct pool_domain *children;
+		struct pool_target *targets;
+	} root;
 };
 
-int      pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret);
+enum { NEW = 1, ADDING = 1 << 1, IN_USE = 1 << 2, DOWN = 1 << 3, OUT = 1 << 4, DRAINING = 1 << 5 };
+
+int pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret);
+int pool_map_find_domain(struct pool_map *map, int type, uint32_t id, struct pool_domain **ret);
 uint32_t pool_map_get_version(struct pool_map *map);
 int      pool_map_set_version(struct pool_map *map, uint32_t version);
 
@@ -220,6 +229,46 @@ int  ds_pool_map_tgts_update(void *pool, struct pool_map *map, const struct targ
 			     int operation, bool whole_rank, uint32_t *ret_version, bool prints);
 bool discard_gives_up(void);
 bool keeps_draining_targets(void);
+bool excludes_added_targets(void);
+bool finishes_outdated_rebuild(void);
+void ds_pool_tgt_discard_handler(bool *ret_has_discarded);
+
+/* rebuilds.c: the one pool, with the task that it runs */
+#define STALE (-2007)
+
+enum { REBUILD, RECLAIM, FAIL_RECLAIM };
+
+struct rebuild_status {
+	uint32_t version, seconds;
+	int32_t  error, state;
+};
+
+struct rebuild_report {
+	uint64_t uuid[2], counts[9];
+	uint32_t unused[3], rank, leader, version, generation;
+	unsigned has_ended : 1, others : 3, is_for_all : 1;
+	int32_t  error;
+};
+
+extern struct rebuilding_pool {
+	uint64_t              link[6], uuid[2], handles[3];
+	struct pool_map      *map;
+	struct rebuild_status led;           /* version 0 if this engine leads no task */
+	uint32_t              local_version; /* 0 if it works on none */
+} rebuilding_pool;
+
+int  ds_pool_lookup(void *uuid, struct rebuilding_pool **ret);
+void ds_pool_put(void *pool);
+int  ds_pool_svc_query_map_dist(void *uuid, uint32_t *ret_version, bool *ret_is_idle);
+int  ds_rebuild_query(void *uuid, struct rebuild_status *ret);
+void ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, void *epoch,
+			      void *generation);
+void ds_rebuild_abort(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
+int  rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcut,
+		       unsigned mode, bool repeats);
+void rgt_put(void *status);
+struct rebuild_status *rebuild_global_pool_tracker_lookup(void *uuid, uint32_t version,
+							  uint32_t generation);
 
 /* database.c: a table has one key. */
 #define NO_SUCH_KEY (-1005)
@@ -249,6 +298,8 @@ bool stores_times(void);
 /* rebuild.c */
 void start_rebuild(uint64_t pool);
 bool keeps_moved_writes(void);
+bool starts_for_old_version(void);
+bool continues_outdated_rebuild(void);
 
 /* aggregation.c: each returns whether the fault shows. */
 bool        shows_in_aggregation(scenario_fn *scenario);

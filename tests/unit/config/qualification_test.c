@@ -67,8 +67,7 @@ defect_without_a_case_needs_its_wrappers(void **state)
 	assert_int_equal(engine_verdicts_left(&verdicts, DEFECT_REMOVED_PARITY),
 			 DEFECT_OVERWRITTEN_SNAPSHOT | DEFECT_FAULTY_TARGETS |
 			     DEFECT_DRAINING_TARGETS | DEFECT_COPYING_UPGRADE |
-			     DEFECT_STORED_TIMES | DEFECT_OUTDATED_REBUILD | DEFECT_OLD_VERSION |
-			     DEFECT_FAILED_ADDITION);
+			     DEFECT_STORED_TIMES);
 }
 
 static void
@@ -91,11 +90,13 @@ result_of_the_real_engine_equals_its_built_in_row(void **state)
 	assert_int_equal(cfg_qualification_parse(text, strlen(text), &q, NULL), 0);
 	/* That result is older than these corrections. */
 	assert_int_equal(q.verdicts.install,
-			 built_in.install & ~(DEFECT_OLD_HEADERS | DEFECT_DRAINING_TARGETS |
-					      DEFECT_COPYING_UPGRADE | DEFECT_STORED_TIMES));
+			 built_in.install &
+			     ~(DEFECT_OLD_HEADERS | DEFECT_DRAINING_TARGETS |
+			       DEFECT_COPYING_UPGRADE | DEFECT_STORED_TIMES | DEFECT_OLD_VERSION |
+			       DEFECT_OUTDATED_REBUILD | DEFECT_FAILED_ADDITION));
 	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install),
 			 faults_left(&built_in, built_in.install) | ENGINE_FAULT_STUCK_DRAINS |
-			     ENGINE_FAULT_UPGRADES);
+			     ENGINE_FAULT_OVERLAPS | ENGINE_FAULT_UPGRADES);
 }
 
 static void

@@ -1,0 +1,120 @@
+/*
+ * The one function through which a pool's leader changes the states of targets. The map is the
+ * caller's own copy. It commits it if the version has risen, and may still discard it.
+ */
+#include "corrections/pool_map_private.h"
+
+#define ROOT 255 /* PO_COMP_TP_ROOT */
+
+typedef int update_fn(void *uuid, void *map, const struct target_ids *list, int operation,
+		      word whole_rank, uint32_t *ret_rebuild_version, word prints);
+
+struct map_functions pool_map;
+
+struct domain *
+root_of(void *map)
+{
+	struct domain    *root;
+	struct component *last, *found;
+
+	if (pool_map.find_domain(map, ROOT, UINT32_MAX, &root) != 1 || root->c.type != ROOT ||
+	    root->n_targets == 0)
+		return NULL;
+	last = &root->targets[root->n_targets - 1];
+	return last->type == 0 && pool_map.find_target(map, last->id, &found) == 1 && found == last
+		   ? root
+		   : NULL;
+}
+
+int
+change_target(void *uuid, void *map, const struct component *t, int operation, bool whole_rank)
+{
+	update_fn *update = change_import.original;
+
+	return update(uuid, map, &(struct target_ids){1, (uint32_t[]){t->id}}, operation,
+		      whole_rank, NULL, true);
+}
+
+static int
+exclude(void *uuid, void *map, struct component *t, bool whole_rank)
+{
+	int rc = 0;
+
+	/*
+	 * The engine would skip it, so the rebuild and the clients would wait for a dead rank. It keeps
+	 * the failure sequence of its drain, because that orders the choice of spare targets.
+	 */
+	if (t->state == DRAINING && corrects(DEFECT_DRAINING_TARGETS)) {
+		t->state = DOWN;
+		rc       = pool_map.set_version(map, pool_map.get_version(map) + 1);
+	}
+	if (t->state == UP && corrects(DEFECT_FAILED_ADDITION))
+		rc = take_back(uuid, map, t);
+	if (t->state == NEW && corrects(DEFECT_FAILED_ADDITION))
+		return rc; /* the engine would refuse it, and all others of the request */
+	return rc ?: change_target(uuid, map, t, EXCLUDE, whole_rank);
+}
+
+/*
+ * A rebuild copies for every target of its map, but the engine finishes only those of its task. If one
+ * that failed earlier stays down, placement aborts each engine and client that meets both.
+ */
+static int
+finish_all(void *uuid, void *map, const struct domain *root)
+{
+	int rc = 0;
+
+	for (uint32_t i = 0; rc == 0 && i < root->n_targets; i++)
+		if ((root->targets[i].state & (UNSETTLED | OUT)) != 0) /* OUT, for its rank */
+			rc = change_target(uuid, map, &root->targets[i], FINISH, true);
+	return rc;
+}
+
+static int
+change(void *uuid, void *map, const struct target_ids *list, int operation, word whole_rank,
+       uint32_t *ret_rebuild_version, word prints)
+{
+	update_fn        *update  = change_import.original;
+	struct domain    *root    = root_of(map);
+	uint32_t          version = pool_map.get_version(map);
+	bool              changed = false; /* a target; a rank's own state needs no rebuild */
+	int               rc      = 0;
+	struct component *t;
+
+	if (root == NULL) {
+		correction_revoke(&change_import);
+		return update(uuid, map, list, operation, whole_rank, ret_rebuild_version, prints);
+	}
+	if (operation == EXCLUDE) {
+		for (int i = 0; rc == 0 && i < list->count; i++) {
+			if (pool_map.find_target(map, list->ids[i], &t) != 1) /* it refuses them */
+				return update(uuid, map, list, operation, whole_rank, NULL, prints);
+			uint8_t before = t->state;
+
+			rc = exclude(uuid, map, t, (uint8_t)whole_rank != 0);
+			changed |= t->state != before;
+		}
+	} else if (operation == FINISH && corrects(DEFECT_OUTDATED_REBUILD)) {
+		rc      = check_ended_rebuild(uuid, version) ? finish_all(uuid, map, root) : 0;
+		changed = pool_map.get_version(map) != version;
+	} else {
+		rc      = update(uuid, map, list, operation, whole_rank, NULL, prints);
+		changed = pool_map.get_version(map) != version;
+	}
+	if (!corrects(
+		DEFECT_OLD_VERSION)) /* only a new task gives a repeated rebuild this version */
+		changed = pool_map.get_version(map) != version;
+	if (changed && corrects(DEFECT_FAILED_ADDITION))
+		mark_failed_domains(root, pool_map.get_version(map));
+	if (ret_rebuild_version != NULL)
+		*ret_rebuild_version = changed ? pool_map.get_version(map) : 0;
+	return rc;
+}
+
+struct import change_import = {
+    "libpool.so", "ds_pool_map_tgts_update", change,
+    (const struct dependency[]){{"pool_map_find_target", (void *)&pool_map.find_target},
+				{"pool_map_find_domain", (void *)&pool_map.find_domain},
+				{"pool_map_get_version", (void *)&pool_map.get_version},
+				{"pool_map_set_version", (void *)&pool_map.set_version},
+				{0}}};

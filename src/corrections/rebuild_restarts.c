@@ -1,0 +1,141 @@
+/*
+ * A rebuild is right only for the map that it has scanned, and the engine refuses all writes while the
+ * map is newer. Yet it restarts a rebuild only if a whole rank fails or returns. Here, each change
+ * fails it with an error after which the engine cleans up and repeats it. All runs on the first thread.
+ */
+#include <dlfcn.h>
+#include <link.h>
+#include <string.h>
+
+#include "corrections/pool_map_private.h"
+
+#define ANY       UINT32_MAX
+#define COMPLETED 2    /* DRS_COMPLETED */
+#define HAS_ENDED 0x11 /* riv_global_done and riv_sync */
+#define TO_ALL    2    /* CRT_IV_SYNC_LAZY */
+#define PAUSE_MS  100
+#define PAUSES    60 /* the engines and the leader each look every two seconds */
+
+struct report { /* struct rebuild_iv */
+	unsigned char uuid[UUID_SIZE];
+	uint64_t      counts[9];
+	uint32_t      unused[3], rank, leader, version, generation, flags;
+	int32_t       error;
+};
+
+static PER_TARGET struct discard { /* on the stack of its user-level thread */
+	struct discard *next;
+	const void     *uuid;
+} *waiting;
+
+static struct status *(*find_running)(void *uuid, uint32_t version, uint32_t generation);
+static void (*put_running)(struct status *running);
+static void (*query_local)(void *uuid, uint32_t operation, uint32_t *ret_version, void *, void *);
+static void (*abort_local)(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
+static int (*sleep_ms)(uint64_t ms);
+static char *discard_handler;
+static const ElfW(Sym) * discard_symbol;
+
+/* Of the task on which this engine works, or 0. */
+static uint32_t
+local_version(void *uuid, uint32_t operation)
+{
+	uint32_t version = 0;
+
+	query_local(uuid, operation, &version, NULL, NULL);
+	return version;
+}
+
+/* The record of the task that this engine leads, until the next yield. */
+static struct status *
+led_task(void *uuid)
+{
+	struct status *running = find_running(uuid, ANY, ANY);
+
+	if (running != NULL)
+		put_running(running); /* the task has a reference too */
+	return running;
+}
+
+static bool
+is_outdated(struct report *r)
+{
+	const struct status *led = led_task(r->uuid);
+	void                *map = map_of(r->uuid);
+
+	return map != NULL && r->version == local_version(r->uuid, REBUILD) &&
+	       r->version < pool_map.get_version(map) && (led == NULL || led->state != COMPLETED);
+}
+
+/* Each engine reports to the leader every two seconds, and the leader to all. */
+static int
+send_report(void *channel, struct report *r, word shortcut, word mode, word repeats, word r6)
+{
+	__typeof__(send_report) *send = report_import.original;
+
+	for (const struct discard *d = waiting; d != NULL; d = d->next)
+		if (memcmp(d->uuid, r->uuid, UUID_SIZE) == 0)
+			r->error = r->error ?: STALE;
+	if (r->rank != r->leader || !is_outdated(r))
+		return send(channel, r, shortcut, mode, repeats, r6);
+	r->flags = 0;
+	r->error = r->error ?: STALE;
+	(void)send(channel, r, 0, 0, false, r6); /* to itself; a stopped rebuild keeps its error */
+	r->flags = HAS_ENDED;                    /* nobody else would end that of a former leader */
+	return send(channel, r, 0, TO_ALL, repeats, r6);
+}
+
+/* The caller has locked the map, so no change can follow this check. */
+bool
+check_ended_rebuild(void *uuid, uint32_t version)
+{
+	struct status *led = led_task(uuid); /* without one, the next leader repeats it */
+
+	if (led != NULL && led->version != version)
+		led->error = STALE;
+	return led != NULL && led->version == version;
+}
+
+/*
+ * Before it adds targets, the leader has them emptied. An engine that works on a task refuses, and the
+ * leader does not notice, so deleted data would return. For this change, the restart comes first.
+ */
+static int
+find_pool(void *uuid, void *ret, word r3, word r4, word r5, word r6)
+{
+	struct discard self = {waiting, uuid}, **link = &waiting;
+
+	if ((size_t)((char *)__builtin_return_address(0) - discard_handler) <
+	    discard_symbol->st_size) {
+		waiting = &self;
+		for (int i = 0; i < PAUSES && local_version(uuid, ANY) != 0; i++)
+			(void)sleep_ms(PAUSE_MS);
+		while (*link != &self)
+			link = &(*link)->next;
+		*link = self.next;
+		/* A rank that went back has left the pool's group, and never hears of the end. */
+		if (local_version(uuid, ANY) != 0 && led_task(uuid) == NULL)
+			abort_local(uuid, local_version(uuid, ANY), ANY, UINT64_MAX);
+	}
+	return ORIGINAL(discard_import, find_pool)(uuid, ret, r3, r4, r5, r6);
+}
+
+static bool
+probe(void)
+{
+	return dladdr1(discard_handler, &(Dl_info){0}, (void **)&discard_symbol, RTLD_DL_SYMENT) !=
+		   0 &&
+	       discard_symbol != NULL;
+}
+
+static const struct dependency dependencies[] = {
+    {"rebuild_global_pool_tracker_lookup", (void *)&find_running},
+    {"rgt_put", (void *)&put_running},
+    {"ds_rebuild_running_query", (void *)&query_local},
+    {"ds_rebuild_abort", (void *)&abort_local},
+    {"dss_sleep", (void *)&sleep_ms},
+    {"ds_pool_tgt_discard_handler", (void *)&discard_handler},
+    {0}};
+
+struct import report_import  = {"librebuild.so", "rebuild_iv_update", send_report, dependencies};
+struct import discard_import = {"libpool.so", "ds_pool_lookup", find_pool, dependencies, probe};

@@ -1,0 +1,70 @@
+/* The records of a pool's rebuilds, in the stand-in's library. */
+#include <assert.h>
+
+#include "stand_in.h"
+
+struct rebuilding_pool rebuilding_pool = {.uuid = {7}};
+
+int
+ds_pool_lookup(void *uuid, struct rebuilding_pool **ret)
+{
+	*ret = &rebuilding_pool;
+	return 0;
+}
+
+void
+ds_pool_put(void *pool)
+{
+	assert(pool == &rebuilding_pool);
+}
+
+int
+ds_pool_svc_query_map_dist(void *uuid, uint32_t *ret_version, bool *ret_is_idle)
+{
+	*ret_version = rebuilding_pool.map->version;
+	return 0;
+}
+
+int
+ds_rebuild_query(void *uuid, struct rebuild_status *ret)
+{
+	*ret = rebuilding_pool.led;
+	return 0;
+}
+
+void
+ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, void *epoch,
+			 void *generation)
+{
+	*ret_version = rebuilding_pool.local_version;
+}
+
+void
+ds_rebuild_abort(void *uuid, uint32_t version, uint32_t generation, uint64_t term)
+{
+	assert(rebuilding_pool.led.version == 0); /* a leader would not repeat the task */
+	rebuilding_pool.local_version = 0;
+}
+
+int
+rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcut, unsigned mode,
+		  bool repeats)
+{
+	if (!report->is_for_all && rebuilding_pool.led.error == 0)
+		rebuilding_pool.led.error = report->error;
+	if (report->is_for_all && report->has_ended && mode != 0)
+		rebuilding_pool.local_version = 0;
+	return 0;
+}
+
+struct rebuild_status *
+rebuild_global_pool_tracker_lookup(void *uuid, uint32_t version, uint32_t generation)
+{
+	return rebuilding_pool.led.version != 0 ? &rebuilding_pool.led : (void *)0;
+}
+
+void
+rgt_put(void *status)
+{
+	assert(status == &rebuilding_pool.led);
+}
