@@ -186,7 +186,7 @@ teardown() { end_host; }
 	shows 'holes failing undone'
 	echo errors >"$H/part"
 	restart_engine
-	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged discard times'
+	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged discard times version outdated added'
 }
 
 @test "the part of a report that release 0.7.0 reads has only lines of faults, and their revocations" {

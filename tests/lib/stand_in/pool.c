@@ -26,7 +26,7 @@ discard_gives_up(void)
 	return discard(NO_SUCH_EXTENT, 3) != 0;
 }
 
-enum { EXCLUDE, DRAIN, FINISH = 6, REVERT };
+enum { EXCLUDE = 0, DRAIN = 1, FINISH = 6 };
 
 /* Weak, or clang would bind the calls below directly. */
 __attribute__((weak)) int
