@@ -1,0 +1,81 @@
+/* Takes the place of src/corrections/library.c, which needs a running engine. */
+#include "rules.h"
+
+#include <assert.h>
+#include <dlfcn.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "corrections/correction_private.h"
+
+static uint32_t installed;
+
+bool
+corrects(enum engine_defect defect)
+{
+	return (installed & defect) != 0;
+}
+
+void
+correction_revoke(const struct import *import)
+{
+	abort(); /* one of its structures differs from upstream's header */
+}
+
+bool
+is_error(int number, const char *name)
+{
+	const char *(*name_of)(int) = dlsym(RTLD_DEFAULT, "d_errstr");
+
+	return strcmp(name_of(number), name) == 0;
+}
+
+static void
+wrap(struct import *import, enum engine_defect defect)
+{
+	for (const struct dependency *d = import->dependencies; d != NULL && d->function; d++) {
+		void *address = dlsym(RTLD_DEFAULT, d->function);
+
+		assert(address != NULL);
+		memcpy(d->pointer, (const void *)&address, sizeof(address));
+	}
+	if (!corrects(defect))
+		return;
+	if (import_find(import) != NULL || (import->probe != NULL && !import->probe()) ||
+	    import_redirect(import, import->wrapper) != NULL)
+		abort();
+	import->is_installed = true;
+}
+
+void
+install_corrections(const char *without)
+{
+	installed = engine_defects_with_wrappers(ENGINE_FAULT_STUCK_DRAINS | ENGINE_FAULT_OVERLAPS);
+	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
+		if (strstr(without, engine_defects[n].id) != NULL)
+			installed &= ~(1U << n);
+	wrap(&change_import, DEFECT_DRAINING_TARGETS);
+	wrap(&start_import, DEFECT_OLD_VERSION);
+	wrap(&report_import, DEFECT_OUTDATED_REBUILD);
+	wrap(&discard_import, DEFECT_OUTDATED_REBUILD);
+}
+
+int
+change_targets(void *uuid, void *map, void *list, int operation, bool whole_rank,
+	       uint32_t *ret_version)
+{
+	int (*update)(void *, void *, void *, int, word, uint32_t *, word) =
+	    *change_import.slots[0].address;
+
+	return update(uuid, map, list, operation, whole_rank, ret_version, false);
+}
+
+int
+send_report(void *report)
+{
+	int (*send)(void *, void *, word, word, word, word) =
+	    report_import.is_installed ? report_import.wrapper
+				       : dlsym(RTLD_DEFAULT, report_import.function);
+
+	return send(NULL, report, 1, 0, false, 0);
+}
