@@ -3,9 +3,15 @@
  * excludes it like a target with data, which gives other shards new places that no rebuild fills.
  * So it goes back to its former state, as it does when the engine gives up a rebuild.
  */
+#include <stdlib.h>
+
 #include "corrections/pool_map_private.h"
 
 #define HAS_FAILED 1U /* PO_COMPF_DOWN2OUT */
+
+struct ranks { /* d_rank_list_t */
+	uint32_t *ranks, count;
+};
 
 static bool
 is_joining(const struct component *c)
@@ -25,14 +31,12 @@ make_new(struct component *c)
 static void
 undo_extension(struct domain *d) /* NOLINT(misc-no-recursion): a map has at most five levels */
 {
-	bool is_new = is_joining(&d->c);
-
-	if (is_new)
-		make_new(&d->c);
 	for (uint32_t i = 0; d->children != NULL && i < d->c.n_children; i++)
 		undo_extension(&d->children[i]);
-	for (uint32_t i = 0; is_new && d->children == NULL && i < d->n_targets; i++)
+	for (uint32_t i = 0; d->children == NULL && is_joining(&d->c) && i < d->n_targets; i++)
 		make_new(&d->targets[i]);
+	if (is_joining(&d->c))
+		make_new(&d->c);
 }
 
 int
@@ -56,3 +60,22 @@ mark_failed_domains(struct domain *d, uint32_t version) /* NOLINT(misc-no-recurs
 	for (uint32_t i = 0; d->children != NULL && i < d->c.n_children; i++)
 		mark_failed_domains(&d->children[i], version);
 }
+
+/* Containers free no space until each rank that is not in this list has reported. */
+static int
+list_absent(void *map, struct ranks *ret)
+{
+	int                  rc   = ORIGINAL(absent_import, list_absent)(map, ret);
+	const struct domain *root = root_of(map);
+	uint32_t            *more;
+
+	for (uint32_t i = 0; rc == 0 && root != NULL && i < root->n_targets; i++)
+		if (root->targets[i].state == NEW && root->targets[i].index == 0 &&
+		    (more = realloc(ret->ranks, (ret->count + 1) * sizeof(*more))) != NULL) {
+			more[ret->count++] = root->targets[i].rank;
+			ret->ranks         = more;
+		}
+	return rc;
+}
+
+struct import absent_import = {"libcont.so", "map_ranks_failed", list_absent};

@@ -25,10 +25,9 @@ void correction_revoke(const struct import *import);
 /* For probes: whether the engine has this name for the error number. */
 bool is_error(int number, const char *name);
 
-extern struct import aggregation_import, boundary_import, change_import, compare_import,
-    fetch_import, handle_import, header_import, iterate_import, last_write_import, layout_import,
-    list_import, merge_import, merge_versions_import, moved_import, open_import, rebuild_import,
-    remove_import, returning_import, size_import, unpack_import;
-extern struct import container_write_import, entry_import, key_time_import, object_time_import,
-    pool_read_import, pool_write_import, transaction_import;
-extern struct import discard_import, report_import, start_import;
+extern struct import absent_import, aggregation_import, boundary_import, change_import,
+    compare_import, container_write_import, discard_import, entry_import, fetch_import,
+    handle_import, header_import, iterate_import, key_time_import, last_write_import, layout_import,
+    list_import, merge_import, merge_versions_import, moved_import, object_time_import, open_import,
+    pool_read_import, pool_write_import, rebuild_import, remove_import, report_import,
+    returning_import, size_import, start_import, transaction_import, unpack_import;

@@ -15,7 +15,7 @@
 
 static const struct correction {
 	enum engine_defect defect;
-	struct import     *imports[5]; /* ends with NULL; all of them are installed, or none */
+	struct import     *imports[6]; /* ends with NULL; all of them are installed, or none */
 	enum engine_defect needs;      /* of an earlier row, whose imports this row has too */
 } corrections[] = {
     {DEFECT_SKIPPED_OBJECTS, {&boundary_import}},
@@ -52,7 +52,7 @@ static const struct correction {
      {&change_import, &start_import, &report_import, &discard_import},
      DEFECT_OLD_VERSION},
     {DEFECT_FAILED_ADDITION,
-     {&change_import, &start_import, &report_import, &discard_import},
+     {&change_import, &start_import, &report_import, &discard_import, &absent_import},
      DEFECT_OUTDATED_REBUILD},
 };
 

@@ -6,8 +6,8 @@
 
 #define ROOT 255 /* PO_COMP_TP_ROOT */
 
-typedef int update_fn(void *uuid, void *map, const struct target_ids *list, int operation,
-		      word whole_rank, uint32_t *ret_rebuild_version, word prints);
+static int change(void *uuid, void *map, const struct target_ids *list, int operation,
+		  word whole_rank, uint32_t *ret_rebuild_version, word prints);
 
 struct map_functions pool_map;
 
@@ -15,28 +15,27 @@ struct domain *
 root_of(void *map)
 {
 	struct domain    *root;
-	struct component *last, *found;
+	struct component *first;
 
-	if (pool_map.find_domain(map, ROOT, UINT32_MAX, &root) != 1 || root->c.type != ROOT ||
-	    root->n_targets == 0)
-		return NULL;
-	last = &root->targets[root->n_targets - 1];
-	return last->type == 0 && pool_map.find_target(map, last->id, &found) == 1 && found == last
-		   ? root
-		   : NULL;
+	if (pool_map.find_domain(map, ROOT, UINT32_MAX, &root) == 1 && root->c.type == ROOT &&
+	    pool_map.find_target(map, UINT32_MAX, &first) == (int)root->n_targets &&
+	    root->targets == first)
+		return root;
+	correction_revoke(&change_import);
+	return NULL;
 }
 
 int
 change_target(void *uuid, void *map, const struct component *t, int operation, bool whole_rank)
 {
-	update_fn *update = change_import.original;
+	struct target_ids one = {1, (uint32_t[]){t->id}};
 
-	return update(uuid, map, &(struct target_ids){1, (uint32_t[]){t->id}}, operation,
-		      whole_rank, NULL, true);
+	return ORIGINAL(change_import, change)(uuid, map, &one, operation, whole_rank, NULL, true);
 }
 
+/* For an exclusion, and for the revert of a rebuild that the engine gives up. */
 static int
-exclude(void *uuid, void *map, struct component *t, bool whole_rank)
+withdraw(void *uuid, void *map, struct component *t, int operation, bool whole_rank)
 {
 	int rc = 0;
 
@@ -44,7 +43,7 @@ exclude(void *uuid, void *map, struct component *t, bool whole_rank)
 	 * The engine would skip it, so the rebuild and the clients would wait for a dead rank. It keeps
 	 * the failure sequence of its drain, because that orders the choice of spare targets.
 	 */
-	if (t->state == DRAINING && corrects(DEFECT_DRAINING_TARGETS)) {
+	if (t->state == DRAINING && operation == EXCLUDE && corrects(DEFECT_DRAINING_TARGETS)) {
 		t->state = DOWN;
 		rc       = pool_map.set_version(map, pool_map.get_version(map) + 1);
 	}
@@ -52,7 +51,7 @@ exclude(void *uuid, void *map, struct component *t, bool whole_rank)
 		rc = take_back(uuid, map, t);
 	if (t->state == NEW && corrects(DEFECT_FAILED_ADDITION))
 		return rc; /* the engine would refuse it, and all others of the request */
-	return rc ?: change_target(uuid, map, t, EXCLUDE, whole_rank);
+	return rc ?: change_target(uuid, map, t, operation, whole_rank);
 }
 
 /*
@@ -74,40 +73,34 @@ static int
 change(void *uuid, void *map, const struct target_ids *list, int operation, word whole_rank,
        uint32_t *ret_rebuild_version, word prints)
 {
-	update_fn        *update  = change_import.original;
-	struct domain    *root    = root_of(map);
-	uint32_t          version = pool_map.get_version(map);
-	bool              changed = false; /* a target; a rank's own state needs no rebuild */
-	int               rc      = 0;
+	struct domain *root     = root_of(map);
+	uint32_t       version  = pool_map.get_version(map);
+	bool           finishes = operation == FINISH && corrects(DEFECT_OUTDATED_REBUILD);
+	bool is_known = root != NULL && (finishes || operation == EXCLUDE || operation == REVERT);
+	bool has_work = finishes || !corrects(DEFECT_OLD_VERSION);
+	int  rc       = 0;
 	struct component *t;
 
-	if (root == NULL) {
-		correction_revoke(&change_import);
-		return update(uuid, map, list, operation, whole_rank, ret_rebuild_version, prints);
-	}
-	if (operation == EXCLUDE) {
-		for (int i = 0; rc == 0 && i < list->count; i++) {
-			if (pool_map.find_target(map, list->ids[i], &t) != 1) /* it refuses them */
-				return update(uuid, map, list, operation, whole_rank, NULL, prints);
-			uint8_t before = t->state;
+	for (int i = 0; is_known && i < list->count; i++)
+		is_known =
+		    pool_map.find_target(map, list->ids[i], &t) == 1; /* or the engine refuses */
+	if (!is_known)
+		return ORIGINAL(change_import, change)(uuid, map, list, operation, whole_rank,
+						       ret_rebuild_version, prints);
+	if (finishes && check_ended_rebuild(uuid, version))
+		rc = finish_all(uuid, map, root);
+	for (int i = 0; !finishes && rc == 0 && i < list->count; i++) {
+		uint8_t before = pool_map.find_target(map, list->ids[i], &t) == 1 ? t->state : 0;
 
-			rc = exclude(uuid, map, t, (uint8_t)whole_rank != 0);
-			changed |= t->state != before;
-		}
-	} else if (operation == FINISH && corrects(DEFECT_OUTDATED_REBUILD)) {
-		rc      = check_ended_rebuild(uuid, version) ? finish_all(uuid, map, root) : 0;
-		changed = pool_map.get_version(map) != version;
-	} else {
-		rc      = update(uuid, map, list, operation, whole_rank, NULL, prints);
-		changed = pool_map.get_version(map) != version;
+		rc = withdraw(uuid, map, t, operation, (uint8_t)whole_rank != 0);
+		has_work |= t->state != before; /* the death of an unused rank needs no task */
 	}
-	if (!corrects(
-		DEFECT_OLD_VERSION)) /* only a new task gives a repeated rebuild this version */
-		changed = pool_map.get_version(map) != version;
-	if (changed && corrects(DEFECT_FAILED_ADDITION))
+	if (corrects(DEFECT_FAILED_ADDITION))
 		mark_failed_domains(root, pool_map.get_version(map));
 	if (ret_rebuild_version != NULL)
-		*ret_rebuild_version = changed ? pool_map.get_version(map) : 0;
+		*ret_rebuild_version = has_work && pool_map.get_version(map) != version
+					   ? pool_map.get_version(map)
+					   : 0;
 	return rc;
 }
 

@@ -13,8 +13,7 @@
 #define COMPLETED 2    /* DRS_COMPLETED */
 #define HAS_ENDED 0x11 /* riv_global_done and riv_sync */
 #define TO_ALL    2    /* CRT_IV_SYNC_LAZY */
-#define PAUSE_MS  100
-#define PAUSES    60 /* the engines and the leader each look every two seconds */
+#define WAIT_MS   6000 /* the engines and the leader each look every two seconds */
 
 struct report { /* struct rebuild_iv */
 	unsigned char uuid[UUID_SIZE];
@@ -108,8 +107,8 @@ find_pool(void *uuid, void *ret, word r3, word r4, word r5, word r6)
 	if ((size_t)((char *)__builtin_return_address(0) - discard_handler) <
 	    discard_symbol->st_size) {
 		waiting = &self;
-		for (int i = 0; i < PAUSES && local_version(uuid, ANY) != 0; i++)
-			(void)sleep_ms(PAUSE_MS);
+		for (int ms = 0; ms < WAIT_MS && local_version(uuid, ANY) != 0; ms += 100)
+			(void)sleep_ms(100);
 		while (*link != &self)
 			link = &(*link)->next;
 		*link = self.next;

@@ -56,16 +56,6 @@ has_work(const struct task *task, void *map)
 	return false;
 }
 
-/* The engine also repeats a rebuild that it has given up. That must leave the error in the status. */
-static bool
-was_given_up(struct task *task)
-{
-	struct status last;
-
-	return query_status(task->uuid, &last) != 0 ||
-	       (last.error != 0 && last.error != STALE && last.version >= task->version);
-}
-
 /* A starting task calls this until all engines have the present map. */
 static int
 start_task(void *uuid, void *ret_version, void *ret_is_idle, word r4, word r5, word r6)
@@ -81,8 +71,11 @@ start_task(void *uuid, void *ret_version, void *ret_is_idle, word r4, word r5, w
 		return rc;
 	}
 	if (task->operation == REBUILD && !has_work(task, map)) {
-		if (was_given_up(task))
-			return rc;
+		struct status last;
+
+		if (query_status(uuid, &last) != 0 ||
+		    (last.error != 0 && last.error != STALE && last.version >= task->version))
+			return rc; /* the engine has given it up, and the status must keep that error */
 		/* Its targets went back. This removes the copies for them, and ends the status. */
 		task->operation = RECLAIM;
 	}

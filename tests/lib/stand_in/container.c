@@ -1,6 +1,7 @@
 /* The stand-in's libcont.so. */
 #include <assert.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 #include "stand_in.h"
 
@@ -68,4 +69,17 @@ merges_stale_parity(void)
 	goes_on &= merges(32, 31, true) && merges(32, 33, true);
 	assert(goes_on);
 	return is_early || merges(40, 39, true);
+}
+
+bool
+waits_for_new_ranks(void)
+{
+	struct pool_map  map = {1, {{0, IN_USE}, {0, NEW, .rank = 4}, {0, NEW, 1, .rank = 4}}};
+	struct rank_list absent;
+	bool             waits;
+
+	assert(map_ranks_failed(&map, &absent) == 0);
+	waits = absent.count != 1 || absent.ranks[0] != 4;
+	free(absent.ranks);
+	return waits;
 }

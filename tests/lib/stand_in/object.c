@@ -167,7 +167,7 @@ print_faults(void)
 	(void)printf("%s", starts_for_old_version() ? " version" : "");
 	(void)printf("%s", continues_outdated_rebuild() || finishes_outdated_rebuild() ? " outdated"
 										       : "");
-	(void)printf("%s", excludes_added_targets() ? " added" : "");
+	(void)printf("%s", excludes_added_targets() || waits_for_new_ranks() ? " added" : "");
 	(void)printf(".\n");
 	(void)fflush(stdout);
 }

@@ -22,6 +22,10 @@ pl_obj_layout_contains(void *map, void *layout, uint32_t rank, uint32_t target, 
 int
 pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret)
 {
+	if (id == UINT32_MAX) {
+		*ret = map->targets;
+		return 3;
+	}
 	if (id >= sizeof(map->targets) / sizeof(map->targets[0]))
 		return 0;
 	*ret = &map->targets[id];
@@ -48,5 +52,12 @@ pool_map_set_version(struct pool_map *map, uint32_t version)
 	if (version < map->version)
 		return -1;
 	map->version = version;
+	return 0;
+}
+
+int
+map_ranks_failed(struct pool_map *map, struct rank_list *ret)
+{
+	*ret = (struct rank_list){0};
 	return 0;
 }

@@ -170,6 +170,11 @@ struct pool_map {
 
 enum { NEW = 1, ADDING = 1 << 1, IN_USE = 1 << 2, DOWN = 1 << 3, OUT = 1 << 4, DRAINING = 1 << 5 };
 
+struct rank_list {
+	uint32_t *ranks, count;
+};
+
+int map_ranks_failed(struct pool_map *map, struct rank_list *ret);
 int pool_map_find_target(struct pool_map *map, uint32_t id, struct pool_target **ret);
 int pool_map_find_domain(struct pool_map *map, int type, uint32_t id, struct pool_domain **ret);
 uint32_t pool_map_get_version(struct pool_map *map);
@@ -217,6 +222,7 @@ bool refuses_old_headers(void);
 /* container.c */
 void open_one(void);
 bool opens_overlap(void);
+bool waits_for_new_ranks(void);
 bool merges_stale_parity(void);
 
 /* pool.c */
