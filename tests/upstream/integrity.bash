@@ -8,12 +8,14 @@ DFUSE_PIDS=()
 note() { sed "s/^/# [$SECONDS s] /" >&3; }
 
 # logging_site HOSTS: with synchronous commits, as a bundle has them, and logs that show aggregation.
-# SERVER=upstream runs upstream's daos_server.
+# SERVER=upstream runs upstream's daos_server. ENGINE_VARIABLES are more of env_vars, and MS_REPLICAS is for new_site.
 logging_site() {
 	local variables
-	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1
-	new_site "$1" upstream
-	each_host config_set "s/env_vars: \[/&$variables/; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
+	# shellcheck disable=SC2086 # a list of assignments
+	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1 \
+		${ENGINE_VARIABLES:-}
+	new_site "$1" upstream "${MS_REPLICAS:-}"
+	each_host config_set "s|env_vars: \[|&$variables|; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
 	each_host config_line "crt_timeout: ${CRT_TIMEOUT_S:-15}"
 	[ "${SERVER:-ours}" = ours ] || use_upstream_server
 	start_site "${SERVER:-ours}"
@@ -26,7 +28,7 @@ modelled_site() {
 	local host ranks=
 	logging_site "$1"
 	for ((host = 1; host <= ${POOL_HOSTS:-0}; host++)); do
-		ranks+=,$(rank_of $host)
+		ranks+=,$(ranks_on $host)
 	done
 	# Without reclaim:time, busy targets would keep old versions, which hide wrong parity.
 	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time ${ranks:+--ranks "${ranks#,}"} tank
@@ -131,7 +133,7 @@ has_passed() {
 		/: Aggregating \{/ { end[FILENAME, $4] = "x" substr($13, 1, 16) }
 		/: Aggregating finished\. 0/ && (e = end[FILENAME, $4]) > after && (e in agreed) == (kind == "vos") &&
 			!seen[FILENAME, $9]++ { n++ }
-		END { exit n < all }' "$H"/*/log/engine0.log*
+		END { exit n < all }' "$H"/*/log/engine?.log*
 }
 await_pass() { wait_until 400 has_passed "$1" "$2" $((${#BOXES[@]} * $(pool_field '.total_targets - .disabled_targets'))); }
 
@@ -146,6 +148,7 @@ containers_are_consistent() {
 }
 
 pool_field() { dmg_json pool query --health-only tank | jq ".response | $1"; }
+ranks_on() { rank_of "$1" | paste -sd ,; }
 host_of() { dmg_json system query | jq -r ".response.members[] | select(.rank == $1) | .addr" | sed 's/.*\.//; s/:.*//'; }
 has_moved() { [ "$(pool_field ".version > $1 and .disabled_targets == $2 and .rebuild.state == \"done\"" 2>/dev/null)" = true ]; }
 

@@ -25,7 +25,7 @@ start_programs() {
 	WRITTEN=("${BOXES[@]}")
 	PATH=$PATH:$UPSTREAM_BIN "$BATS_TEST_DIRNAME/workload.py" "$1" tank "$H/copies" "${BOXES[@]}" >"$H/writers.out" 2>&1 3>&- &
 	LOAD_PID=$!
-	await_steps 20
+	await_steps "${FIRST_STEPS:-20}"
 }
 
 # A failure sets $programs_failed, so that the comparison still shows the files.
