@@ -12,6 +12,7 @@ bats_require_minimum_version 1.5.0
 . "$BATS_TEST_DIRNAME/workloads.bash"
 
 WRITE_LIMIT_S=120
+SHORT_TIMERS='SWIM_SUSPECT_TIMEOUT=10000 CRT_EVENT_DELAY=1 DAOS_REBUILD_WAIT_EC_PAUSE=2'
 
 # ---- the pool ----
 
@@ -27,14 +28,18 @@ states_of() {
 is_in_use() { [[ $(states_of "$1") =~ up|drain ]]; }
 has_version_above() { [ "$(pool_field ".version > $1" 2>/dev/null)" = true ]; }
 is_idle() { [ "$(pool_field '.rebuild.state | . == "done" or . == "idle"' 2>/dev/null)" = true ]; }
-has_settled() { is_idle && ! states_of "${MEMBERS[@]}" | grep -qx 'up\|down\|drain'; }
+has_moved_all() { states_of "${MEMBERS[@]}" >"$H/states" && grep -q up_in "$H/states" && ! grep -qx 'up\|down\|drain' "$H/states"; }
+has_settled() { is_idle && has_moved_all; }
 is_held_or_over() { [ -e "$LONG_REBUILD/held" ] || [ "$last" = stop ] || has_settled; }
 live_hosts() { seq 6 | grep -vx "${dead:-0}"; }
 await_engines() { wait_until 240 all_joined $(($(live_hosts | wc -l) * N_ENGINES)); }
 
 end_rebuilds() {
 	rm -f "$LONG_REBUILD/hold"
-	wait_until 300 has_settled || { dmg pool query --health-only tank; states_of "${MEMBERS[@]}" | xargs; return 1; }
+	wait_until 300 has_moved_all || { dmg pool query --health-only tank; xargs <"$H/states"; return 1; }
+}
+await_reclaim() {
+	wait_until 300 has_settled
 	record_event "the rebuilds have ended with the status $(pool_field .rebuild.status)"
 }
 
@@ -56,20 +61,29 @@ revive() {
 	await_engines
 }
 
+# adds COMMAND HOST: a rank refuses while it takes part in a rebuild, as the pool's leader always does.
+adds() {
+	dmg pool "$1" tank --ranks "${RANKS[$2]}" 2>&1 | tee "$H/answer"
+	[ "${PIPESTATUS[0]}" != 0 ] || return 0
+	grep -q DER_BUSY "$H/answer" && [[ ,${RANKS[$2]}, = *,$(pool_field .svc_ldr),* ]] &&
+		record_event "the pool's leader refuses"
+}
+
 event_exclude() { dmg pool exclude tank --ranks "${RANKS[$1]}"; }
 event_drain() { dmg pool drain tank --ranks "${RANKS[$1]}"; }
 event_back() {
 	revive "$1"
-	dmg pool reintegrate tank --ranks "${RANKS[$1]}"
+	wait_until 120 adds reintegrate "$1"
 }
 event_extend() {
 	revive "$1"
-	dmg pool extend tank --ranks "${RANKS[$1]}"
+	wait_until 120 adds extend "$1"
 	MEMBERS[$1]=$1
 }
 event_away() {
 	event_drain "$1"
 	end_rebuilds
+	await_reclaim
 	touch "$LONG_REBUILD/hold"
 }
 event_drive() {
@@ -110,15 +124,15 @@ event_lose() {
 	stop_timer
 	stop_programs
 	written=$(epoch)
+	await_reclaim
 	run -1 grep 'exited unexpectedly' -r "$H"/[1-6]/log
 	await_engines
 	compare_all
 
 	# Wrong parity can read right while the old versions exist.
-	wait_until 400 has_passed vos "$written" $((${#BOXES[@]} * $(states_of "${MEMBERS[@]}" | grep -c up_in)))
-	dmg pool set-prop tank reclaim:disabled # engine-faults.md, "Wrong degraded reads"
-	lose_rank "${RANKS[$1]}"
-	cut_power "$1"
+	wait_until 400 has_passed vos "$written" $((${#BOXES[@]} * $(grep -c up_in "$H/states")))
+	dmg pool set-prop tank 'self_heal:exclude;delay_rebuild,reclaim:disabled' # engine-faults.md, "Wrong degraded reads"
+	event_die "$1"
 	record_event "host $1 is lost"
 	compare_all
 	[ -z "$programs_failed" ]
@@ -190,8 +204,7 @@ drill_site() {
 	LONG_REBUILD=$BATS_TEST_TMPDIR
 	"${CC:-cc}" -shared -fPIC -o "$LONG_REBUILD/long_rebuild.so" "$BATS_TEST_DIRNAME/long_rebuild.c" -ldl
 	ENGINE_PRELOAD=${ENGINE_PRELOAD:+$ENGINE_PRELOAD:}$LONG_REBUILD/long_rebuild.so \
-		ENGINE_VARIABLES="LONG_REBUILD=$LONG_REBUILD SWIM_SUSPECT_TIMEOUT=10000 CRT_EVENT_DELAY=1" \
-		CRT_TIMEOUT_S=10 MS_REPLICAS=5 POOL_HOSTS=5 modelled_site 6
+		ENGINE_VARIABLES="LONG_REBUILD=$LONG_REBUILD $SHORT_TIMERS" CRT_TIMEOUT_S=10 MS_REPLICAS=5 POOL_HOSTS=5 modelled_site 6
 	for host in 1 2 3 4 5 6; do
 		RANKS[host]=$(ranks_on $host)
 	done
