@@ -31,7 +31,7 @@ modelled_site() {
 		ranks+=,$(ranks_on $host)
 	done
 	# Without reclaim:time, busy targets would keep old versions, which hide wrong parity.
-	META_SIZE=512M create_pool -P rd_fac:1,reclaim:time ${ranks:+--ranks "${ranks#,}"} tank
+	META_SIZE=${META_SIZE:-512M} create_pool -P rd_fac:1,reclaim:time ${ranks:+--ranks "${ranks#,}"} tank
 	BOXES=()
 }
 
