@@ -58,7 +58,7 @@ class Batch:
             with open(f"{label}.output", "wb") as output:  # libdaos prints its errors
                 os.dup2(output.fileno(), 1)
                 os.dup2(output.fileno(), 2)
-            send(outcome_of(lambda: case.run(Pool(self._system.access, label, ranks))))
+            send(outcome_of(lambda: case.run(Pool(self._system.access, label, ranks, case.new_ranks))))
 
         self._running[Child(work)] = Run(name, label, time.monotonic() + CASE_LIMIT_S)
 

@@ -4,6 +4,7 @@ Cells and chunks are a fraction of the default sizes, so that small pools have m
 """
 import errno
 import functools
+import itertools
 import random
 import time
 from typing import List
@@ -282,6 +283,54 @@ def destroyed_snapshot(pool: Pool) -> None:
     for container in containers:
         container.destroy_snapshots()
     pool.await_aggregation()
+    pool.compare()
+    pool.lose(pool.ranks[1])
+    pool.compare()
+
+
+# ---- changes that overlap ----
+
+def outdated_rebuild(pool: Pool) -> None:
+    """The rank discards its data when it returns, and the end of the first rebuild declares it reintegrated."""
+    write_files(pool.new_container("RP_2G1"), 48, 0, STRIPE)
+    leader = pool.leader()  # it takes part in each rebuild, and so would refuse to return
+    first, second = (rank for rank in pool.ranks if rank != leader)
+    pool.change("exclude", first)
+    pool.await_first_scan()
+    pool.change("reintegrate", first)
+    pool.await_rest(first, "up_in")
+    pool.compare()
+    pool.lose(second)
+    pool.compare()
+
+
+def old_version(pool: Pool) -> None:
+    """The death of a rank changes the map once more after the last of its targets has failed."""
+    container = pool.new_container("RP_2GX", STRIPE)
+    pool.set("self_heal:exclude")
+    pool.let_last_rank_die()
+    write_files(container, 8, 0, CHUNK)
+    version = pool.version()
+    is_old = pool.start_rebuild() < version
+    write_files(container, 8, 0, CHUNK)
+    if is_old and pool.states(pool.ranks[-1]) == {"down_out"}:  # a write that is merely slow can outlast it too
+        raise Shown("writes wait for the end of a rebuild that is older than the map")
+    pool.await_rest(pool.ranks[-1], "down_out")
+    pool.compare()
+
+
+def failed_addition(pool: Pool) -> None:
+    """The rebuild still moves shards between the other ranks, but clients write to both places only for a target
+    that is being added.
+    """
+    container = pool.new_container("RP_2G1")
+    write_files(container, 32, 0, KIB)
+    numbers = itertools.count(32)
+    rank, = pool.new_ranks
+    pool.change("extend", rank)
+    pool.change("exclude", rank)
+    with repeating([lambda: container.write(str(next(numbers)), 0, KIB)], pause_s=0.05):
+        pool.await_rest(rank, "new", "down_out")
     pool.compare()
     pool.lose(pool.ranks[1])
     pool.compare()

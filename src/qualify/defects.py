@@ -12,6 +12,7 @@ class Case(NamedTuple):
     is_race: bool = False  # whether timing or chance decides if the defect shows
     restarts: bool = False  # its last rank, which must have asynchronous commits and no other pool
     has_drives: bool = False  # it needs MD-on-SSD, and so a system of its own, whose ranks it may all restart
+    new_ranks: int = 0  # so many of its ranks are not in the pool at first
 
 
 class Defect(NamedTuple):
@@ -50,9 +51,9 @@ DEFECTS = [
     Defect("draining-targets", "stuck drains", True, None),
     Defect("copying-upgrade", "damaging upgrades", True, None),
     Defect("stored-times", "damaging upgrades", True, None),
-    Defect("outdated-rebuild", "overlapping changes", False, None),
-    Defect("old-version", "overlapping changes", False, None),
-    Defect("failed-addition", "overlapping changes", False, None),
+    Defect("outdated-rebuild", "overlapping changes", True, Case(cases.outdated_rebuild, 3, 80, is_race=True)),
+    Defect("old-version", "overlapping changes", True, Case(cases.old_version, 3, 90, restarts=True)),
+    Defect("failed-addition", "overlapping changes", True, Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1)),
 ]
 
 ORDINARY_WORK = "ordinary-work"

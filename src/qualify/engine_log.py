@@ -13,6 +13,7 @@ SET_UP = b"Service fully up"
 EPOCH_START_S = 1609459200
 EPOCHS_PER_S = 16 * 10**9
 BOUNDARY = re.compile(r": refresh ec_agg_eph ([0-9a-f]+)")
+SCANNED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild scan leader done")
 # The thread, the container with its target, and the end of the range unless the pass has finished.
 PASS = re.compile(r"(\[\d+/\d+/\d+\]).* (\S+): Aggregating (?:\{\S+ -> ([0-9a-f]+)\}|finished\. 0)")
 
@@ -31,6 +32,7 @@ class EngineLog:
         self._running: Dict[Tuple[str, str], int] = {}
         self._finished: Set[Tuple[str, str, int]] = set()
         self._scans = 0
+        self._scanned_version = 0
         self._failed_starts = 0
 
     def _new_lines(self, path: str) -> Iterator[str]:
@@ -45,6 +47,8 @@ class EngineLog:
             for line in self._new_lines(path):
                 self._scans += "rebuild_tgt_scan_handler" in line
                 self._failed_starts += "id: [pool_start_failed]" in line
+                for version in SCANNED.findall(line):
+                    self._scanned_version = int(version)
                 for boundary in BOUNDARY.findall(line):
                     self._latest[path] = int(boundary, 16)
                     self._boundaries.add(self._latest[path])
@@ -57,6 +61,11 @@ class EngineLog:
     def rebuild_has_begun(self) -> bool:
         self._read()
         return self._scans > 0
+
+    def scanned_version(self) -> int:
+        """The version of the map that a rebuild is for, or 0 until an engine has finished its scan."""
+        self._read()
+        return self._scanned_version
 
     def count_set_ups(self) -> int:
         """How often an engine has been through the start of all its pools."""

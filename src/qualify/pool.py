@@ -1,7 +1,7 @@
 """The pool of one case, and what an administrator does to it. Only a restart concerns other pools."""
 import contextlib
 import time
-from typing import Any, Iterator, List, Optional
+from typing import Any, Iterator, List, Optional, Set
 
 import blob_headers
 from access import Access
@@ -23,14 +23,16 @@ class RebuildFailed(Unfinished):
 
 
 class Pool:
-    def __init__(self, access: Access, label: str, ranks: List[int]) -> None:
+    def __init__(self, access: Access, label: str, ranks: List[int], new_ranks: int) -> None:
+        """The last new_ranks of the ranks stay outside, for an extension."""
         self._access = access
         self._label = label
         self._containers: List[Container] = []
-        self.ranks = ranks
+        self.ranks = ranks[:len(ranks) - new_ranks]
+        self.new_ranks = ranks[len(self.ranks):]
         # Without reclaim:time, busy targets would keep old versions, which hide wrong parity.
         created = self._dmg("create", *access.pool_sizes, "--properties=rd_fac:1,svc_rf:1,reclaim:time",
-                            "--ranks=" + ",".join(map(str, ranks)))
+                            "--ranks=" + ",".join(map(str, self.ranks)))
         self._log = EngineLog(access.engine_logs, created["uuid"])
         self._uuid = str(created["uuid"])
 
@@ -42,6 +44,9 @@ class Pool:
 
     def leader(self) -> int:
         return int(self._query()["svc_ldr"])
+
+    def version(self) -> int:
+        return int(self._query()["version"])
 
     def set(self, setting: str) -> None:
         self._dmg("set-prop", setting)
@@ -82,6 +87,24 @@ class Pool:
         with self.rebuilding(command, rank, targets):
             pass
 
+    def change(self, command: str, rank: int) -> None:
+        """Does not wait for the rebuild."""
+        self._dmg(command, f"--ranks={rank}")
+
+    def states(self, rank: int) -> Set[str]:
+        return {target["target_state"] for target in self._dmg("query-targets", f"--rank={rank}")["Infos"]}
+
+    def await_rest(self, rank: int, *states: str) -> None:
+        """Returns once the rank's targets have these states and no rebuild is left. Some may fail and be repeated."""
+        wait_for("the end of the rebuilds", REBUILD_LIMIT_S,
+                 lambda: self.states(rank) <= {*states} and self._query()["rebuild"]["state"] == "done")
+
+    def start_rebuild(self) -> int:
+        """Starts the pool's first rebuild, and returns its version of the map once a rank has scanned."""
+        self._access.dmg("pool", "rebuild", "start", self._label)
+        wait_for("the scan of a rebuild", REBUILD_LIMIT_S, lambda: self._log.scanned_version() > 0, pause_s=0.2)
+        return self._log.scanned_version()
+
     def await_first_scan(self) -> None:
         wait_for("the start of a rebuild", REBUILD_LIMIT_S, self._log.rebuild_has_begun, pause_s=0.2)
 
@@ -96,12 +119,25 @@ class Pool:
     def allow_restarts(self) -> None:
         self.set("self_heal:rebuild")  # excludes no rank, however long its restart takes
 
-    def restart_last_rank(self) -> None:
+    @contextlib.contextmanager
+    def _last_rank_stopped(self) -> Iterator[None]:
         rank = self.ranks[-1]
         self._access.dmg("system", "stop", "--force", f"--ranks={rank}")
-        self._access.dmg("system", "start", f"--ranks={rank}")
-        wait_for("a restarted rank", JOIN_LIMIT_S,
-                 lambda: any(member["rank"] == rank for member in self._access.joined()))
+        try:
+            yield
+        finally:  # later cases need the rank
+            self._access.dmg("system", "start", f"--ranks={rank}")
+            wait_for("a restarted rank", JOIN_LIMIT_S,
+                     lambda: any(member["rank"] == rank for member in self._access.joined()))
+
+    def restart_last_rank(self) -> None:
+        with self._last_rank_stopped():
+            pass
+
+    def let_last_rank_die(self) -> None:
+        """Its engine returns once the pool has excluded it."""
+        with self._last_rank_stopped():
+            wait_for("the exclusion of a dead rank", REBUILD_LIMIT_S, lambda: self._query()["disabled_targets"] > 0)
 
     def find_headers(self) -> List[blob_headers.Header]:
         return blob_headers.find(self._access.drives, self._uuid)

@@ -191,6 +191,16 @@ def test_only_a_finished_pass_of_the_pool_counts():
         assert log.count_aggregated(0x20, True) == 0
 
 
+def test_only_a_finished_scan_of_the_pools_rebuild_gives_its_version():
+    with tempfile.NamedTemporaryFile("w", buffering=1) as file:
+        log = EngineLog(file.name, "0123abcd-0000")
+        file.write("rb=ffffffff/7/1/Rebuild scan leader done\nrb=0123abcd/5/2/Reclaim scan leader done\n"
+                   "rebuild_tgt_scan_handler() rb=0123abcd/13/3/Rebuild\n")
+        assert log.scanned_version() == 0
+        file.write("rebuild_scan_leader() rb=0123abcd/13/3/Rebuild scan leader done: DER_SUCCESS(0)\n")
+        assert log.scanned_version() == 13
+
+
 def test_the_limit_of_a_container_counts_as_memory():
     with tempfile.TemporaryDirectory() as root:
         def write(path, text):

@@ -60,7 +60,7 @@ access = Access([dmg, "-o", f"{site}/conf/control.yml"], str(upstream / "daos"),
                 ["--meta-size=256M", "--data-size=2560MiB"], f"{site}/*/slots/*")
 case = CASES[defect]
 for number in range(runs_to_rule_out(case) if "--until-shown" in options else 1):
-    outcome = outcome_of(lambda: case.run(Pool(access, f"{defect}-{number}", list(range(case.ranks)))))
+    outcome = outcome_of(lambda: case.run(Pool(access, f"{defect}-{number}", list(range(case.ranks)), case.new_ranks)))
     if outcome.end is not End.CLEAN:
         break
 for daemon in daemons:

@@ -159,6 +159,30 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 	engines_logged 'WAL header is corrupted'
 }
 
+@test "off: a rank that returns during its rebuild counts as reintegrated without a copy" {
+	UNCORRECTED=1 shows 'live files wrong' outdated-rebuild 3
+}
+
+@test "on: a rank that returns during its rebuild gets its data" {
+	ends clean outdated-rebuild 3
+}
+
+@test "off: a rebuild that is started after a death blocks the writes" {
+	UNCORRECTED=1 shows 'writes wait' old-version 3
+}
+
+@test "on: a rebuild that is started after a death lets the writes pass" {
+	ends clean old-version 3
+}
+
+@test "off: the exclusion of a rank during its extension loses data" {
+	UNCORRECTED=1 shows 'live files wrong' failed-addition 4
+}
+
+@test "on: the exclusion of a rank during its extension loses nothing" {
+	ends clean failed-addition 4
+}
+
 # The server cannot correct the following. engine_faults.bats has the first with synchronous commits.
 @test "off: a restart under writes gives stale reads" {
 	BATCHED=32 shows 'missed an acknowledged write' stale-reads 3
