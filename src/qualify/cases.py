@@ -291,11 +291,13 @@ def destroyed_snapshot(pool: Pool) -> None:
 # ---- changes that overlap ----
 
 def outdated_rebuild(pool: Pool) -> None:
-    """The rank discards its data when it returns, and the end of the first rebuild declares it reintegrated."""
-    write_files(pool.new_container("RP_2G1"), 48, 0, STRIPE)
+    """The end of the first rebuild declares the rank reintegrated, although it has missed writes."""
+    container = pool.new_container("RP_2G1")
+    write_files(container, 48, 0, STRIPE)
     leader = pool.leader()  # it takes part in each rebuild, and so would refuse to return
     first, second = (rank for rank in pool.ranks if rank != leader)
     pool.change("exclude", first)
+    write_files(container, 48, 0, STRIPE)
     pool.await_first_scan()
     pool.change("reintegrate", first)
     pool.await_rest(first, "up_in")

@@ -53,7 +53,8 @@ DEFECTS = [
     Defect("stored-times", "damaging upgrades", True, None),
     Defect("outdated-rebuild", "overlapping changes", True, Case(cases.outdated_rebuild, 3, 80, is_race=True)),
     Defect("old-version", "overlapping changes", True, Case(cases.old_version, 3, 90, restarts=True)),
-    Defect("failed-addition", "overlapping changes", True, Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1)),
+    Defect("failed-addition", "overlapping changes", True,
+           Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1)),
 ]
 
 ORDINARY_WORK = "ordinary-work"
