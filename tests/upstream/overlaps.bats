@@ -34,8 +34,10 @@ is_held_or_over() { [ -e "$LONG_REBUILD/held" ] || [ "$last" = stop ] || has_set
 live_hosts() { seq 6 | grep -vx "${dead:-0}"; }
 await_engines() { wait_until 240 all_joined $(($(live_hosts | wc -l) * N_ENGINES)); }
 
+# Only the host that is lost in the end holds them. A rank that leaves a rebuild may never hear of its end.
+hold_rebuilds() { touch "$LONG_REBUILD/hold-${RANKS[holder]%,*}"; }
 end_rebuilds() {
-	rm -f "$LONG_REBUILD/hold"
+	rm -f "$LONG_REBUILD"/hold-*
 	wait_until 300 has_moved_all || { dmg pool query --health-only tank; xargs <"$H/states"; return 1; }
 }
 await_reclaim() {
@@ -84,7 +86,7 @@ event_away() {
 	event_drain "$1"
 	end_rebuilds
 	await_reclaim
-	touch "$LONG_REBUILD/hold"
+	hold_rebuilds
 }
 event_drive() {
 	fails "$1" dmg storage set nvme-faulty -l "$(address "$1")" --force \
@@ -213,22 +215,26 @@ drill_site() {
 	posix_box replicated rd_fac:1,cksum:crc32 --file-oclass RP_2G2
 	posix_box coded rd_fac:1,cksum:crc32 --file-oclass EC_2P1G1
 	new_client_writes 40
-	SNAPSHOTS=0 FIRST_STEPS=2 start_programs "$1"
+	SNAPSHOTS=0 TREES=0 FIRST_STEPS=2 start_programs "$1"
 	time_writes 3>&- &
 	TIMER_PID=$!
-	touch "$LONG_REBUILD/hold"
 }
+
+# host_numbered N: the host that the events call so.
+host_numbered() { [ "$1" = 6 ] && echo 6 || echo $(((first + $1 - 2) % 5 + 1)); }
 
 # drill SEED EVENT...
 drill() {
-	local group event host first dead='' last='' first_wait=''
+	local group event host first holder dead='' last='' first_wait=''
 	drill_site "$1"
 	first=$(host_of "$(pool_field .svc_ldr)")
+	holder=${!#}
+	holder=$(host_numbered "${holder#lose:}")
+	hold_rebuilds
 	for group in "${@:2}"; do
 		for event in ${group//+/ }; do
 			host=
-			[[ $event != *:* ]] || host=${event#*:}
-			[[ $host != [1-5] ]] || host=$(((first + host - 2) % 5 + 1))
+			[[ $event != *:* ]] || host=$(host_numbered "${event#*:}")
 			record_event "$event${host:+, ranks ${RANKS[host]} on host $host}; rank $(pool_field .svc_ldr) leads"
 			"event_${event%:*}" ${host:+"$host"}
 			last=$event

@@ -10,7 +10,8 @@ It goes on until SIGTERM, and needs `daos` in PATH. fsx is left out if PATH lack
   history/CONTAINER         a line for each step: the time, the file and the command
 
 Only the newest files change, because a later write to a stripe would repair its parity.
-PAUSE_S in the environment is the time between two steps. Exit status: 0, or 1 if a program has failed.
+PAUSE_S in the environment is the time between two steps, and TREES=0 leaves out tar and git, whose steps are long.
+Exit status: 0, or 1 if a program has failed.
 """
 import os
 import random
@@ -26,6 +27,7 @@ from threading import Event
 
 PAUSE_S = float(os.environ.get("PAUSE_S", 1))
 SNAPSHOTS = int(os.environ.get("SNAPSHOTS", 3))
+TREES = os.environ.get("TREES") != "0"
 MAX_BYTES = 5 << 19
 STEPS_PER_FILE = 14
 CHANGING_FILES = 8
@@ -138,7 +140,8 @@ class Writer:
 
     def run(self):
         weights = {self.overwrite: 40, self.fio: 14, self.truncate: 14, self.rewrite: 8, self.remove: 3,
-                   self.compare: 12, self.fsx: 4 if shutil.which("fsx") else 0, self.tree: 0.7, self.snapshot: 1.3}
+                   self.compare: 12, self.fsx: 4 if shutil.which("fsx") else 0, self.tree: 0.7 if TREES else 0,
+                   self.snapshot: 1.3}
         while not stopping.wait(PAUSE_S):
             file = f"file{self.steps // STEPS_PER_FILE + self.random.randrange(CHANGING_FILES)}"
             step, = self.random.choices(list(weights), list(weights.values()))
