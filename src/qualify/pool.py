@@ -137,7 +137,8 @@ class Pool:
     def let_last_rank_die(self) -> None:
         """Its engine returns once the pool has excluded it."""
         with self._last_rank_stopped():
-            wait_for("the exclusion of a dead rank", REBUILD_LIMIT_S, lambda: self._query()["disabled_targets"] > 0)
+            wait_for("the exclusion of a dead rank", REBUILD_LIMIT_S,
+                     lambda: int(self._query()["disabled_targets"]) > 0)
 
     def find_headers(self) -> List[blob_headers.Header]:
         return blob_headers.find(self._access.drives, self._uuid)
