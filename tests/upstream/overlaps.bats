@@ -119,7 +119,7 @@ event_stop() {
 event_start() { dmg pool rebuild start tank; }
 
 event_lose() {
-	local written
+	local written aggregates=yes
 	[ "$last" != stop ] || event_start
 	end_rebuilds
 	report_wait
@@ -132,12 +132,16 @@ event_lose() {
 	compare_all
 
 	# Wrong parity can read right while the old versions exist.
-	wait_until 400 has_passed vos "$written" $((${#BOXES[@]} * $(grep -c up_in "$H/states")))
+	wait_until 150 has_passed vos "$written" $((${#BOXES[@]} * $(grep -c up_in "$H/states"))) || {
+		record_event "the pool drops no old versions; its targets are $(xargs <"$H/states")"
+		aggregates=
+	}
 	dmg pool set-prop tank 'self_heal:exclude;delay_rebuild,reclaim:disabled' # engine-faults.md, "Wrong degraded reads"
 	event_die "$1"
 	record_event "host $1 is lost"
 	compare_all
 	[ -z "$programs_failed" ]
+	[ -n "$aggregates" ]
 }
 
 # ---- writers ----
