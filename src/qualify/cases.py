@@ -291,18 +291,20 @@ def destroyed_snapshot(pool: Pool) -> None:
 # ---- changes that overlap ----
 
 def outdated_rebuild(pool: Pool) -> None:
-    """The end of the first rebuild declares the rank reintegrated, although it has missed writes."""
-    container = pool.new_container("RP_2G1")
-    write_files(container, 48, 0, STRIPE)
-    leader = pool.leader()  # it takes part in each rebuild, and so would refuse to return
-    first, second = (rank for rank in pool.ranks if rank != leader)
-    pool.change("exclude", first)
-    write_files(container, 48, 0, STRIPE)
+    """The first drain must give way to one for the newer map. Until then, the engine refuses all writes."""
+    write_files(pool.new_container("RP_2G1"), 32, 0, STRIPE)
+    pool.change("drain", pool.ranks[3])
+    version = pool.version()
     pool.await_first_scan()
-    pool.change("reintegrate", first)
-    pool.await_rest(first, "up_in")
+    pool.change("drain", pool.ranks[2])
+    if pool.has_completed_rebuild(version):
+        raise Unfinished("the first rebuild ended too early")
+    write_files(pool.new_container("RP_2G1"), 16, 0, STRIPE)  # a new connection has the newer map
+    if pool.has_completed_rebuild(version):
+        raise Shown("writes wait for the end of a rebuild that a second drain has outdated")
+    pool.await_rest(pool.ranks[2], "down_out")
     pool.compare()
-    pool.lose(second)
+    pool.lose(pool.ranks[1])
     pool.compare()
 
 

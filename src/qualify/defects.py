@@ -51,7 +51,7 @@ DEFECTS = [
     Defect("draining-targets", "stuck drains", True, None),
     Defect("copying-upgrade", "damaging upgrades", True, None),
     Defect("stored-times", "damaging upgrades", True, None),
-    Defect("outdated-rebuild", "overlapping changes", True, Case(cases.outdated_rebuild, 3, 80, is_race=True)),
+    Defect("outdated-rebuild", "overlapping changes", True, Case(cases.outdated_rebuild, 4, 90)),
     Defect("old-version", "overlapping changes", True, Case(cases.old_version, 3, 90, restarts=True)),
     Defect("failed-addition", "overlapping changes", True,
            Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1)),

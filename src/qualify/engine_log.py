@@ -14,6 +14,7 @@ EPOCH_START_S = 1609459200
 EPOCHS_PER_S = 16 * 10**9
 BOUNDARY = re.compile(r": refresh ec_agg_eph ([0-9a-f]+)")
 SCANNED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild scan leader done")
+COMPLETED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild \[completed\]")
 # The thread, the container with its target, and the end of the range unless the pass has finished.
 PASS = re.compile(r"(\[\d+/\d+/\d+\]).* (\S+): Aggregating (?:\{\S+ -> ([0-9a-f]+)\}|finished\. 0)")
 
@@ -33,6 +34,7 @@ class EngineLog:
         self._finished: Set[Tuple[str, str, int]] = set()
         self._scans = 0
         self._scanned_version = 0
+        self._completed_versions: Set[int] = set()
         self._failed_starts = 0
 
     def _new_lines(self, path: str) -> Iterator[str]:
@@ -49,6 +51,7 @@ class EngineLog:
                 self._failed_starts += "id: [pool_start_failed]" in line
                 for version in SCANNED.findall(line):
                     self._scanned_version = int(version)
+                self._completed_versions.update(map(int, COMPLETED.findall(line)))
                 for boundary in BOUNDARY.findall(line):
                     self._latest[path] = int(boundary, 16)
                     self._boundaries.add(self._latest[path])
@@ -66,6 +69,10 @@ class EngineLog:
         """The version of the map that a rebuild is for, or 0 until an engine has finished its scan."""
         self._read()
         return self._scanned_version
+
+    def has_completed_rebuild(self, version: int) -> bool:
+        self._read()
+        return version in self._completed_versions
 
     def count_set_ups(self) -> int:
         """How often an engine has been through the start of all its pools."""

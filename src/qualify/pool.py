@@ -105,6 +105,9 @@ class Pool:
         wait_for("the scan of a rebuild", REBUILD_LIMIT_S, lambda: self._log.scanned_version() > 0, pause_s=0.2)
         return self._log.scanned_version()
 
+    def has_completed_rebuild(self, version: int) -> bool:
+        return self._log.has_completed_rebuild(version)
+
     def await_first_scan(self) -> None:
         wait_for("the start of a rebuild", REBUILD_LIMIT_S, self._log.rebuild_has_begun, pause_s=0.2)
 

@@ -191,7 +191,7 @@ def test_only_a_finished_pass_of_the_pool_counts():
         assert log.count_aggregated(0x20, True) == 0
 
 
-def test_only_a_finished_scan_of_the_pools_rebuild_gives_its_version():
+def test_the_log_gives_the_versions_of_the_pools_scanned_and_completed_rebuilds():
     with tempfile.NamedTemporaryFile("w", buffering=1) as file:
         log = EngineLog(file.name, "0123abcd-0000")
         file.write("rb=ffffffff/7/1/Rebuild scan leader done\nrb=0123abcd/5/2/Reclaim scan leader done\n"
@@ -199,6 +199,9 @@ def test_only_a_finished_scan_of_the_pools_rebuild_gives_its_version():
         assert log.scanned_version() == 0
         file.write("rebuild_scan_leader() rb=0123abcd/13/3/Rebuild scan leader done: DER_SUCCESS(0)\n")
         assert log.scanned_version() == 13
+        file.write("rb=0123abcd/13/3/Rebuild [aborted] (leader 0)\nrb=0123abcd/13/4/Reclaim [completed] (leader 0)\n"
+                   "rb=0123abcd/15/5/Rebuild [completed] (leader 0)\n")
+        assert [log.has_completed_rebuild(version) for version in (13, 15)] == [False, True]
 
 
 def test_the_limit_of_a_container_counts_as_memory():

@@ -159,12 +159,12 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 	engines_logged 'WAL header is corrupted'
 }
 
-@test "off: a rank that returns during its rebuild counts as reintegrated without a copy" {
-	UNCORRECTED=1 shows 'live files wrong' outdated-rebuild 3
+@test "off: a second drain during its rebuild blocks a pool's writes" {
+	UNCORRECTED=1 shows 'writes wait' outdated-rebuild 4
 }
 
-@test "on: a rank that returns during its rebuild gets its data" {
-	ends clean outdated-rebuild 3
+@test "on: a second drain during its rebuild lets a pool's writes pass" {
+	ends clean outdated-rebuild 4
 }
 
 @test "off: a rebuild that is started after a death blocks the writes" {
