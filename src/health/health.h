@@ -73,6 +73,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(RANK_NOT_JOINED, WARN)                                                                   \
 	X(RANK_UNRESPONSIVE, WARN)                                                                 \
 	X(RANK_ADMIN_EXCLUDED, WARN)                                                               \
+	X(RANK_TARGETS_MISMATCH, WARN)                                                             \
 	X(ENGINE_WITHOUT_RANK, WARN)                                                               \
 	X(DEVICE_FAULTY, WARN)                                                                     \
 	X(DEVICE_SHARED, WARN)                                                                     \

@@ -431,6 +431,8 @@ void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
 void health_check_shared_drives(struct health_run *run);
 void health_check_fault_domains(struct health_run *run);
+/* After the checks of ranks and pools, because it withholds some of their advice. */
+void health_check_targets(struct health_run *run);
 /* Like health_refusal_fix(), for a host that could not be asked because of TLS. */
 bool health_tls_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret);
 void health_check_ranks(struct health_run *run);

@@ -63,6 +63,13 @@ describe_faults(struct har_instance *instance, Health__Engine *engine,
 	engine->qualification_ignored = TEXT(next->ignored);
 }
 
+static bool
+is_embedded(const Health__Engine *engine)
+{
+	return str_eq(engine->version->text, ENGINE_VERSION_EMBEDDED) ||
+	       str_eq(engine->next_version->text, ENGINE_VERSION_EMBEDDED);
+}
+
 static void
 describe_closed_database(struct srv_ctl *s, Health__Database *db)
 {
@@ -131,6 +138,8 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 		engines[i].erased  = engines[i].state == HEALTH__ENGINE__STATE__UNFORMATTED &&
 				    stor_superblock_is_erased(s->storage, i);
 		describe_faults(har_harness_get(s->harness, i), &engines[i], versions[i]);
+		if (!is_embedded(&engines[i]))
+			engines[i].targets = (uint32_t)s->cfg->engines[i].targets;
 		engine_list[resp.n_engines++] = &engines[i];
 		if (engines[i].rank != DAOS_RANK_NIL &&
 		    engines[i].state != HEALTH__ENGINE__STATE__READY)
