@@ -6,6 +6,7 @@
 #include "server/db/pause.h"
 #include "server/engines/engines.h"
 #include "server/pools/pool_private.h"
+#include "server/targets/targets.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
     {"ContSetOwner", srv_pool_forward},
@@ -88,8 +89,9 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	s->group    = deps->group;
 
 	s->poolquery = deps->poolquery;
+	s->targets   = srv_targets_new(s->loop, s->client);
 
-	r = srv_pools_init(s);
+	r = s->targets != NULL ? srv_pools_init(s) : -ENOMEM;
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_pool_forget_extents, s);
 	if (r == 0)
@@ -104,7 +106,7 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 		r = srv_group_subscribe(s->group, on_group_updated, s);
 	if (r < 0) {
 		srv_pools_detach(s);
-		free(s);
+		(void)srv_pools_free(s);
 		return r;
 	}
 	*ret = s;
@@ -155,8 +157,10 @@ srv_pools_detach(struct srv_pools *s)
 struct srv_pools *
 srv_pools_free(struct srv_pools *s)
 {
-	if (s != NULL)
-		vec_fini(&s->refusals.ranks);
+	if (s == NULL)
+		return NULL;
+	vec_fini(&s->refusals.ranks);
+	(void)srv_targets_free(s->targets);
 	free(s);
 	return NULL;
 }

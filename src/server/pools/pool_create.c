@@ -15,6 +15,7 @@
 #include "server/db/pause.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
+#include "server/targets/targets.h"
 
 /* What is known of the pool with the request's UUID. It decides which steps apply. */
 enum progress {
@@ -185,6 +186,14 @@ srv_pool_return_creations(void *arg)
 	srv_pause_status(s->database, &paused);
 	while ((e = srv_queue_last_waiting(&s->creates)) != NULL)
 		srv_op_on_status(&paused, e->owner);
+}
+
+static int
+create_ask_targets(void *arg)
+{
+	struct srv_create *c = arg;
+
+	return srv_pool_step_ask_targets(c->s, &c->op);
 }
 
 static int
@@ -515,6 +524,8 @@ static const struct srv_step create_steps[] = {
     {"enter the queue", SRV_NEEDS_NOTHING, .start = create_enter_queue},
     {"get its turn", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_await_turn,
      .done = create_await_turn_done, .cancel = create_leave_queue},
+    {"learn the ranks' targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_ask_targets,
+     .done = srv_targets_step_ask_done},
     {"lock the UUID", SRV_NEEDS_LEADER, .start = create_lock},
     {"read the record", SRV_NEEDS_LEADER, .start = create_read_record},
 

@@ -12,6 +12,7 @@
 #include "rpc/caller.h"
 #include "rpc/message.h"
 #include "server/pools/pool_private.h"
+#include "server/targets/targets.h"
 
 #define PROP_LABEL  1
 #define PROP_RD_FAC 11
@@ -89,6 +90,16 @@ srv_pool_check_identity(const struct srv_pools *s, const struct uuid *pool,
 
 /* ---- ranks and bytes ---- */
 
+int
+srv_pool_step_ask_targets(struct srv_pools *s, struct srv_op *op)
+{
+	const struct har_instance *engine = srv_ready_engine(s);
+
+	if (engine != NULL && har_embedded_owns_storage(engine))
+		return SRV_STEP_NEXT; /* its pools can mix any numbers */
+	return srv_targets_step_ask(s->targets, op);
+}
+
 static int
 find_usable_ranks(const struct srv_pools *s, struct rank_set *ret, struct fault *f)
 {
@@ -145,20 +156,94 @@ count_pools(struct srv_pools *s, const struct rank_set *ranks, struct srv_rank_c
 	return 0;
 }
 
+/* The best choice so far. */
+struct selection {
+	struct srv_rank_demand  demand;
+	uint32_t               *ranks; /* NULL: none */
+	struct srv_choice_merit merit;
+};
+
+static void
+selection_fini(struct selection *best)
+{
+	free(best->ranks);
+}
+
 static int
-choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__PoolCreateReq *req,
-		  bool *ret_is_chosen)
+select_among(struct srv_pools *s, const struct rank_set *candidates, struct selection *best)
 {
 	_cleanup_(srv_rank_choice_fini) struct srv_rank_choice choice = {0};
-	struct srv_rank_demand                                 demand = demand_of(req);
-	_cleanup_(freep) uint32_t *ranks = calloc(demand.n_ranks, sizeof(*ranks));
-	int                        r = ranks != NULL ? count_pools(s, usable, &choice) : -ENOMEM;
+	_cleanup_(freep) uint32_t                             *ranks  = NULL;
+	struct srv_choice_merit                                merit;
+	int                                                    r;
+
+	if (rank_set_count(candidates) < best->demand.n_ranks)
+		return 0;
+	ranks = calloc(best->demand.n_ranks, sizeof(*ranks));
+	r     = ranks != NULL ? count_pools(s, candidates, &choice) : -ENOMEM;
+	if (r < 0)
+		return r;
+	merit = srv_rank_choice_make(&choice, &best->demand, &s->refusals, ranks);
+	if (best->ranks != NULL && !srv_choice_is_better(merit, best->merit))
+		return 0;
+	free(best->ranks);
+	best->ranks = TAKE_PTR(ranks);
+	best->merit = merit;
+	return 0;
+}
+
+/* Chooses once for each number of targets. */
+static int
+select_by_targets(struct srv_pools *s, const struct health_target_counts *usable, bool with_unknown,
+		  struct selection *best)
+{
+	int r = 0;
+
+	for (uint32_t n = 0; r == 0 && (n = health_targets_next(usable, n)) != 0;) {
+		_cleanup_(rank_set_fini) struct rank_set candidates = RANK_SET_INIT;
+
+		vec_foreach (&usable->list, c)
+			if (r == 0 && (c->targets == n || (c->targets == 0 && with_unknown)))
+				r = rank_set_add(&candidates, c->rank);
+		r = r ?: select_among(s, &candidates, best);
+	}
+	return r;
+}
+
+static int
+list_targets(const struct srv_pools *s, const struct rank_set *ranks,
+	     struct health_target_counts *out)
+{
+	_cleanup_(freep) uint32_t *list = NULL;
+	size_t                     n    = 0;
+
+	return rank_set_array(ranks, &list, &n)
+		   ?: srv_targets_list(s->targets, srv_db_get(s->database), list, n, out);
+}
+
+/* Where the numbers of targets differ, a rank with an unknown one is the last resort. */
+static int
+choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__PoolCreateReq *req,
+		  bool *ret_is_chosen, struct fault *f)
+{
+	_cleanup_(health_target_counts_fini) struct health_target_counts counts = {0};
+	_cleanup_(selection_fini) struct selection best = {.demand = demand_of(req)};
+	int                                        r    = list_targets(s, usable, &counts);
 
 	if (r < 0)
 		return r;
-	srv_rank_choice_make(&choice, &demand, &s->refusals, ranks);
+	if (health_targets_are_mixed(&counts))
+		r = select_by_targets(s, &counts, false, &best);
+	else
+		r = select_among(s, usable, &best);
+	if (r == 0 && best.ranks == NULL)
+		r = select_by_targets(s, &counts, true, &best);
+	if (r < 0)
+		return r;
+	if (best.ranks == NULL) /* no number has enough ranks */
+		return health_targets_check_creation(&counts, f);
 	*ret_is_chosen = true;
-	return srv_set_ranks(&req->ranks, &req->n_ranks, ranks, demand.n_ranks);
+	return srv_set_ranks(&req->ranks, &req->n_ranks, best.ranks, best.demand.n_ranks);
 }
 
 int
@@ -187,7 +272,7 @@ choose_ranks(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen,
 	if (r < 0)
 		return r;
 	if (req->n_ranks == 0 && req->num_ranks > 0 && req->num_ranks < rank_set_count(&usable))
-		r = choose_some_ranks(s, &usable, req, ret_is_chosen);
+		r = choose_some_ranks(s, &usable, req, ret_is_chosen, f);
 	return r ?: srv_pool_check_ranks(req, &usable, f);
 }
 
@@ -208,8 +293,9 @@ int
 srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen,
 			  struct fault *f)
 {
-	struct srv_size_env env = size_env(s->cfg);
-	int                 r;
+	_cleanup_(health_target_counts_fini) struct health_target_counts counts = {0};
+	struct srv_size_env                                              env    = size_env(s->cfg);
+	int                                                              r;
 
 	r = add_system_properties(s, req);
 	if (r < 0)
@@ -217,6 +303,12 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *r
 	r = choose_ranks(s, req, ret_is_chosen, f);
 	if (r < 0)
 		return r;
+	r = srv_targets_list(s->targets, srv_db_get(s->database), req->ranks, req->n_ranks, &counts)
+		?: health_targets_check_creation(&counts, f);
+	if (r < 0)
+		return r;
+	/* An engine aborts if its share for a target is too small. */
+	env.targets = health_targets_next(&counts, 0) ?: env.targets;
 	free(TAKE_PTR(req->fault_domains));
 	req->n_fault_domains = 0;
 	r = sys_domain_compress(sys_db_domains(srv_db_get(s->database)), req->ranks, req->n_ranks,
@@ -277,7 +369,7 @@ has_embedded_engine(const struct srv_pools *s)
 
 /* req is complete, so its ranks are members. */
 static int
-reply_with_plan(const struct srv_pools *s, struct rpc_call *call, const Mgmt__PoolCreateReq *req)
+reply_with_plan(const struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req)
 {
 	_cleanup_(freep) Plan__PlannedRank **rows = srv_make_rows(req->n_ranks, sizeof(**rows));
 	Plan__PoolPlan                       plan = PLAN__POOL_PLAN__INIT;
@@ -306,8 +398,7 @@ reply_with_plan(const struct srv_pools *s, struct rpc_call *call, const Mgmt__Po
 	plan.rd_fac      = resulting_rd_fac(req, plan.single_copy);
 	plan.members     = rows;
 	plan.n_members   = req->n_ranks;
-	rpc_call_reply(call, &plan.base);
-	return 0;
+	return srv_op_reply(op, &plan.base);
 }
 
 static int
@@ -346,18 +437,67 @@ check_caller(const struct srv_pools *s, const struct rpc_call *call, const Mgmt_
 				       failed);
 }
 
+struct dry_run {
+	struct srv_op        op;
+	struct srv_pools    *s;
+	Mgmt__PoolCreateReq *req;
+};
+
+static int
+dry_run_ask_targets(void *arg)
+{
+	struct dry_run *x = arg;
+
+	return x->req != NULL ? srv_pool_step_ask_targets(x->s, &x->op) : -ENOMEM;
+}
+
+static int
+dry_run_reply(void *arg)
+{
+	struct dry_run *x = arg;
+
+	return make_plan(x->s, x->req, &x->op.status) ?: reply_with_plan(x->s, &x->op, x->req);
+}
+
+static const struct srv_step dry_run_steps[] = {
+    {"learn the ranks' targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = dry_run_ask_targets,
+     .done = srv_targets_step_ask_done},
+    {"reply", SRV_NEEDS_LEADER, .start = dry_run_reply},
+};
+
+static void
+dry_run_fini(void *arg)
+{
+	struct dry_run *x = arg;
+
+	mgmt__pool_create_req__free_unpacked(x->req, NULL);
+}
+
+static const struct srv_op_type dry_run_type = {
+    .name    = "pool create plan",
+    .size    = sizeof(struct dry_run),
+    .steps   = dry_run_steps,
+    .n_steps = ARRAY_SIZE(dry_run_steps),
+    .fini    = dry_run_fini,
+};
+
 void
 srv_pool_create_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	_cleanup_(rpc_status_fini) struct rpc_status failed = RPC_STATUS_INIT;
-	Mgmt__PoolCreateReq                         *req    = rpc_message_copy(msg);
+	const Mgmt__PoolCreateReq                   *req    = (const Mgmt__PoolCreateReq *)msg;
 	struct srv_pools                            *s      = arg;
+	struct dry_run                              *x;
 
-	if (req != NULL && (check_caller(s, call, req, &failed) < 0 ||
-			    srv_pool_check_acl(req->acl, req->n_acl, &failed) < 0 ||
-			    make_plan(s, req, &failed) < 0))
+	if (check_caller(s, call, req, &failed) < 0 ||
+	    srv_pool_check_acl(req->acl, req->n_acl, &failed) < 0) {
 		rpc_call_fail(call, &failed);
-	else if (req == NULL || reply_with_plan(s, call, req) < 0)
-		srv_call_fail(call, -ENOMEM, &(struct fault)FAULT_INIT);
-	mgmt__pool_create_req__free_unpacked(req, NULL);
+		return;
+	}
+	x = srv_op_for_call(s->runner, &dry_run_type, call);
+	if (x == NULL)
+		return;
+	x->s   = s;
+	x->req = rpc_message_copy(msg);
+	srv_op_start(&x->op);
 }

@@ -64,6 +64,8 @@ struct srv_pools {
 	struct srv_group        *group;
 	struct srv_poolquery    *poolquery;
 
+	struct srv_targets *targets;
+
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch    *watches;
 	struct srv_queue          creates;
@@ -330,6 +332,8 @@ void srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *req,
 /* A loop_fn on the module, for a pause: the clients of the queued creations repeat them. */
 void srv_pool_return_creations(void *arg);
 
+/* Starts a step that learns the ranks' numbers of targets: see srv_targets_step_ask(). */
+int  srv_pool_step_ask_targets(struct srv_pools *s, struct srv_op *op);
 void srv_pool_create_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* "" if the request has none. */
 const char *srv_pool_label_of(const Mgmt__PoolCreateReq *req);
@@ -350,7 +354,7 @@ int srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f);
 /* Checks and sorts the ranks that a request has. One without ranks gets all that are up. */
 int srv_pool_check_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f);
 
-/* What the size of a pool depends on besides the request: the first engine of this host. */
+/* What the size of a pool depends on besides the request: this host's first engine, or the pool's. */
 struct srv_size_env {
 	bool     has_engines;
 	bool     has_bdevs;

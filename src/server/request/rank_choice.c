@@ -249,16 +249,22 @@ srv_rank_choice_note_answer(struct srv_rank_choice *c, bool is_refused,
 
 /* ---- the choice ---- */
 
-void
+struct srv_choice_merit
 srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
 		     const struct srv_refusals *refusals, uint32_t *ret)
 {
+	struct srv_choice_merit merit = {0};
+
 	assert(demand->n_ranks <= c->n);
 
 	sum_bytes(c);
 	compute_loads(c, demand);
 	defer_suspects(c, demand, refusals);
 	deal(c, demand->n_ranks);
-	for (size_t i = 0; i < demand->n_ranks; i++)
+	for (size_t i = 0; i < demand->n_ranks; i++) {
 		ret[i] = c->v[i].rank;
+		merit.n_domains += c->v[i].round == 0;
+		merit.load += c->v[i].load;
+	}
+	return merit;
 }

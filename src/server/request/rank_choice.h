@@ -37,6 +37,18 @@ struct srv_rank_demand {
 	double bytes[SYS_POOL_TIERS]; /* the pool's size in each tier */
 };
 
+/* Compares the choices that one demand gets among different candidates. */
+struct srv_choice_merit {
+	size_t n_domains;
+	double load; /* the sum over the chosen ranks */
+};
+
+static inline bool
+srv_choice_is_better(struct srv_choice_merit a, struct srv_choice_merit b)
+{
+	return a.n_domains != b.n_domains ? a.n_domains > b.n_domains : a.load < b.load;
+}
+
 /* The candidates are the members that `usable` has. Their fault domains are borrowed. -ENOMEM. */
 int  srv_rank_choice_init(struct srv_rank_choice *c, const struct sys_members *members,
 			  const struct rank_set *usable);
@@ -45,8 +57,9 @@ void srv_rank_choice_fini(struct srv_rank_choice *c);
 void srv_rank_choice_add_pool(struct srv_rank_choice *c, const struct sys_pool *pool,
 			      const struct rank_set *ranks);
 /* Writes demand->n_ranks ranks, in no order. Afterwards c can only be released. */
-void srv_rank_choice_make(struct srv_rank_choice *c, const struct srv_rank_demand *demand,
-			  const struct srv_refusals *refusals, uint32_t *ret);
+struct srv_choice_merit srv_rank_choice_make(struct srv_rank_choice       *c,
+					     const struct srv_rank_demand *demand,
+					     const struct srv_refusals *refusals, uint32_t *ret);
 /*
  * Records the engines' answer to a creation. The candidates are the pool's ranks, and the pool has been
  * counted. Afterwards c can only be released. -ENOMEM.

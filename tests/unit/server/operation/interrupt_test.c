@@ -54,7 +54,8 @@ label_property(const char *label)
 }
 
 static void
-request_create(struct rpc_call *call)
+send_creation(void (*handler)(struct rpc_call *, const ProtobufCMessage *, void *),
+	      struct rpc_call *call)
 {
 	Mgmt__PoolCreateReq req   = MGMT__POOL_CREATE_REQ__INIT;
 	Mgmt__PoolProperty  label = label_property("tank"), *list = &label;
@@ -65,7 +66,21 @@ request_create(struct rpc_call *call)
 	req.n_properties = 1;
 	req.tier_bytes   = tier_bytes;
 	req.n_tier_bytes = ARRAY_SIZE(tier_bytes);
-	srv_pool_create_request(call, &req.base, &cluster.pools);
+	handler(call, &req.base, &cluster.pools);
+}
+
+static void
+request_create(struct rpc_call *call)
+{
+	send_creation(srv_pool_create_request, call);
+}
+
+static void
+plan_pool(void)
+{
+	cluster_begin();
+	cluster.is_listed = false;
+	send_creation(srv_pool_create_plan, &world.call);
 }
 
 static void
@@ -240,6 +255,30 @@ answer(const struct rpc_status *failed)
 }
 
 static void
+on_extended(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+{
+	answer(failed);
+}
+
+static void
+extend_pool(void)
+{
+	Mgmt__PoolExtendReq  req  = MGMT__POOL_EXTEND_REQ__INIT;
+	uint32_t             rank = 2;
+	struct srv_pool_opts o    = {.method  = "PoolExtend",
+				     .req     = &req.base,
+				     .time_ms = srv_call_time_ms(&world.call),
+				     .caller  = &world.call,
+				     .cb      = on_extended};
+
+	cluster_begin();
+	req.id      = TEXT("tank");
+	req.ranks   = &rank;
+	req.n_ranks = 1;
+	check(srv_pool_call(&cluster.pools, &o, &(struct rpc_status)RPC_STATUS_INIT) == 0);
+}
+
+static void
 on_relisted(const struct uuid *pool, const struct rpc_status *failed, void *arg)
 {
 	answer(failed);
@@ -407,6 +446,8 @@ static struct scenario scenarios[] = {
     {CASE(destroy_unlisted_pool), .effects = "destroy attrs"},
     {CASE(clean_returned_rank), .effects = "destroy attrs", .has_no_reply = true},
     {CASE(create_pool), .effects = "Creating create Ready"},
+    {CASE(plan_pool), .effects = ""},
+    {CASE(extend_pool), .effects = "history"},
     {CASE(create_pool_with_a_prefix), .effects = "Creating create Ready"},
     {CASE(create_unlisted_pool_with_a_prefix), .effects = "", .error = "another pool has the UUID"},
     {CASE(create_renamed_pool_with_a_prefix), .effects = "", .error = "may not be changed"},

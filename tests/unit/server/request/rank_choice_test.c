@@ -430,6 +430,39 @@ test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does(void **state)
 	}
 }
 
+/* Of two ranks, after a pool of the same size has taken `taken`. */
+static struct srv_choice_merit
+merit_of(const char *domains, const char *taken)
+{
+	struct sys_pool         pool   = {.n_tiers = 1, .tier_bytes = {50}};
+	struct srv_rank_demand  demand = {.n_ranks = 2, .bytes = {100}};
+	struct rank_set         ranks  = RANK_SET_INIT;
+	struct srv_rank_choice  choice;
+	struct srv_choice_merit merit;
+	struct system           s;
+	uint32_t                chosen[2];
+
+	make_system(&s, domains);
+	assert_int_equal(rank_set_parse(&ranks, taken, NULL), 0);
+	assert_int_equal(
+	    srv_rank_choice_init(&choice, &(struct sys_members){s.table, s.n_ranks}, &s.usable), 0);
+	srv_rank_choice_add_pool(&choice, &pool, &ranks);
+	merit = srv_rank_choice_make(&choice, &demand, &s.refusals, chosen);
+	srv_rank_choice_fini(&choice);
+	rank_set_fini(&ranks);
+	rank_set_fini(&s.usable);
+	return merit;
+}
+
+static void
+test_choices_compare_by_fault_domains_and_then_by_space(void **state)
+{
+	assert_true(srv_choice_is_better(merit_of("01", "0-1"), merit_of("00", "")));
+	assert_false(srv_choice_is_better(merit_of("00", ""), merit_of("01", "0-1")));
+	assert_true(srv_choice_is_better(merit_of("012", "0"), merit_of("01", "0")));
+	assert_false(srv_choice_is_better(merit_of("012", ""), merit_of("01", "")));
+}
+
 int
 main(void)
 {
@@ -442,6 +475,7 @@ main(void)
 	    cmocka_unit_test(
 		test_a_refusal_is_forgotten_for_a_smaller_size_and_when_space_was_freed),
 	    cmocka_unit_test(test_a_rank_that_refuses_fails_few_pools_of_changing_sizes),
+	    cmocka_unit_test(test_choices_compare_by_fault_domains_and_then_by_space),
 	    cmocka_unit_test(test_no_pool_lacks_a_fault_domain_that_it_could_have),
 	    cmocka_unit_test(test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does),
 	};
