@@ -1,6 +1,6 @@
 /*
  * Extends pools to new ranks: the plan, the check of the space, one PoolExtend after the other, and
- * the wait. It uses only upstream's requests, so it works with every server.
+ * the wait. It needs only upstream's requests, so it works with every server.
  */
 #include "control/extend/extend.h"
 
@@ -26,6 +26,7 @@ extension_fini(struct ctl_extension *x)
 	vec_fini(&x->pools);
 	vec_fini(&x->space);
 	vec_fini(&x->hosts);
+	health_target_counts_fini(&x->targets);
 	vec_fini(&x->warnings);
 	rank_set_fini(&x->ranks);
 	(void)ctl_arena_free(x->arena);

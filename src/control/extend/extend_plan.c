@@ -19,12 +19,13 @@
 static int
 add_member(struct ctl_extension *x, const struct daosctl_member *m)
 {
-	int r = rank_set_add(&x->ranks, m->rank);
+	struct health_target_count count = {m->rank, ctl_arena_text(x->arena, m->addr)};
+	int r = rank_set_add(&x->ranks, m->rank) ?: vec_push(&x->targets.list, count);
 
 	vec_foreach (&x->hosts, host)
 		if (str_eq(*host, m->addr))
 			return r;
-	return r ?: vec_push(&x->hosts, ctl_arena_text(x->arena, m->addr));
+	return r ?: vec_push(&x->hosts, count.host);
 }
 
 static int
@@ -357,29 +358,34 @@ expect_replicas(struct ctl_extension *x, struct ctl_extend_pool *p, size_t n_rep
 	return 0;
 }
 
-/* A new rank gets what each rank got at the creation. The totals are those of the active targets. */
+/* The totals are those of the active targets. The embedded engine's ranks can differ in their number. */
+static uint64_t
+share_of_rank(const struct daosctl_pool *pool, uint64_t total_bytes)
+{
+	return total_bytes / pool->active_targets * pool->total_targets / pool->total_engines;
+}
+
+/* A new rank gets what each rank got at the creation. */
 static int
 measure(struct ctl_extension *x, struct ctl_extend_pool *p, struct daosctl_error *e)
 {
 	_cleanup_(answer_fini) struct answer answer = {0};
 	const struct daosctl_pool           *pool   = &answer.pool;
-	int      r = query(x, p, QUERY_MAP | DAOSCTL_POOL_SPACE, &answer, e);
-	uint64_t n = pool->active_targets, per_rank;
+	int r = query(x, p, QUERY_MAP | DAOSCTL_POOL_SPACE, &answer, e);
 
 	if (r != 0)
 		return r;
-	if (n == 0 || pool->n_tiers == 0)
+	if (pool->active_targets == 0 || pool->n_tiers == 0)
 		return ctl_error_set(e, -ENODATA, "no target of the pool reports its size");
-	per_rank            = pool->total_targets / pool->total_engines;
-	p->demand.scm_bytes = pool->tiers[0].total / n * per_rank;
+	p->demand.scm_bytes = share_of_rank(pool, pool->tiers[0].total);
 	if (pool->n_tiers > 1)
-		p->demand.data_bytes = pool->tiers[1].total / n * per_rank;
+		p->demand.data_bytes = share_of_rank(pool, pool->tiers[1].total);
 	/* The embedded engine has no metadata on drives, and its services are small. */
 	if (daosctl_pool_get_values(pool) != NULL)
 		return 0;
 	if (pool->md_on_ssd) {
 		p->demand.meta_bytes = p->demand.scm_bytes;
-		p->demand.scm_bytes  = pool->mem_file_bytes / n * per_rank;
+		p->demand.scm_bytes  = share_of_rank(pool, pool->mem_file_bytes);
 	}
 	return expect_replicas(x, p, pool->n_svc_ranks, rank_set_count(&answer.whole), e);
 }
@@ -396,7 +402,7 @@ examine(struct ctl_extension *x, struct ctl_extend_pool *p, struct daosctl_error
 		return r;
 	p->version = answer.pool.version;
 	if (!rank_set_empty(&p->added))
-		return measure(x, p, e);
+		return ctl_extend_check_targets(x, p, &answer.pool, e) ?: measure(x, p, e);
 	p->result->status = DAOSCTL_EXTEND_UNCHANGED;
 	if (x->opts->wait || rebuild == NULL)
 		return 0;
@@ -431,6 +437,7 @@ ctl_extend_plan(struct ctl_extension *x, const struct daosctl_system_extend_req 
 {
 	int r = find_ranks(x, req->filter, e) ?: choose_pools(x, req->pools, e);
 
+	r = r ?: ctl_extend_read_targets(x, e);
 	if (r != 0)
 		return r;
 	vec_foreach (&x->pools, p) {

@@ -5,6 +5,7 @@
 #include "control/control_private.h"
 #include "control/extend/extend.h"
 #include "control/extend/extend_space.h"
+#include "health/target_counts.h"
 
 struct ctl_extend_pool {
 	struct ctl_extension          *all;
@@ -22,7 +23,8 @@ struct ctl_extension {
 	struct daosctl_extension      result;
 
 	struct rank_set ranks;
-	VEC(const char *) hosts; /* of those ranks */
+	VEC(const char *) hosts;             /* of those ranks */
+	struct health_target_counts targets; /* likewise */
 	VEC(struct ctl_extend_pool) pools;
 	VEC(struct ctl_rank_space) space;
 	bool is_cut_off; /* the management service has stopped answering */
@@ -51,6 +53,14 @@ void ctl_extend_give_up(struct ctl_extension *x, struct ctl_extend_pool *p,
 void ctl_extend_skip(struct ctl_extend_pool *p, const char *why);
 /* Returns false, and fails the pool, if there is no point in further requests. */
 bool ctl_extend_begin_step(struct ctl_extension *x, struct ctl_extend_pool *p, const char *verb);
+
+/* ---- extend_targets.c ---- */
+
+/* Asks the hosts for the numbers in x->targets. Those of other servers stay unknown. */
+int ctl_extend_read_targets(struct ctl_extension *x, struct daosctl_error *e);
+/* Fails if a rank of `added` has another number than the pool. */
+int ctl_extend_check_targets(const struct ctl_extension *x, const struct ctl_extend_pool *p,
+			     const struct daosctl_pool *pool, struct daosctl_error *e);
 
 /* ---- extend_scan.c ---- */
 

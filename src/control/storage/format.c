@@ -479,6 +479,8 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 		if (r != 0)
 			(void)ctl_error_set(e, r, "unable to read the answers to StorageFormat");
 	}
+	if (r == 0 && ret->n_hosts > 0)
+		ctl_format_warn_of_targets(c, check.passed, check.n_passed);
 	(void)ctl_fold_free(fold);
 	return r;
 }

@@ -12,3 +12,5 @@ int ctl_format_check_running(struct daosctl *c, const struct daosctl_storage_for
  */
 int ctl_format_await_earlier(struct daosctl *c, const struct daosctl_storage_format_req *req,
 			     struct daosctl_error *e);
+/* Passes a warning to the context's callback. Without hosts it examines those of the context. */
+void ctl_format_warn_of_targets(struct daosctl *c, const char *const *hosts, size_t n);

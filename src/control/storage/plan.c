@@ -106,6 +106,8 @@ daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_form
 		r = ctl_format_check_running(c, req, e);
 		if (r != 0)
 			daosctl_plan_resp_fini(ret);
+		else
+			ctl_format_warn_of_targets(c, NULL, 0);
 	}
 	return r;
 }

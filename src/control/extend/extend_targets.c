@@ -1,0 +1,48 @@
+/*
+ * Finds the pools that the leader would not extend because the new ranks have another number of
+ * targets. So a dry run shows them, and they count for no space.
+ */
+#include "control/extend/extend_private.h"
+
+#define ANSWER_MS 3000 /* a silent host fails the scan of the space anyway */
+
+static void
+take_status(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
+	    void *arg)
+{
+	struct ctl_extension *x = arg;
+
+	vec_foreach (&x->targets.list, c)
+		if (str_eq(c->host, host))
+			c->targets = health_targets_of_host((const Health__HostStatusResp *)resp);
+}
+
+int
+ctl_extend_read_targets(struct ctl_extension *x, struct daosctl_error *e)
+{
+	Health__HostStatusReq req = HEALTH__HOST_STATUS_REQ__INIT;
+
+	if (x->hosts.n == 0)
+		return 0;
+	return ctl_hosts_sync_within(x->c, ANSWER_MS, "HostStatus", &health__health_svc__descriptor,
+				     &req.base, x->hosts.v, x->hosts.n, take_status, x, e);
+}
+
+int
+ctl_extend_check_targets(const struct ctl_extension *x, const struct ctl_extend_pool *p,
+			 const struct daosctl_pool *pool, struct daosctl_error *e)
+{
+	_cleanup_(health_target_counts_fini) struct health_target_counts added = {0};
+	struct fault                                                     f     = FAULT_INIT;
+	int                                                              r     = 0;
+
+	vec_foreach (&x->targets.list, c)
+		if (r == 0 && rank_set_has(&p->added, c->rank))
+			r = vec_push(&added.list, *c);
+	r = r
+		?: health_targets_check_extension(&added, pool->total_targets / pool->total_engines,
+						  &f);
+	if (r == 0)
+		return 0;
+	return ctl_error_set(e, r, "%s", f.set ? f.description : "out of memory");
+}
