@@ -122,6 +122,9 @@ run(struct ctl_extension *x, const struct daosctl_system_extend_req *req, struct
 		if (r == 0 && x->result.fits)
 			warn(ABORT_WARNING, x);
 	}
+	vec_foreach (&x->pools, p)
+		if (r == 0 && p->warning != NULL)
+			warn(p->warning, x);
 	if (r != 0 || !x->result.fits || req->dry_run)
 		return r;
 	vec_foreach (&x->pools, p)

@@ -402,7 +402,7 @@ examine(struct ctl_extension *x, struct ctl_extend_pool *p, struct daosctl_error
 		return r;
 	p->version = answer.pool.version;
 	if (!rank_set_empty(&p->added))
-		return ctl_extend_check_targets(x, p, &answer.pool, e) ?: measure(x, p, e);
+		return ctl_extend_check_targets(x, p, &answer.pool, e) ?: ctl_extend_check_hosts(x, p, &answer.pool, &answer.ranks, e) ?: measure(x, p, e);
 	p->result->status = DAOSCTL_EXTEND_UNCHANGED;
 	if (x->opts->wait || rebuild == NULL)
 		return 0;

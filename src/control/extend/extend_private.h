@@ -14,6 +14,7 @@ struct ctl_extend_pool {
 	struct rank_set        allocated; /* of `added`: an earlier attempt took their space */
 	struct ctl_pool_demand demand;
 	uint32_t               version; /* of its map before the change */
+	const char            *warning; /* or NULL */
 };
 
 struct ctl_extension {
@@ -61,6 +62,13 @@ int ctl_extend_read_targets(struct ctl_extension *x, struct daosctl_error *e);
 /* Fails if a rank of `added` has another number than the pool. */
 int ctl_extend_check_targets(const struct ctl_extension *x, const struct ctl_extend_pool *p,
 			     const struct daosctl_pool *pool, struct daosctl_error *e);
+
+/* ---- extend_hosts.c ---- */
+
+/* Sets p->warning if a rank of `added` would change the layouts. `ranks` are those of the pool's map. */
+int ctl_extend_check_hosts(struct ctl_extension *x, struct ctl_extend_pool *p,
+			   const struct daosctl_pool *pool, const struct rank_set *ranks,
+			   struct daosctl_error *e);
 
 /* ---- extend_scan.c ---- */
 
