@@ -28,6 +28,7 @@ struct walk {
 	size_t                  nodes_max; /* as many as fit into the segments visited */
 	uid_t                   creator;   /* of the segments that may be visited */
 	size_t                  budget;    /* nodes that the caller allows */
+	const char             *only;      /* the path of the one metric to visit; NULL: all */
 	tm_sample_cb            cb;
 	void                   *arg;
 	char                    path[TM_PATH_MAX + 1];
@@ -198,6 +199,12 @@ walk_link(struct walk *w, const struct tm_node *n, size_t path_len, unsigned dep
 	return r;
 }
 
+static bool
+leads_to(const char *path, size_t len, const char *goal)
+{
+	return len == 0 || (strncmp(goal, path, len) == 0 && (goal[len] == '/' || goal[len] == '\0'));
+}
+
 static int
 walk_node(struct walk *w, const struct tm_node *n, size_t path_len, unsigned depth)
 {
@@ -223,6 +230,8 @@ walk_node(struct walk *w, const struct tm_node *n, size_t path_len, unsigned dep
 		memcpy(w->path + path_len, name, len + 1);
 		path_len += len;
 	}
+	if (w->only != NULL && !leads_to(w->path, path_len, w->only))
+		return 0;
 	if (n->type == TM_NODE_DIRECTORY)
 		r = walk_list(w, n->child, path_len, depth + 1);
 	else
@@ -301,19 +310,55 @@ tm_reader_free(struct tm_reader *r)
 	return NULL;
 }
 
-int
-tm_reader_walk(struct tm_reader *r, tm_sample_cb cb, void *arg)
+static int
+walk_segment(struct tm_reader *r, const char *only, tm_sample_cb cb, void *arg)
 {
 	struct walk      w = {.region    = &r->region,
 			      .nodes_max = r->region.bytes / sizeof(struct tm_node),
 			      .creator   = TM_ANY_CREATOR,
 			      .budget    = SIZE_MAX,
+			      .only      = only,
 			      .cb        = cb,
 			      .arg       = arg};
 	struct tm_header h;
 
 	memcpy(&h, r->region.p, sizeof(h));
 	return walk_list(&w, h.root, 0, 0);
+}
+
+int
+tm_reader_walk(struct tm_reader *r, tm_sample_cb cb, void *arg)
+{
+	return walk_segment(r, NULL, cb, arg);
+}
+
+struct lookup {
+	const char *path;
+	bool        is_found;
+	uint64_t    value;
+};
+
+static void
+take_value(const struct tm_sample *s, void *arg)
+{
+	struct lookup *x = arg;
+
+	if (!str_eq(s->path, x->path))
+		return;
+	x->is_found = true;
+	x->value    = s->value;
+}
+
+int
+tm_reader_value(struct tm_reader *r, const char *path, uint64_t *ret)
+{
+	struct lookup x  = {.path = path};
+	int           rc = walk_segment(r, path, take_value, &x);
+
+	if (!x.is_found)
+		return rc < 0 ? rc : -ENOENT;
+	*ret = x.value;
+	return 0;
 }
 
 int

@@ -99,6 +99,8 @@ struct tm_reader *tm_reader_free(struct tm_reader *r);
  * the metrics found so far.
  */
 int tm_reader_walk(struct tm_reader *r, tm_sample_cb cb, void *arg);
+/* The value of one metric, without a walk through other directories. -ENOENT or -EBADMSG. */
+int tm_reader_value(struct tm_reader *r, const char *path, uint64_t *ret);
 
 /* ---- Prometheus ---- */
 

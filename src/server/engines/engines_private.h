@@ -44,6 +44,8 @@ struct srv_keepalive {
 	bool is_running; /* a pass over the engine's sockets */
 	int  error;      /* of the latest */
 
+	uint64_t death_s; /* the engine's time of the latest death that was noted; 0: none */
+
 	struct srv_pace     pace;
 	struct srv_sockets  sockets;
 	struct srv_blocked  blocked;

@@ -14,7 +14,7 @@
 enum srv_pace_event {
 	SRV_PACE_START,    /* of the engine */
 	SRV_PACE_TAKEOVER, /* after a reexec or a crash of the server */
-	SRV_PACE_DEATH,    /* the engine has reported another rank dead */
+	SRV_PACE_DEATH,    /* of another rank, or its removal from the group */
 	SRV_PACE_SUSPECT,  /* a survey has found a connection that may be blocked */
 };
 

@@ -73,6 +73,25 @@ test_whole(void **state)
 	assert_int_equal(f.n, 0);
 }
 
+static void
+test_one_value(void **state)
+{
+	static struct segment s;
+	struct tm_reader     *r;
+	uint64_t              value = 0;
+
+	fill(&s);
+	assert_int_equal(tm_reader_open_memory(&s, sizeof(s), &r), 0);
+	assert_int_equal(tm_reader_value(r, "d/c", &value), 0);
+	assert_int_equal(value, 42);
+	assert_int_equal(tm_reader_value(r, "d", &value), -ENOENT);
+	assert_int_equal(tm_reader_value(r, "d/c/e", &value), -ENOENT);
+	s.dir.child = 1; /* only a search that enters the directory meets the damage */
+	assert_int_equal(tm_reader_value(r, "d/c", &value), -EBADMSG);
+	assert_int_equal(tm_reader_value(r, "dd/c", &value), -ENOENT);
+	tm_reader_free(r);
+}
+
 /* A link goes on in another segment, below the name of that one's root. */
 static void
 follow_link(unsigned id)
@@ -213,6 +232,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_whole),
+	    cmocka_unit_test(test_one_value),
 	    cmocka_unit_test(test_link),
 	    cmocka_unit_test(test_histogram),
 	    cmocka_unit_test(test_damage_is_found),
