@@ -20,6 +20,13 @@ judge_at_goal(struct ctl_rebuild_progress *p, const struct ctl_rebuild_sample *s
 	return CTL_REBUILD_RUNS;
 }
 
+/* The engine cancels a rebuild with this status when the map changes, and starts it again. */
+static bool
+is_restart(const struct ctl_rebuild_sample *s)
+{
+	return s->is_busy && s->status == -DER_STALE;
+}
+
 enum ctl_rebuild_verdict
 ctl_rebuild_judge(struct ctl_rebuild_progress *p, const struct ctl_rebuild_sample *s)
 {
@@ -27,7 +34,7 @@ ctl_rebuild_judge(struct ctl_rebuild_progress *p, const struct ctl_rebuild_sampl
 	if (s->status == 0 || (s->is_busy && p->was_idle) || s->version == p->version_before)
 		p->is_current = true;
 	p->was_idle |= !s->is_busy;
-	if (p->is_current && s->status != 0)
+	if (p->is_current && s->status != 0 && !is_restart(s))
 		p->last_failure = s->status;
 	p->n_ended = p->is_current && !s->is_busy && s->status != 0 ? p->n_ended + 1 : 0;
 
@@ -37,6 +44,8 @@ ctl_rebuild_judge(struct ctl_rebuild_progress *p, const struct ctl_rebuild_sampl
 		return p->last_failure != 0 && p->last_failure != -DER_OP_CANCELED
 			   ? CTL_REBUILD_FAILED
 			   : CTL_REBUILD_UNDONE;
+	if (is_restart(s))
+		return CTL_REBUILD_RUNS;
 	if (s->is_busy)
 		return s->status == 0 || s->status == -DER_OP_CANCELED ? CTL_REBUILD_RUNS
 								       : CTL_REBUILD_RETRIES;

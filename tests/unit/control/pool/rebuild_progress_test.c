@@ -83,6 +83,13 @@ a_reverted_change_is_no_success(void **state)
 }
 
 static void
+a_restart_is_no_failure(void **state)
+{
+	EXPECT(MOVING(6, BUSY, 0, RUNS), SEVEN(MOVING(7, BUSY, -DER_STALE, RUNS)), MOVING(7, BUSY, 0, RUNS), SEVEN(MOVING(8, BUSY, -DER_STALE, RUNS)), AT_GOAL(9, IDLE, 0, DONE));
+	EXPECT(MOVING(6, BUSY, 0, RUNS), ASTRAY(7, BUSY, -DER_STALE, UNDONE));
+}
+
+static void
 a_later_rebuild_is_not_awaited(void **state)
 {
 	EXPECT(AT_GOAL(8, BUSY, 0, RUNS), AT_GOAL(9, BUSY, 0, DONE));
@@ -106,6 +113,7 @@ main(void)
 	    cmocka_unit_test(an_earlier_stop_or_failure_does_not_end_it),
 	    cmocka_unit_test(its_own_stop_or_failure_ends_it),
 	    cmocka_unit_test(a_reverted_change_is_no_success),
+	    cmocka_unit_test(a_restart_is_no_failure),
 	    cmocka_unit_test(a_later_rebuild_is_not_awaited),
 	    cmocka_unit_test(a_repeated_command_follows_the_first),
 	};
