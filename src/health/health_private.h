@@ -283,6 +283,7 @@ enum health_exclusion_cause health_exclusion_cause(struct health_run        *run
 /* ---- pool_drain.c ---- */
 
 void health_check_failed_drain(struct health_run *run, const Health__Pool *pool);
+bool health_pool_is_draining(struct health_run *run, const Health__Pool *pool);
 /* Whether the pool is draining any of the ranks, with engines that then skip their exclusion. */
 bool health_drain_blocks_exclusion(struct health_run *run, const Health__Pool *pool,
 				   const struct rank_set *ranks);

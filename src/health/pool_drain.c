@@ -54,6 +54,15 @@ find_draining(struct health_run *run, const Health__Pool *pool, struct rank_set 
 }
 
 bool
+health_pool_is_draining(struct health_run *run, const Health__Pool *pool)
+{
+	_cleanup_(rank_set_fini) struct rank_set draining = RANK_SET_INIT;
+
+	find_draining(run, pool, &draining);
+	return !rank_set_empty(&draining);
+}
+
+bool
 health_drain_blocks_exclusion(struct health_run *run, const Health__Pool *pool,
 			      const struct rank_set *ranks)
 {

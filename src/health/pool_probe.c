@@ -568,6 +568,14 @@ health_pool_probe_keeps_failing(struct health_pool_probe *p, int32_t error)
 	p->status.rebuild_keeps_failing = true;
 }
 
+void
+health_pool_probe_activity(struct health_pool_probe *p, const struct health_rebuild_activity *a, uint64_t now_ms)
+{
+	p->status.rebuild_unmoved_s = (uint32_t)(health_rebuild_unmoved_ms(a, now_ms) / 1000);
+	p->status.rebuild_restarted = a->has_restarted;
+	p->status.fills_targets     = a->fills_targets;
+}
+
 const Health__PoolStatus *
 health_pool_probe_map(const struct health_pool_probe *p)
 {

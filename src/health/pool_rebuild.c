@@ -1,9 +1,14 @@
 /* Reports a pool's rebuild that runs, is delayed or has failed. */
+#include <stdio.h>
+
 #include "common/der.h"
 #include "health/health_private.h"
 
 #define KIND(name)         HEALTH_KIND_##name
 #define FIX_FOLLOW_REBUILD FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY)
+#define FIX_UNMOVED FIX(INSPECT, "a large scan, or the rebuilds of other pools, can take that long. But if engines log \"ec aggregate still active\" or \"res watchdog\", the rebuild has stalled: see \"Stale connections\" in docs/engine-faults.md")
+
+#define UNMOVED_MIN_S (20 * 60) /* TCP has given up a dead host by then */
 
 struct rebuild_check {
 	struct health_run             *run;
@@ -59,19 +64,64 @@ report_failing_rebuild(const struct rebuild_check *c)
 	       fix_for_failing_rebuild(c->pool->status));
 }
 
+/* The engine shows DER_STALE between a rebuild that it has cancelled and the next attempt. */
+static bool
+has_restarted(const Health__PoolStatus *status)
+{
+	return status->rebuild_restarted || status->rebuild_error == -DER_STALE;
+}
+
+/* The cleanup after a rebuild shows no progress either, but nothing waits for it. */
+static bool
+may_have_stalled(const struct rebuild_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+
+	return status->rebuild_unmoved_s >= UNMOVED_MIN_S &&
+	       (status->degraded || status->fills_targets || health_pool_is_draining(c->run, c->pool));
+}
+
+/* The pool shows it as running also after delay_rebuild has left its self_heal. */
+static bool
+may_be_delayed(const struct rebuild_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+
+	return !rank_set_empty(&c->loss->unrebuilt) && !c->pool->policy_overridden && !has_restarted(status);
+}
+
 /* With the ranks that a maintenance drains or reintegrates, which makes it a result of that. */
 static void
-report_running_rebuild(const struct rebuild_check *c, const char *summary)
+find_moving_ranks(const struct rebuild_check *c, struct rank_set *ret)
 {
-	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, moving = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
 
 	if (!rank_set_empty(&c->run->moving_ranks) &&
 	    health_ranks_within(&c->loss->unrebuilt, &c->run->moving_ranks))
 		health_note_error(c->run,
 				  health_pool_ranks(c->pool->status, &all)
-				      ?: rank_set_intersect(&all, &c->run->moving_ranks, &moving));
-	report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RUNNING), summary, &moving,
-	       FIX_FOLLOW_REBUILD);
+				      ?: rank_set_intersect(&all, &c->run->moving_ranks, ret));
+}
+
+static void
+report_running_rebuild(const struct rebuild_check *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set moving = RANK_SET_INIT;
+	const Health__PoolStatus *status = c->pool->status;
+	char                      summary[HEALTH_TEXT_SIZE], unmoved[64] = "";
+	struct health_finding     finding = {.pool = c->pool, .summary = summary, .fix = FIX_FOLLOW_REBUILD, .ranks = &moving, .kind = KIND(REBUILD_RUNNING)};
+
+	if (may_have_stalled(c)) {
+		(void)snprintf(unmoved, sizeof(unmoved), "; nothing has moved for %u minutes", status->rebuild_unmoved_s / 60);
+		finding.fix   = FIX_UNMOVED;
+		finding.level = 1; /* it ends a mute of the running rebuild */
+	}
+	if (may_be_delayed(c))
+		finding.fix.steps[1] = (struct health_step)STEP(START_REBUILD, "If it stays at 0 objects, it may have been delayed earlier: " RUN_POOL_REBUILD_START);
+	if (!may_have_stalled(c) && (rank_set_empty(&c->loss->unrebuilt) || c->pool->policy_overridden))
+		find_moving_ranks(c, &moving);
+	(void)snprintf(summary, sizeof(summary), "a rebuild is running%s%s", has_restarted(status) ? ", and has had to start again" : "", unmoved);
+	health_add(c->run, HEALTH_POOL_REBUILDING, finding);
 }
 
 static void
@@ -99,21 +149,14 @@ check_rebuild(const struct rebuild_check *c)
 		    FIX(SET_SELF_HEAL, RUN_POOL_SET_PROP_SELF_HEAL "; " RUN_POOL_REBUILD_START));
 		return;
 	}
+	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && (error == 0 || error == -DER_STALE)) {
+		report_running_rebuild(c);
+		return;
+	}
 	(void)marks_snprintf(summary, sizeof(summary), "%s%s%s",
-			     state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
-			     : error != 0 ? "the engine retries a rebuild that failed"
-					  : "a rebuild is running",
+			     state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed" : "the engine retries a rebuild that failed",
 			     error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
-	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
-	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
-	    !rank_set_empty(&c->loss->unrebuilt) && !c->pool->policy_overridden)
-		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RUNNING), summary, NULL,
-		       FIXES(STEP(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY),
-			     STEP(START_REBUILD, "If it stays at 0 objects, it was delayed "
-						 "earlier: " RUN_POOL_REBUILD_START)));
-	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0)
-		report_running_rebuild(c, summary);
-	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
+	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RETRIED), summary, NULL,
 		       FIX_FOLLOW_REBUILD);
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)

@@ -3,10 +3,14 @@
 #include "common/der.h"
 
 #define APPEARANCES_PER_FAILURE 2 /* before the cleanup, and before the retry */
+/* DER_STALE is a restart. Without a new map it has few causes, such as the restart of a rank. */
+#define RESTARTS_PER_MAP 4
 
 static bool
 is_same_work(const struct health_rebuild_failures *f, const Mgmt__PoolQueryResp *map)
 {
+	if (f->error == -DER_STALE && map->version != f->version)
+		return false;
 	return map->total_targets == f->total_targets &&
 	       map->disabled_targets == f->disabled_targets &&
 	       (map->rebuild->degraded != 0) == f->is_degraded &&
@@ -25,6 +29,7 @@ health_rebuild_failures_add(struct health_rebuild_failures *f, const Mgmt__PoolQ
 		*f = (struct health_rebuild_failures){.total_targets    = map->total_targets,
 						      .disabled_targets = map->disabled_targets,
 						      .is_degraded      = rebuild->degraded,
+						      .version          = map->version,
 						      .error            = rebuild->status};
 	is_busy  = rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
 	is_shown = is_busy && rebuild->status != 0 && rebuild->status != -DER_OP_CANCELED;
@@ -36,5 +41,7 @@ health_rebuild_failures_add(struct health_rebuild_failures *f, const Mgmt__PoolQ
 int32_t
 health_rebuild_failures_repeated(const struct health_rebuild_failures *f)
 {
-	return f->is_current && f->appearances > APPEARANCES_PER_FAILURE ? f->error : 0;
+	unsigned tolerated = f->error == -DER_STALE ? RESTARTS_PER_MAP : 1;
+
+	return f->is_current && f->appearances > tolerated * APPEARANCES_PER_FAILURE ? f->error : 0;
 }

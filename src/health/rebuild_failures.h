@@ -14,6 +14,7 @@ struct health_rebuild_failures {
 	/* A rebuild that succeeds changes one of these, and so does a further loss. */
 	uint32_t total_targets, disabled_targets;
 	bool     is_degraded;
+	uint32_t version; /* of the map; a new one accounts for a restart */
 
 	int32_t  error;
 	unsigned appearances; /* of that error, after an answer without it */

@@ -34,6 +34,7 @@ struct srv_known_pool {
 	uint64_t                   blocked_ms; /* since when a rank of it is down, or 0 */
 	struct health_survey_cache survey;
 
+	struct health_rebuild_activity rebuild_activity;
 	struct health_rebuild_failures rebuild_failures;
 
 	/* scheduler.c, forward.c */

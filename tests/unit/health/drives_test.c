@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "common/der.h"
 #include "common/engine_faults.h"
 #include "common/str.h"
 #include "health/planned.h"
@@ -336,6 +337,59 @@ ranks_without_a_faulty_drive_restart_for_their_corrections(void **state)
 }
 
 static void
+rebuild_the_drive(void)
+{
+	s.status.rebuild             = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	s.status.degraded            = true;
+	s.status.has_unrebuilt_ranks = true;
+	s.status.unrebuilt_ranks     = TEXT("3");
+}
+
+static void
+a_rebuild_says_that_it_has_started_again(void **state)
+{
+	const char *again = "a rebuild is running, and has had to start again";
+
+	rebuild_the_drive();
+	assert_string_equal(problem("POOL_REBUILDING")->summary, "a rebuild is running");
+	s.status.rebuild_error = -DER_STALE;
+	assert_string_equal(problem("POOL_REBUILDING")->summary, again);
+	s.status.rebuild_error     = 0;
+	s.status.rebuild_restarted = true;
+	assert_string_equal(problem("POOL_REBUILDING")->summary, again);
+	assert_null(strstr(problem("POOL_REBUILDING")->fix, "delayed"));
+}
+
+static bool
+says_unmoved(void)
+{
+	return strstr(problem("POOL_REBUILDING")->summary, "nothing has moved for 20 minutes") != NULL;
+}
+
+static void
+a_rebuild_says_for_how_long_nothing_has_moved_but_a_cleanup_does_not(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+
+	rebuild_the_drive();
+	s.status.rebuild_unmoved_s = 20 * 60 - 1;
+	assert_string_equal(problem("POOL_REBUILDING")->summary, "a rebuild is running");
+	s.status.rebuild_unmoved_s++;
+	assert_true(says_unmoved());
+	assert_fix("POOL_REBUILDING", "ec aggregate still active");
+	s.status.degraded        = false;
+	s.status.unrebuilt_ranks = TEXT("");
+	assert_false(says_unmoved());
+	s.status.fills_targets = true;
+	assert_true(says_unmoved());
+	s.status.fills_targets = false;
+	history.drained_ranks  = TEXT("2");
+	s.pool.history         = &history;
+	assert_true(says_unmoved());
+	s.pool.history = NULL;
+}
+
+static void
 a_rank_with_a_faulty_drive_does_not_restart_for_new_settings(void **state)
 {
 	static Health__OutdatedEngine rows[HOSTS], *list[HOSTS];
@@ -583,6 +637,8 @@ main(void)
 	    CASE(the_only_service_replica_is_neither_formatted_nor_restarted_in_vain),
 	    CASE(ranks_without_a_faulty_drive_restart_for_their_corrections),
 	    CASE(a_rank_with_a_faulty_drive_does_not_restart_for_new_settings),
+	    CASE(a_rebuild_says_that_it_has_started_again),
+	    CASE(a_rebuild_says_for_how_long_nothing_has_moved_but_a_cleanup_does_not),
 	    CASE(the_other_ranks_return_before_the_leader_restarts),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
 	    CASE(the_last_copies_are_not_replaced),

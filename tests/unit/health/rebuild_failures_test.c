@@ -60,12 +60,39 @@ another_loss_an_end_or_a_stop_ends_the_finding(void **state)
 	assert_int_equal(error_after("rereresrere"), 0);
 }
 
+/* Each restart shows its status before the cleanup, and before the next attempt. */
+static int32_t
+error_after_restarts(unsigned n, bool changes_map)
+{
+	struct health_rebuild_failures failures = {0};
+	Mgmt__PoolRebuildStatus        rebuild  = MGMT__POOL_REBUILD_STATUS__INIT;
+	Mgmt__PoolQueryResp            map      = MGMT__POOL_QUERY_RESP__INIT;
+
+	map.rebuild   = &rebuild;
+	rebuild.state = MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
+	for (unsigned i = 0; i < 4 * n; i++) {
+		map.version += changes_map && i % 4 == 0;
+		rebuild.status = i % 2 == 0 ? -DER_STALE : 0;
+		health_rebuild_failures_add(&failures, &map);
+	}
+	return health_rebuild_failures_repeated(&failures);
+}
+
+static void
+restarts_count_only_as_a_loop_on_one_map(void **state)
+{
+	assert_int_equal(error_after_restarts(50, true), 0);
+	assert_int_equal(error_after_restarts(4, false), 0);
+	assert_int_equal(error_after_restarts(5, false), -DER_STALE);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(one_failure_is_not_repeated),
 	    cmocka_unit_test(a_second_failure_counts_also_during_the_next_attempt),
+	    cmocka_unit_test(restarts_count_only_as_a_loop_on_one_map),
 	    cmocka_unit_test(a_pause_between_attempts_keeps_the_count),
 	    cmocka_unit_test(another_loss_an_end_or_a_stop_ends_the_finding),
 	};
