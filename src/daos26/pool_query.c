@@ -183,7 +183,8 @@ find_disabled(struct daos26_query *q)
 static bool
 is_cut(const Mgmt__PoolQueryResp *m)
 {
-	return strstr(m->enabled_ranks, ",]") != NULL || strstr(m->disabled_ranks, ",]") != NULL;
+	return strstr(m->enabled_ranks, ",]") != NULL || strstr(m->disabled_ranks, ",]") != NULL ||
+	       strstr(m->dead_ranks, ",]") != NULL;
 }
 
 static int

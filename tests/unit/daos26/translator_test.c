@@ -322,6 +322,14 @@ a_list_that_the_engine_has_cut_is_an_error(void **state)
 	assert_non_null(strstr(w.status.message, "so long a list"));
 }
 
+static void
+a_cut_list_of_dead_ranks_is_the_same_error(void **state)
+{
+	w.dead_ranks = "[0,2,]";
+	assert_null(query_pool(MASK_HEALTH));
+	assert_non_null(strstr(w.status.message, "so long a list"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -335,6 +343,7 @@ main(void)
 	    CASE(other_versions_are_named_and_not_imitated),
 	    CASE(a_pool_is_degraded_by_its_targets_whatever_the_rebuild_says),
 	    CASE(a_dead_rank_with_a_target_in_use_is_not_asked),
+	    CASE(a_cut_list_of_dead_ranks_is_the_same_error),
 	    CASE(both_lists_of_ranks_are_of_one_map),
 	    CASE(a_list_that_the_engine_has_cut_is_an_error),
 	};
