@@ -103,7 +103,7 @@ daos26_change_fault(struct fault *f, const char *version)
 			  version);
 
 	fault_resolve(f, "use the dmg of DAOS 2.6 (docs/trial.md), or move the servers "
-			 "(docs/migration.md)");
+			 "(docs/from-2.6.md)");
 	return r;
 }
 

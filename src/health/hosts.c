@@ -259,9 +259,10 @@ report_upstream(struct health_run *run, const Health__Host *host)
 	    is_old ? "DAOS 2.6" : "or release 0.1.0");
 	health_format_fix(fix, sizeof(fix),
 			  "that is expected in a trial (docs/trial.md). %sTo get these "
-			  "checks, " HEALTH_FOLLOW_MIGRATION,
+			  "checks, %s",
 			  is_old ? "Run the commands of this report with the dmg of DAOS 2.6. "
-				 : "");
+				 : "",
+			  is_old ? HEALTH_FOLLOW_FROM_2_6 : HEALTH_FOLLOW_MIGRATION);
 	health_add(
 	    run, HEALTH_SERVER_UNSUPPORTED,
 	    (struct health_finding){.host = host, .summary = summary, .fix = FIX(INSPECT, fix)});

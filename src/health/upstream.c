@@ -157,13 +157,16 @@ use_equivalents(struct health_item_step *step, int patch)
 	return 0;
 }
 
+#define NEEDS_OUR_SERVER "the remedy needs this project's server; to move to it, "
+
 /* What a fix says if its first step has no equivalent. */
 static const char *
-substitute(enum advice_action action)
+substitute(enum advice_action action, int patch)
 {
 	if (action == ADVICE_ADD_REPLICA)
 		return "keep a majority of the replicas running";
-	return "the remedy needs this project's server; to move to it, " HEALTH_FOLLOW_MIGRATION;
+	return patch >= 0 ? NEEDS_OUR_SERVER HEALTH_FOLLOW_FROM_2_6
+			  : NEEDS_OUR_SERVER HEALTH_FOLLOW_MIGRATION;
 }
 
 /* A step can depend on those before it, so the fix ends at the first one that does not work. */
@@ -185,7 +188,7 @@ adapt_fix(struct health_item_step *steps, int patch)
 	}
 	if (n > 0)
 		return 0;
-	steps[0].text = strdup(substitute(first));
+	steps[0].text = strdup(substitute(first, patch));
 	if (steps[0].text == NULL)
 		return -ENOMEM;
 	steps[0].action = ADVICE_INSPECT;

@@ -16,6 +16,7 @@ struct health_stop;
 #define HEALTH_STOP_UNCHECKED "STOP_UNCHECKED"
 
 #define HEALTH_FOLLOW_MIGRATION "follow docs/migration.md, or for release 0.1.0 docs/upgrade.md"
+#define HEALTH_FOLLOW_FROM_2_6  "follow docs/from-2.6.md"
 
 #define HEALTH_FOLLOW_STOP "follow \"Stop ranks without an exclusion\" in docs/trial.md"
 

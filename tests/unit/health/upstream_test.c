@@ -394,6 +394,9 @@ health_says_what_it_could_not_check_and_names_the_migration(void **state)
 	assert_int_equal(report.problems.n, 1);
 	assert_contains(problem("SERVER_UNSUPPORTED")->summary, "Not checked: drives");
 	assert_contains(problem("SERVER_UNSUPPORTED")->fix, "docs/migration.md");
+	use_version("2.6.3");
+	evaluate();
+	assert_contains(problem("SERVER_UNSUPPORTED")->fix, "follow docs/from-2.6.md");
 }
 
 static void
