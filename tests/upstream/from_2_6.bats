@@ -78,13 +78,14 @@ every_byte_is_right() {
 	done
 }
 
+# Release 2.6.3 separates the flags of self_heal by a comma, and later ones by a semicolon.
 describe() {
 	local pool
 	dmg_json system query | jq -c '.response.members | map([.rank, .uuid, .addr, .state, .fault_domain]) | sort[]'
 	dmg_json system get-attr | jq -cS .response
 	for pool in "${POOLS[@]}"; do
 		dmg_json pool query "$pool" | jq -c '.response | [.uuid, .total_targets, .disabled_targets]'
-		dmg_json pool get-prop "$pool" | jq -c '.response | map([.name, .value]) | sort[]'
+		dmg_json pool get-prop "$pool" | jq -c '.response | (.[] | select(.name == "self_heal").value) |= gsub(","; ";") | map([.name, .value]) | sort[]'
 		dmg pool get-acl "$pool"
 	done
 }
