@@ -8,6 +8,7 @@
 #include "common/name_list.h"
 #include "health/fix_commands.h"
 #include "health/health_private.h"
+#include "health/overlaps.h"
 #include "health/pool_usage.h"
 
 struct request {
@@ -274,11 +275,14 @@ announce(struct request *x)
 static void
 warn_of_engines(struct request *x)
 {
-	_cleanup_(strbuf_fini) struct strbuf note = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf note = STRBUF_INIT, overlaps = STRBUF_INIT;
 
 	health_note_unseen_faults(x->facts, &x->like, &x->ranks, &note);
 	if (note.len > 0)
 		add_note_take(x, strbuf_take(&note));
+	check(x, health_note_overlaps(x->facts, &x->ranks, &overlaps));
+	if (overlaps.len > 0)
+		add_note_take(x, strbuf_take(&overlaps));
 }
 
 /* ---- the verdict ---- */

@@ -90,23 +90,28 @@ health_known_facts(const struct health_run *run)
 	return known | (all_ranks_run(run) ? ADVICE_ALL_RANKS : 0);
 }
 
+int
+health_end_fix(struct health_item *item, size_t at, enum advice_action action, const char *text)
+{
+	for (size_t i = at; i < HEALTH_MAX_STEPS; i++) {
+		free(item->steps[i].text);
+		item->steps[i] = (struct health_item_step){0};
+	}
+	item->steps[at].text = strdup(text);
+	if (item->steps[at].text == NULL)
+		return -ENOMEM;
+	item->steps[at].action = action;
+	return 0;
+}
+
 static int
 withhold(struct health_item *item, unsigned known)
 {
 	for (size_t i = 0; i < HEALTH_MAX_STEPS; i++) {
 		const char *check = advice_check_first(item->steps[i].action, known);
 
-		if (check == NULL)
-			continue;
-		for (size_t k = i; k < HEALTH_MAX_STEPS; k++) {
-			free(item->steps[k].text);
-			item->steps[k] = (struct health_item_step){0};
-		}
-		item->steps[i].text = strdup(check);
-		if (item->steps[i].text == NULL)
-			return -ENOMEM;
-		item->steps[i].action = ADVICE_INSPECT;
-		break;
+		if (check != NULL)
+			return health_end_fix(item, i, ADVICE_INSPECT, check);
 	}
 	return 0;
 }

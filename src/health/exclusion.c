@@ -7,12 +7,14 @@
 #include "common/escape.h"
 #include "common/name_list.h"
 #include "health/health_private.h"
+#include "health/overlaps.h"
 
 enum loss_kind {
 	LOSS_REDUNDANCY,
 	LOSS_ONLY_COPY,
 	LOSS_SERVICE,
 	LOSS_STUCK,
+	LOSS_OVERLAP,
 	LOSS_UNKNOWN,
 	_LOSS_MAX
 };
@@ -26,6 +28,7 @@ static const char *const texts[_LOSS_MAX] = {
 			"replicas, so they cannot be used",
     [LOSS_STUCK]      = "these pools are draining the ranks, and their engines lack the correction "
 			"of stuck drains, so they do not exclude the ranks and their clients block",
+    [LOSS_OVERLAP]    = HEALTH_OVERLAP_RISK ", and these pools are rebuilding",
     [LOSS_UNKNOWN]    = "the exclusion may harm these pools, whose redundancy could not be checked",
 };
 
@@ -70,6 +73,8 @@ judge_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 		name_list_add(&pools[harm], health_pool_name(pool));
 	if (health_drain_blocks_exclusion(run, pool, ranks))
 		name_list_add(&pools[LOSS_STUCK], health_pool_name(pool));
+	if (health_change_overlaps(run, pool, ranks))
+		name_list_add(&pools[LOSS_OVERLAP], health_pool_name(pool));
 	if (has_service_on(pool, ranks) && !loss.service_has_quorum)
 		name_list_add(&pools[LOSS_SERVICE], health_pool_name(pool));
 }

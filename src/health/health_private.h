@@ -134,6 +134,9 @@ void health_merge_reintegrations(struct health_run *run);
 /* Bits of enum advice_need. */
 unsigned health_known_facts(const struct health_run *run);
 void     health_withhold_unsafe_advice(struct health_run *run, unsigned known);
+/* Replaces the steps from `at` on by this one. -ENOMEM. */
+int  health_end_fix(struct health_item *item, size_t at, enum advice_action action,
+		    const char *text);
 void health_find_next_steps(struct health_run *run, unsigned known, struct health_report *report);
 
 /* ---- view.c ---- */

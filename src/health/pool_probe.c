@@ -569,7 +569,8 @@ health_pool_probe_keeps_failing(struct health_pool_probe *p, int32_t error)
 }
 
 void
-health_pool_probe_activity(struct health_pool_probe *p, const struct health_rebuild_activity *a, uint64_t now_ms)
+health_pool_probe_activity(struct health_pool_probe *p, const struct health_rebuild_activity *a,
+			   uint64_t now_ms)
 {
 	p->status.rebuild_unmoved_s = (uint32_t)(health_rebuild_unmoved_ms(a, now_ms) / 1000);
 	p->status.rebuild_restarted = a->has_restarted;

@@ -50,7 +50,8 @@ void health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessag
 /* After the answer with the map: earlier answers show that the rebuild keeps failing with this error. */
 void health_pool_probe_keeps_failing(struct health_pool_probe *p, int32_t error);
 /* Likewise: what earlier answers show of the rebuild's activity. */
-void health_pool_probe_activity(struct health_pool_probe *p, const struct health_rebuild_activity *a, uint64_t now_ms);
+void health_pool_probe_activity(struct health_pool_probe             *p,
+				const struct health_rebuild_activity *a, uint64_t now_ms);
 /* The current request failed. That ends the probe, unless it was for disabled targets or containers. */
 void health_pool_probe_fail(struct health_pool_probe *p, const char *cause);
 /* Sets the status and the error of a pool to what is known so far. Both stay the probe's. */

@@ -6,7 +6,10 @@
 
 #define KIND(name)         HEALTH_KIND_##name
 #define FIX_FOLLOW_REBUILD FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY)
-#define FIX_UNMOVED FIX(INSPECT, "a large scan, or the rebuilds of other pools, can take that long. But if engines log \"ec aggregate still active\" or \"res watchdog\", the rebuild has stalled: see \"Stale connections\" in docs/engine-faults.md")
+#define FIX_UNMOVED                                                                                \
+	FIX(INSPECT, "a large scan, or the rebuilds of other pools, can take that long. But if "   \
+		     "engines log \"ec aggregate still active\" or \"res watchdog\", the rebuild " \
+		     "has stalled: see \"Stale connections\" in docs/engine-faults.md")
 
 #define UNMOVED_MIN_S (20 * 60) /* TCP has given up a dead host by then */
 
@@ -78,7 +81,8 @@ may_have_stalled(const struct rebuild_check *c)
 	const Health__PoolStatus *status = c->pool->status;
 
 	return status->rebuild_unmoved_s >= UNMOVED_MIN_S &&
-	       (status->degraded || status->fills_targets || health_pool_is_draining(c->run, c->pool));
+	       (status->degraded || status->fills_targets ||
+		health_pool_is_draining(c->run, c->pool));
 }
 
 /* The pool shows it as running also after delay_rebuild has left its self_heal. */
@@ -87,7 +91,8 @@ may_be_delayed(const struct rebuild_check *c)
 {
 	const Health__PoolStatus *status = c->pool->status;
 
-	return !rank_set_empty(&c->loss->unrebuilt) && !c->pool->policy_overridden && !has_restarted(status);
+	return !rank_set_empty(&c->loss->unrebuilt) && !c->pool->policy_overridden &&
+	       !has_restarted(status);
 }
 
 /* With the ranks that a maintenance drains or reintegrates, which makes it a result of that. */
@@ -107,20 +112,29 @@ static void
 report_running_rebuild(const struct rebuild_check *c)
 {
 	_cleanup_(rank_set_fini) struct rank_set moving = RANK_SET_INIT;
-	const Health__PoolStatus *status = c->pool->status;
-	char                      summary[HEALTH_TEXT_SIZE], unmoved[64] = "";
-	struct health_finding     finding = {.pool = c->pool, .summary = summary, .fix = FIX_FOLLOW_REBUILD, .ranks = &moving, .kind = KIND(REBUILD_RUNNING)};
+	const Health__PoolStatus                *status = c->pool->status;
+	char                                     summary[HEALTH_TEXT_SIZE], unmoved[64] = "";
+	struct health_finding                    finding = {.pool    = c->pool,
+							    .summary = summary,
+							    .fix     = FIX_FOLLOW_REBUILD,
+							    .ranks   = &moving,
+							    .kind    = KIND(REBUILD_RUNNING)};
 
 	if (may_have_stalled(c)) {
-		(void)snprintf(unmoved, sizeof(unmoved), "; nothing has moved for %u minutes", status->rebuild_unmoved_s / 60);
+		(void)snprintf(unmoved, sizeof(unmoved), "; nothing has moved for %u minutes",
+			       status->rebuild_unmoved_s / 60);
 		finding.fix   = FIX_UNMOVED;
 		finding.level = 1; /* it ends a mute of the running rebuild */
 	}
 	if (may_be_delayed(c))
-		finding.fix.steps[1] = (struct health_step)STEP(START_REBUILD, "If it stays at 0 objects, it may have been delayed earlier: " RUN_POOL_REBUILD_START);
-	if (!may_have_stalled(c) && (rank_set_empty(&c->loss->unrebuilt) || c->pool->policy_overridden))
+		finding.fix.steps[1] = (struct health_step)STEP(
+		    START_REBUILD, "If it stays at 0 objects, it may have been delayed "
+				   "earlier: " RUN_POOL_REBUILD_START);
+	if (!may_have_stalled(c) &&
+	    (rank_set_empty(&c->loss->unrebuilt) || c->pool->policy_overridden))
 		find_moving_ranks(c, &moving);
-	(void)snprintf(summary, sizeof(summary), "a rebuild is running%s%s", has_restarted(status) ? ", and has had to start again" : "", unmoved);
+	(void)snprintf(summary, sizeof(summary), "a rebuild is running%s%s",
+		       has_restarted(status) ? ", and has had to start again" : "", unmoved);
 	health_add(c->run, HEALTH_POOL_REBUILDING, finding);
 }
 
@@ -154,7 +168,9 @@ check_rebuild(const struct rebuild_check *c)
 		return;
 	}
 	(void)marks_snprintf(summary, sizeof(summary), "%s%s%s",
-			     state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed" : "the engine retries a rebuild that failed",
+			     state != HEALTH__POOL_STATUS__REBUILD__BUSY
+				 ? "the rebuild has failed"
+				 : "the engine retries a rebuild that failed",
 			     error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
 	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		report(c, HEALTH_POOL_REBUILDING, KIND(REBUILD_RETRIED), summary, NULL,

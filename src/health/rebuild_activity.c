@@ -45,7 +45,9 @@ health_rebuild_activity_add(struct health_rebuild_activity *a, const Mgmt__PoolQ
 	a->has_begun     = is_busy && health_rebuild_has_begun(a, now_ms);
 	a->fills_targets = fills_targets(a, map->version, in_use, is_busy);
 	/* A rebuild that is only queued shows the error with which an earlier one has ended. */
-	a->has_restarted = a->has_begun && (a->has_restarted || (rebuild->status != 0 && rebuild->status != -DER_OP_CANCELED));
+	a->has_restarted =
+	    a->has_begun &&
+	    (a->has_restarted || (rebuild->status != 0 && rebuild->status != -DER_OP_CANCELED));
 	if (has_changed)
 		a->changed_ms = now_ms;
 	if (has_changed || rebuild->objects != a->objects || rebuild->records != a->records)

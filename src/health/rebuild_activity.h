@@ -18,8 +18,8 @@ struct health_rebuild_activity {
 	uint64_t changed_ms; /* when the map's version or is_busy last changed */
 	uint64_t moved_ms;   /* the same, or a counter */
 	bool     has_begun;
-	bool     has_restarted; /* an attempt was cancelled or has failed, and the pool is still busy */
-	bool     fills_targets; /* of a reintegration or an extension */
+	bool has_restarted; /* an attempt was cancelled or has failed, and the pool is still busy */
+	bool fills_targets; /* of a reintegration or an extension */
 };
 
 void health_rebuild_activity_add(struct health_rebuild_activity *a, const Mgmt__PoolQueryResp *map,

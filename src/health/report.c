@@ -3,6 +3,7 @@
 
 #include "common/hostlist.h"
 #include "health/health_private.h"
+#include "health/overlaps.h"
 #include "health/upstream.h"
 
 #define DIGITS "0123456789"
@@ -376,6 +377,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	int                  r;
 
 	health_withhold_unsafe_advice(run, known);
+	health_postpone_drains(run);
 	health_adapt_advice(run);
 	r = run->error;
 	for (unsigned check = 0; check <= _HEALTH_CHECK_MAX; check++)

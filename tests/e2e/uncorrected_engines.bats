@@ -131,6 +131,20 @@ warns() {
 	[ -z "$(finding)" ]
 }
 
+@test "a command that changes a pool during its rebuild warns" {
+	use_uncorrected_engine
+	start_system
+	leader_is 1
+	sed -i s/DONE/BUSY/ "$H/scm0/answer.PoolQuery"
+	wait_until 30 warns 'rebuild of pool .*(tank) was running.*overlapping changes' system reintegrate --ranks 0
+	for verb in drain exclude reintegrate extend; do
+		warns 'overlapping changes' pool $verb tank --ranks 0
+	done
+	leader_is 1
+	is_quiet() { dmg pool exclude tank --ranks 0 2>"$H/err" && ! grep overlapping "$H/err"; }
+	wait_until 30 is_quiet
+}
+
 @test "an engine without the faults gets no refusal and no warning" {
 	start_system
 	warns '' pool reintegrate pond --ranks 0

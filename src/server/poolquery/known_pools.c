@@ -6,6 +6,7 @@
 #include "common/str.h"
 #include "harness/settings.h"
 #include "health/pool_usage.h"
+#include "health/rank_sets.h"
 #include "server/events/events.h"
 #include "server/poolquery/poolquery_private.h"
 
@@ -129,6 +130,21 @@ srv_poolquery_changed_ms(const struct srv_poolquery *s, const struct uuid *uuid)
 	const struct srv_known_pool *pool = srv_known_pool_find(s, uuid);
 
 	return pool != NULL ? pool->changed_ms : 0;
+}
+
+bool
+srv_poolquery_rebuilds_on(struct srv_poolquery *s, const struct uuid *uuid,
+			  const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set own  = RANK_SET_INIT;
+	const struct srv_known_pool             *pool = srv_known_pool_find(s, uuid);
+	Health__PoolStatus                       status;
+
+	if (pool == NULL || pool->map == NULL ||
+	    !health_rebuild_has_begun(&pool->rebuild_activity, loop_now_ms(s->deps.host->loop)))
+		return false;
+	status = health_status_of_query(pool->map);
+	return health_pool_ranks(&status, &own) < 0 || health_ranks_meet(&own, ranks);
 }
 
 static bool

@@ -61,6 +61,9 @@ void srv_poolquery_note_change(struct srv_poolquery *s, const struct uuid *uuid)
 uint64_t srv_poolquery_changed_ms(const struct srv_poolquery *s, const struct uuid *uuid);
 /* Whether queries have long had no answer, although no rank of the pool is known to be down. */
 bool srv_poolquery_is_silent(struct srv_poolquery *s, const struct uuid *uuid);
+/* Whether, by its latest map, a rebuild has begun in the pool, and the pool has any of the ranks. */
+bool srv_poolquery_rebuilds_on(struct srv_poolquery *s, const struct uuid *uuid,
+			       const struct rank_set *ranks);
 
 typedef void (*srv_pool_query_cb)(void *arg);
 

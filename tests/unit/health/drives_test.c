@@ -10,6 +10,8 @@
 #include "common/der.h"
 #include "common/engine_faults.h"
 #include "common/str.h"
+#include "health/admission.h"
+#include "health/exclusion.h"
 #include "health/planned.h"
 
 #define HOSTS      4
@@ -360,10 +362,100 @@ a_rebuild_says_that_it_has_started_again(void **state)
 	assert_null(strstr(problem("POOL_REBUILDING")->fix, "delayed"));
 }
 
+static void
+correct_engines(uint32_t but)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.engines[i].absent_faults = ENGINE_FAULTS_ALL;
+	s.engines[1].absent_faults &= ~but;
+}
+
+static void
+a_drain_waits_for_the_rebuild_while_an_engine_lacks_the_correction(void **state)
+{
+	s.drive.needs_format = true;
+	correct_engines(ENGINE_FAULT_OVERLAPS);
+	assert_fix("DEVICE_FAULTY", "--drain");
+	rebuild_the_drive();
+	assert_fix("DEVICE_FAULTY", "wait for the rebuild, and then check again");
+	assert_null(strstr(problem("DEVICE_FAULTY")->fix, "--drain"));
+	s.status.delays_rebuild = true; /* waiting would not end it */
+	assert_fix("DEVICE_FAULTY", "--drain");
+	s.status.delays_rebuild = false;
+	correct_engines(ENGINE_FAULT_UPGRADES);
+	assert_fix("DEVICE_FAULTY", "--drain");
+}
+
+static void
+ok_to_stop_advises_no_drain_during_such_a_rebuild(void **state)
+{
+	const bool hosts[HOSTS] = {[2] = true};
+
+	rebuild_the_drive();
+	for (unsigned lacks = 0; lacks < 2; lacks++) {
+		bool drains = false;
+
+		correct_engines(lacks ? ENGINE_FAULT_OVERLAPS : 0);
+		health_report_fini(&report);
+		assert_int_equal(health_ok_to_stop(&s.facts, hosts, &report), 0);
+		vec_foreach (&report.problems, p)
+			drains |= strstr(p->fix, "dmg pool drain") != NULL;
+		assert_int_equal(drains, !lacks);
+	}
+}
+
+/* Both warn alike. */
+static bool
+drain_and_exclusion_warn(void)
+{
+	_cleanup_(health_admission_fini) struct health_admission admission = {0};
+	_cleanup_(strbuf_fini) struct strbuf                     harms     = STRBUF_INIT;
+	Admin__ReserveReq                                        req   = ADMIN__RESERVE_REQ__INIT;
+	struct rank_range                                        rank  = {LAST, LAST};
+	bool                                                     warns = false;
+
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.host_facts[i].treats_pools = true;
+	req.addresses   = &s.hosts[LAST].address;
+	req.n_addresses = 1;
+	req.phase       = ADMIN__RESERVATION__PHASE__DRAINING;
+	assert_int_equal(health_admit(&s.facts, &req, &admission), 0);
+	assert_string_equal(admission.decision.error, "");
+	vec_foreach (&admission.notes, note)
+		warns |= str_starts(*note, "Warning: a rebuild runs in pool tank; an engine lacks");
+	assert_int_equal(health_exclusion_harms(&s.facts, &(struct rank_set){&rank, 1, 1}, &harms),
+			 0);
+	assert_int_equal(strstr(strbuf_str(&harms), "are rebuilding: tank") != NULL, warns);
+	return warns;
+}
+
+static void
+a_change_during_such_a_rebuild_gets_a_warning(void **state)
+{
+	s.status.excludes = true;
+	correct_engines(ENGINE_FAULT_OVERLAPS);
+	assert_false(drain_and_exclusion_warn());
+	rebuild_the_drive();
+	assert_true(drain_and_exclusion_warn());
+	correct_engines(0);
+	assert_false(drain_and_exclusion_warn());
+}
+
+static void
+an_engine_of_release_0_10_0_needs_a_restart(void **state)
+{
+	s.engines[1].restart_ends = ENGINE_FAULT_OVERLAPS | ENGINE_FAULT_UPGRADES;
+	assert_string_equal(problem("ENGINE_UNCORRECTED")->summary,
+			    "a restart corrects these faults of the engine: overlapping changes, "
+			    "damaging upgrades");
+	assert_fix("ENGINE_UNCORRECTED", "dmg system rolling-restart --ranks 1");
+}
+
 static bool
 says_unmoved(void)
 {
-	return strstr(problem("POOL_REBUILDING")->summary, "nothing has moved for 20 minutes") != NULL;
+	return strstr(problem("POOL_REBUILDING")->summary, "nothing has moved for 20 minutes") !=
+	       NULL;
 }
 
 static void
@@ -639,6 +731,10 @@ main(void)
 	    CASE(a_rank_with_a_faulty_drive_does_not_restart_for_new_settings),
 	    CASE(a_rebuild_says_that_it_has_started_again),
 	    CASE(a_rebuild_says_for_how_long_nothing_has_moved_but_a_cleanup_does_not),
+	    CASE(a_drain_waits_for_the_rebuild_while_an_engine_lacks_the_correction),
+	    CASE(ok_to_stop_advises_no_drain_during_such_a_rebuild),
+	    CASE(a_change_during_such_a_rebuild_gets_a_warning),
+	    CASE(an_engine_of_release_0_10_0_needs_a_restart),
 	    CASE(the_other_ranks_return_before_the_leader_restarts),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
 	    CASE(the_last_copies_are_not_replaced),

@@ -719,10 +719,12 @@ an_exclusion_names_the_pools_that_skip_it(void **state)
 {
 	reserve(5)->state = ADMIN__RESERVATION__STATE__DRAINING_POOLS;
 	s.status.rebuild  = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.engines[i].absent_faults = ENGINE_FAULT_OVERLAPS;
 	assert_non_null(strstr(harms_of_excluding("5"), "their clients block: tank\n"));
 	assert_string_equal(harms_of_excluding("4"), "");
 	for (unsigned i = 0; i < HOSTS; i++)
-		s.engines[i].absent_faults = ENGINE_FAULT_STUCK_DRAINS;
+		s.engines[i].absent_faults |= ENGINE_FAULT_STUCK_DRAINS;
 	assert_string_equal(harms_of_excluding("5"), "");
 }
 

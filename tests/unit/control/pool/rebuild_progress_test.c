@@ -85,7 +85,9 @@ a_reverted_change_is_no_success(void **state)
 static void
 a_restart_is_no_failure(void **state)
 {
-	EXPECT(MOVING(6, BUSY, 0, RUNS), SEVEN(MOVING(7, BUSY, -DER_STALE, RUNS)), MOVING(7, BUSY, 0, RUNS), SEVEN(MOVING(8, BUSY, -DER_STALE, RUNS)), AT_GOAL(9, IDLE, 0, DONE));
+	EXPECT(MOVING(6, BUSY, 0, RUNS), SEVEN(MOVING(7, BUSY, -DER_STALE, RUNS)),
+	       MOVING(7, BUSY, 0, RUNS), SEVEN(MOVING(8, BUSY, -DER_STALE, RUNS)),
+	       AT_GOAL(9, IDLE, 0, DONE));
 	EXPECT(MOVING(6, BUSY, 0, RUNS), ASTRAY(7, BUSY, -DER_STALE, UNDONE));
 }
 
