@@ -152,6 +152,11 @@ survives_a_crash() {
 	moves_under_load
 }
 
+@test "0.10.0: three hosts move by reexec under load, keep their identity, and restore an earlier backup" {
+	use_release 0.10.0
+	moves_under_load
+}
+
 @test "0.2.0: a host that moved by reexec survives a crash" {
 	use_release 0.2.0
 	survives_a_crash
