@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # A death that no engine reports, because the group map tells the engines first.
+bats_require_minimum_version 1.5.0
 # shellcheck source=reservations.bash
 . "$BATS_TEST_DIRNAME/reservations.bash"
 
@@ -27,7 +28,7 @@ awaits_answer() { in_host "$1" ss -Htn state established dst "$NET.4" not dport 
 	for host in 1 2 3; do
 		wait_until 150 has_reset $host
 	done
-	[ -z "$(grep -l 'is DEAD from' "$H"/[123]/log/engine*.log*)" ]
+	run -1 grep 'is DEAD from' "$H"/[123]/log/engine*.log*
 	wait_until 120 is_rebuilt tank "$rank"
 	is_intact tank before
 }
