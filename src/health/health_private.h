@@ -134,6 +134,9 @@ void health_merge_reintegrations(struct health_run *run);
 /* Bits of enum advice_need. */
 unsigned health_known_facts(const struct health_run *run);
 void     health_withhold_unsafe_advice(struct health_run *run, unsigned known);
+/* Replaces the steps from `at` on by this one. -ENOMEM. */
+int  health_end_fix(struct health_item *item, size_t at, enum advice_action action,
+		    const char *text);
 void health_find_next_steps(struct health_run *run, unsigned known, struct health_report *report);
 
 /* ---- view.c ---- */
@@ -283,6 +286,7 @@ enum health_exclusion_cause health_exclusion_cause(struct health_run        *run
 /* ---- pool_drain.c ---- */
 
 void health_check_failed_drain(struct health_run *run, const Health__Pool *pool);
+bool health_pool_is_draining(struct health_run *run, const Health__Pool *pool);
 /* Whether the pool is draining any of the ranks, with engines that then skip their exclusion. */
 bool health_drain_blocks_exclusion(struct health_run *run, const Health__Pool *pool,
 				   const struct rank_set *ranks);
