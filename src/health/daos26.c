@@ -46,7 +46,6 @@ static const struct {
     {ALL, {NAME_HEALTH, "the health report"}},
     {ALL, {RUN_OK_TO_STOP, "ask ok-to-stop about {hosts}"}},
 
-    {ALL, {RUN_POOL_EXTEND_WAIT "; then", RUN_POOL_EXTEND "; when its rebuild is done"}},
     {ALL, {RUN_POOL_UPGRADE_WAIT, RUN_UPGRADE}},
     {ALL, {RUN_START_WAIT, RUN_START}},
     {ALL, {RUN_STORAGE_FORMAT_WAIT, RUN_FORMAT}},

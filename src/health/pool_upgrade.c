@@ -71,11 +71,9 @@ report_failure(struct health_run *run, const Health__Pool *pool)
 	       FIXES(STEP(INSPECT,
 			  "stop none of its ranks until the engine has removed the copies. To see "
 			  "when it has, and to reopen the pool, " HEALTH_FOLLOW_FAILED_UPGRADE),
-		     STEP(EXTEND_POOL,
-			  "If no rank stopped before then and the pool lacked space, add "
-			  "ranks: " RUN_POOL_EXTEND_WAIT "; then: " RUN_POOL_UPGRADE_WAIT),
-		     STEP(UPGRADE_POOL, "If no rank stopped before then and another cause is "
-					"gone: " RUN_POOL_UPGRADE_WAIT)));
+		     STEP(UPGRADE_POOL,
+			  "If no rank stopped before then, repeat the upgrade, for "
+			  "which corrected engines need no space: " RUN_POOL_UPGRADE_WAIT)));
 }
 
 /* No answer of the engine shows whether the checker has reopened a pool. */
@@ -115,14 +113,12 @@ health_note_layouts(const Health__SystemFacts *facts, struct health_report *repo
 	report->notes[HEALTH_NOTE_OLD_LAYOUT] = (struct health_note){
 	    .id      = "POOL_OLD_LAYOUT",
 	    .summary = "the pools work, but have the layout of an earlier DAOS release",
-	    .advice  = "first update all clients, because an upgrade locks out those of that "
-		       "release and cannot be undone. Then follow \"Upgrade a pool\" in "
-		       "docs/pools.md, which begins with: " RUN_POOL_UPGRADE_DRY_RUN};
+	    .advice  = "they need no upgrade, which locks out the clients of that release and "
+		       "cannot be undone; see \"Upgrade a pool\" in docs/pools.md"};
 	if (health_daos26_patch(facts) >= 0)
 		report->notes[HEALTH_NOTE_OLD_LAYOUT].advice =
-		    "first update all clients, because an upgrade locks out those of that release "
-		    "and cannot be undone. Then upgrade each pool with the dmg of DAOS 2.6, as "
-		    "upstream's manual says";
+		    "they need no upgrade, which can damage their files and cannot be undone; see "
+		    "\"Before you begin\" in docs/from-2.6.md";
 	report->notes[HEALTH_NOTE_TOO_OLD_LAYOUT] = (struct health_note){
 	    .id      = "POOL_LAYOUT_TOO_OLD",
 	    .summary = "the pools are more than one layout behind their engines, which cannot "

@@ -26,11 +26,11 @@ replace() {
 	answer next "$2"
 	mv "$H/scm0/answer.next" "$H/scm0/answer.$1"
 }
-# pool_is LAYOUT UPGRADE_STATUS REBUILD [FREE_BYTES]: four targets with the first object layout.
+# pool_is LAYOUT UPGRADE_STATUS REBUILD [FREE_BYTES]: four targets, by default with the first object layout.
 pool_is() {
 	local free=${4:-3797463040}
 	replace PoolGetProp "{\"properties\": [{\"number\": 11, \"numval\": 0}, {\"number\": 4, \"numval\": 3},
-		{\"number\": 5, \"numval\": 1}, {\"number\": 15, \"numval\": $2}, {\"number\": 20, \"numval\": 1}]}"
+		{\"number\": 5, \"numval\": 1}, {\"number\": 15, \"numval\": $2}, {\"number\": 20, \"numval\": ${OBJECT_LAYOUT:-1}}]}"
 	replace PoolQuery "{\"_same_uuid\": 1, \"total_targets\": 4, \"active_targets\": 4, \"total_engines\": 1, \"enabled_ranks\": \"0\",
 		\"pool_layout_ver\": $1, \"upgrade_layout_ver\": 4, \"rebuild\": {$3}, \"tier_stats\": [
 		{\"total\": 160006144, \"free\": 159382240, \"min\": 39845560, \"mean\": 39845560},
@@ -69,10 +69,31 @@ upgrades_reach() { [ "$(calls PoolUpgrade | wc -l)" -ge "$1" ]; }
 	wait_until 20 reports '.problems == [] and (.notes | map([.id, .pools])) == [["POOL_OLD_LAYOUT", ["tank"]]]'
 	run dmg system health
 	[ "$status" = "$before" ]
-	[[ $output == *'[NOTE] POOL_OLD_LAYOUT (pool tank)'*'first update all clients'* ]]
+	[[ $output == *'[NOTE] POOL_OLD_LAYOUT (pool tank)'*'need no upgrade'* ]]
 }
 
-@test "an upgrade without space is refused; a forced one fails and closes the pool until it is repeated" {
+@test "an upgrade without a copy needs no space, and precautions only with an engine that has the fault" {
+	OBJECT_LAYOUT=2 pool_is 3 0 '"state": "IDLE"' 1000
+	run -0 dmg pool upgrade tank
+	[[ $output == *'cannot be undone'* && $output != *parity* && $output != *space* ]]
+
+	stop_server
+	use_uncorrected_engine
+	start_installed
+	await_ranks 1
+	answer PoolUpgrade "{\"_wait\": \"$H/go\"}"
+	dmg pool upgrade tank >"$H/out" 2>&1 3>&- &
+	waiter=$!
+	wait_until 20 upgrades_reach 2
+	grep 'can get wrong parity' "$H/out"
+	: >"$H/go"
+	wait $waiter
+}
+
+@test "an upgrade that copies is refused; a forced one fails and closes the pool until it is repeated" {
+	pool_is 3 0 '"state": "IDLE"'
+	run -1 dmg pool upgrade tank
+	[[ $output == *'would copy its data'* && $output != *'the space'* ]]
 	pool_is 3 0 '"state": "IDLE"' 1264000000
 	run -1 dmg pool upgrade tank
 	[[ $output == *'lacks the space'* ]]

@@ -61,11 +61,10 @@ const struct cli_page dmg_pool_help[] = {
 	 "Converts the pool to the layout of the installed engine, and keeps its data. An "
 	 "upgrade cannot be undone, and clients of DAOS 2.6 cannot connect afterwards, so "
 	 "update all clients first. `dmg pool list` shows which pools have an old layout.\n"
-	 "The upgrade continues in the background. It disconnects all clients, and the pool "
-	 "accepts none until it has succeeded. A pool from before DAOS 2.6.4 must copy its data, "
-	 "and the command refuses if the pool certainly lacks the space for that. In a newer pool, "
-	 "the containers of clients older than 2.6.4 become unreadable. Read \"Upgrade a pool\" in "
-	 "docs/pools.md first.",
+	 "The upgrade disconnects all clients. Corrected engines copy nothing, and need no "
+	 "precaution. An uncorrected engine copies the data of a pool from before DAOS 2.6.4, "
+	 "which damages files, so the command refuses that. See \"Upgrade a pool\" in "
+	 "docs/pools.md.",
      .examples = "dmg pool upgrade tank --dry-run\n"
 		 "dmg pool upgrade tank --wait"},
     {.path = "pool destroy",

@@ -7,27 +7,32 @@
 #include "pool_wait.h"
 
 #define POOL_WORD(type_)                                                                           \
-	{                                                                                          \
-		.name = "<pool label or UUID>", .offset = offsetof(type_, pool), .required = true, \
-		.parse = dmg_parse_id, .help = "The pool's label or UUID", .value_name = "POOL",   \
-		.complete = dmg_complete_pool                                                      \
-	}
+	{.name       = "<pool label or UUID>",                                                     \
+	 .offset     = offsetof(type_, pool),                                                      \
+	 .required   = true,                                                                       \
+	 .parse      = dmg_parse_id,                                                               \
+	 .help       = "The pool's label or UUID",                                                 \
+	 .value_name = "POOL",                                                                     \
+	 .complete   = dmg_complete_pool}
 #define POOL_FLAG(letter_, name_, member_, help_)                                                  \
-	{                                                                                          \
-		letter_, name_, CLI_BOOL, offsetof(struct dmg_pool_args, member_), .help = help_   \
-	}
+	{letter_, name_, CLI_BOOL, offsetof(struct dmg_pool_args, member_), .help = help_}
 #define POOL_RANKS                                                                                 \
-	{                                                                                          \
-		0, "ranks", CLI_CUSTOM, offsetof(struct dmg_pool_args, ranks),                     \
-		    .required = true, .kind = "rank set", .parse = dmg_parse_nonempty_ranks,       \
-		    .help = "Ranks to work on, as in 0-3,7"                                        \
-	}
+	{0,                                                                                        \
+	 "ranks",                                                                                  \
+	 CLI_CUSTOM,                                                                               \
+	 offsetof(struct dmg_pool_args, ranks),                                                    \
+	 .required = true,                                                                         \
+	 .kind     = "rank set",                                                                   \
+	 .parse    = dmg_parse_nonempty_ranks,                                                     \
+	 .help     = "Ranks to work on, as in 0-3,7"}
 #define POOL_TARGETS                                                                               \
-	{                                                                                          \
-		0, "target-idx", CLI_CUSTOM, offsetof(struct dmg_pool_args, targets),              \
-		    .kind = "target list", .parse = dmg_parse_nonempty,                            \
-		    .help = "Targets of each rank, separated by commas; all when not given"        \
-	}
+	{0,                                                                                        \
+	 "target-idx",                                                                             \
+	 CLI_CUSTOM,                                                                               \
+	 offsetof(struct dmg_pool_args, targets),                                                  \
+	 .kind  = "target list",                                                                   \
+	 .parse = dmg_parse_nonempty,                                                              \
+	 .help  = "Targets of each rank, separated by commas; all when not given"}
 #define POOL_WAIT REBUILD_WAIT_OPTION(struct dmg_pool_args)
 
 static const struct cli_word pool_word[] = {POOL_WORD(struct dmg_pool_args), {0}};
@@ -45,7 +50,7 @@ static const struct cli_option pool_exclude_options[] = {
     POOL_TARGETS,
     POOL_WAIT,
     POOL_FLAG('f', "force", force,
-	"Exclude even beyond the engine's limit of failures, which can lose data"),
+	      "Exclude even beyond the engine's limit of failures, which can lose data"),
     CLI_OPTIONS_END,
 };
 
@@ -56,22 +61,23 @@ static const struct cli_option pool_reintegrate_options[] = {
     POOL_RANKS,
     POOL_TARGETS,
     POOL_WAIT,
-    POOL_FLAG('f', "force", force, "Accept that an emptied rank has lost its values (embedded engine)"),
+    POOL_FLAG('f', "force", force,
+	      "Accept that an emptied rank has lost its values (embedded engine)"),
     CLI_OPTIONS_END,
 };
 
 static const struct cli_option pool_upgrade_options[] = {
-    POOL_FLAG(0, "dry-run", dry_run, "Check the layout and the space; nothing is changed"),
+    POOL_FLAG(0, "dry-run", dry_run, "Check the layout and the engines; nothing is changed"),
     WAIT_OPTION(struct dmg_pool_args, rebuild,
 		"Return when the upgrade has ended; fail after TIMEOUT, as in 30m or 2h"),
     POOL_FLAG('f', "force", force,
-	      "Also if the pool lacks the space; a failed upgrade leaves it closed"),
+	      "Also if an uncorrected engine would copy the data, which damages files"),
     CLI_OPTIONS_END,
 };
 
 static const struct cli_option pool_rebuild_stop_options[] = {
     POOL_FLAG('f', "force", force,
-	"Also interrupt a cleanup that keeps failing after a failed rebuild"),
+	      "Also interrupt a cleanup that keeps failing after a failed rebuild"),
     CLI_OPTIONS_END,
 };
 
@@ -112,16 +118,16 @@ static const struct cli_option query_targets_options[] = {
 /* ---- creation ---- */
 
 #define CREATE_TEXT(letter_, name_, member_, kind_, parse_, help_)                                 \
-	{                                                                                          \
-		letter_, name_, CLI_CUSTOM, offsetof(struct dmg_pool_create_args, member_),        \
-		    .kind = kind_, .parse = parse_, .help = help_                                  \
-	}
+	{letter_,       name_,                                                                     \
+	 CLI_CUSTOM,    offsetof(struct dmg_pool_create_args, member_),                            \
+	 .kind = kind_, .parse = parse_,                                                           \
+	 .help = help_}
 
 static const struct cli_word pool_create_word[] = {
-    {.name     = "<pool label>",
-     .offset   = offsetof(struct dmg_pool_create_args, label),
-     .required = true,
-     .help = "The name of the new pool",
+    {.name       = "<pool label>",
+     .offset     = offsetof(struct dmg_pool_create_args, label),
+     .required   = true,
+     .help       = "The name of the new pool",
      .value_name = "LABEL"},
     {0},
 };
@@ -160,9 +166,7 @@ static const struct cli_option pool_create_options[] = {
 /* ---- access control ---- */
 
 #define ACL_TEXT(letter_, name_, member_, help_)                                                   \
-	{                                                                                          \
-		letter_, name_, CLI_STRING, offsetof(struct dmg_acl_args, member_), .help = help_  \
-	}
+	{letter_, name_, CLI_STRING, offsetof(struct dmg_acl_args, member_), .help = help_}
 
 static const struct cli_word acl_pool_word[] = {POOL_WORD(struct dmg_acl_args), {0}};
 
@@ -197,24 +201,24 @@ static const struct cli_option delete_acl_options[] = {
 
 static const struct cli_word pool_set_prop_words[] = {
     POOL_WORD(struct dmg_prop_args),
-    {.name     = "<key:val[,key:val1[;val2...]...]>",
-     .offset   = offsetof(struct dmg_prop_args, list),
-     .required = true,
-     .parse    = dmg_parse_pool_settings,
-     .help = "The properties to set; quote a value that has semicolons",
+    {.name       = "<key:val[,key:val1[;val2...]...]>",
+     .offset     = offsetof(struct dmg_prop_args, list),
+     .required   = true,
+     .parse      = dmg_parse_pool_settings,
+     .help       = "The properties to set; quote a value that has semicolons",
      .value_name = "KEY:VALUE[,...]",
-     .complete = dmg_complete_pool_settings},
+     .complete   = dmg_complete_pool_settings},
     {0},
 };
 
 static const struct cli_word pool_get_prop_words[] = {
     POOL_WORD(struct dmg_prop_args),
-    {.name   = "[key[,key...]]",
-     .offset = offsetof(struct dmg_prop_args, list),
-     .parse  = dmg_parse_pool_prop_names,
-     .help = "The properties to show (default: all)",
+    {.name       = "[key[,key...]]",
+     .offset     = offsetof(struct dmg_prop_args, list),
+     .parse      = dmg_parse_pool_prop_names,
+     .help       = "The properties to show (default: all)",
      .value_name = "KEY[,...]",
-     .complete = dmg_complete_pool_keys},
+     .complete   = dmg_complete_pool_keys},
     {0},
 };
 
@@ -222,11 +226,11 @@ static const struct cli_word pool_get_prop_words[] = {
 
 static const struct cli_word cont_words[] = {
     POOL_WORD(struct dmg_owner_args),
-    {.name     = "<container label or UUID>",
-     .offset   = offsetof(struct dmg_owner_args, cont),
-     .required = true,
-     .parse    = dmg_parse_container_id,
-     .help = "The container's label or UUID",
+    {.name       = "<container label or UUID>",
+     .offset     = offsetof(struct dmg_owner_args, cont),
+     .required   = true,
+     .parse      = dmg_parse_container_id,
+     .help       = "The container's label or UUID",
      .value_name = "CONTAINER"},
     {0},
 };

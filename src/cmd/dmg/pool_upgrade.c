@@ -1,5 +1,5 @@
 /*
- * dmg pool upgrade. The check of the space is here and not in the server, because upstream's dmg and
+ * dmg pool upgrade. The refusal of a copy is here and not in the server, because upstream's dmg and
  * the C API could not override it. A pool that cannot be examined is upgraded all the same.
  */
 #include "admin/reports.pb-c.h"
@@ -15,7 +15,8 @@
 
 #define LAYOUT_OF_2_6 3
 
-#define MANUAL "\"Upgrade a pool\" in docs/pools.md"
+#define MANUAL "docs/uncorrected-engines.md"
+#define DAMAGE "files can then no longer be shortened, and directories can list entries twice"
 #define CLOSES "a failed upgrade leaves the pool closed to all clients"
 
 struct upgrade {
@@ -46,11 +47,12 @@ is_too_old(const struct upgrade *u)
 	return u->plan.newest_layout > 1 && u->plan.layout < u->plan.newest_layout - 1;
 }
 
+/* The pool itself has said that it would copy, so this needs no facts about its engines. */
 static bool
 is_refused(const struct upgrade *u)
 {
-	return u->plan.has_space && u->plan.space.fit == CTL_UPGRADE_DOES_NOT_FIT &&
-	       !u->args->force;
+	return u->plan.copies_data && u->plan.status != POOL_UPGRADE_IN_PROGRESS &&
+	       !is_too_old(u) && !u->args->force;
 }
 
 /* ---- texts ---- */
@@ -64,74 +66,96 @@ add_figures(const struct upgrade *u, struct strbuf *out)
 }
 
 static void
-add_unchecked(struct upgrade *u, const struct daosctl_error *why)
+add_unchecked(const struct upgrade *u, const struct daosctl_error *why, struct strbuf *out)
 {
-	escape_addf(&u->warnings, "the space of pool %s was not checked (%s), and " CLOSES "\n",
-		    u->pool, why->brief);
+	escape_addf(out, "the space of pool %s was not checked (%s), and " CLOSES, u->pool,
+		    why->brief);
+}
+
+/* Returns whether there was anything to say. */
+static bool
+add_lack_of_space(const struct upgrade *u, struct strbuf *out)
+{
+	const struct ctl_upgrade_plan *plan = &u->plan;
+
+	if (!u->is_examined) {
+		add_unchecked(u, &u->error, out);
+	} else if (!str_empty(plan->space_error.text)) {
+		add_unchecked(u, &plan->space_error, out);
+	} else if (plan->has_space && plan->space.fit != CTL_UPGRADE_FITS) {
+		escape_addf(out, "pool %s %s the space: the upgrade copies ", u->pool,
+			    plan->space.fit == CTL_UPGRADE_DOES_NOT_FIT ? "lacks" : "may lack");
+		add_figures(u, out);
+		strbuf_add(out, "; " CLOSES);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static void
+add_precautions(struct upgrade *u)
+{
+	escape_addf(&u->warnings,
+		    "not all engines of pool %s are known to have the corrections for upgrades; "
+		    "its erasure-coded files can get wrong parity unless its clients stay stopped "
+		    "and it has reclaim:disabled until its engines have restarted after the "
+		    "upgrade; see " MANUAL "\n",
+		    u->pool);
+	if (add_lack_of_space(u, &u->warnings))
+		strbuf_add(&u->warnings, "\n");
+	if (u->plan.copies_data)
+		escape_addf(&u->warnings,
+			    "the upgrade copies the data of pool %s in the background; " DAMAGE "\n"
+			    "stop no rank of pool %s until the upgrade has ended, or the engines "
+			    "can crash at each start; see " MANUAL "\n",
+			    u->pool, u->pool);
+	/* The engine then declares every container converted, and the servers cannot see which is not. */
+	else if (u->is_examined)
+		escape_addf(
+		    &u->warnings,
+		    "a container that a client older than DAOS 2.6.4 has created in pool %s "
+		    "can be unreadable after the upgrade; see " MANUAL "\n",
+		    u->pool);
 }
 
 static void
 find_warnings(struct upgrade *u)
 {
-	const struct ctl_upgrade_plan *plan = &u->plan;
-
 	if (is_current(u) || is_too_old(u) || is_refused(u))
 		return;
 	escape_addf(&u->warnings,
-		    "the upgrade of pool %s disconnects its clients, continues in the background "
-		    "and cannot be undone; afterwards, clients of %s cannot connect\n",
+		    "the upgrade of pool %s disconnects its clients and cannot be undone; "
+		    "afterwards, clients of %s cannot connect\n",
 		    u->pool,
-		    plan->newest_layout == LAYOUT_OF_2_6 ? "earlier releases" : "DAOS 2.6");
-	escape_addf(&u->warnings,
-		    "erasure-coded files of pool %s can get wrong parity unless its clients stay "
-		    "stopped and it has reclaim:disabled until its engines have restarted after "
-		    "the upgrade; see " MANUAL "\n",
-		    u->pool);
-	if (!u->is_examined) {
-		add_unchecked(u, &u->error);
-	} else if (!str_empty(plan->space_error.text)) {
-		add_unchecked(u, &plan->space_error);
-	} else if (plan->has_space && plan->space.fit != CTL_UPGRADE_FITS) {
-		escape_addf(&u->warnings, "pool %s %s the space: the upgrade copies ", u->pool,
-			    plan->space.fit == CTL_UPGRADE_DOES_NOT_FIT ? "lacks" : "may lack");
-		add_figures(u, &u->warnings);
-		strbuf_add(&u->warnings, "; " CLOSES "\n");
-	}
-	if (u->plan.copies_data)
-		escape_addf(
-		    &u->warnings,
-		    "stop no rank of pool %s until the upgrade has ended, or the engines can "
-		    "crash at each start; see " MANUAL "\n",
-		    u->pool);
-	/* The engine then declares every container converted, and the servers cannot see which is not. */
-	if (u->is_examined && !plan->copies_data)
-		escape_addf(
-		    &u->warnings,
-		    "a container that a client older than DAOS 2.6.4 has created in pool %s "
-		    "is unreadable after the upgrade; see " MANUAL "\n",
-		    u->pool);
+		    u->plan.newest_layout == LAYOUT_OF_2_6 ? "earlier releases" : "DAOS 2.6");
+	if (!u->plan.is_corrected)
+		add_precautions(u);
 }
 
 static int
 refuse(const struct upgrade *u, struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf figures = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf lack = STRBUF_INIT;
 
-	add_figures(u, &figures);
-	(void)cli_error_set(e, -ENOSPC,
-			    "pool %s lacks the space for its upgrade: it must copy %s; " CLOSES,
-			    u->pool, strbuf_str(&figures));
-	e->daos_status = -DER_NOSPACE;
-	e->cause       = CAUSE_NO_SPACE;
-	e->resolution  = str_format(
-            "%s, or add ranks: " CMD(
-                "dmg pool extend " ARG
-                " --ranks RANKS --wait") ". " MARK_OR "--force overrides this check; see " MANUAL,
-            u->plan.status == POOL_UPGRADE_FAILED
-		 ? "follow \"If an upgrade fails\" in docs/pools.md to delete data"
-		 : "the pool keeps working with its old layout. Delete or move data first",
-            u->pool);
-	return -ENOSPC;
+	(void)cli_error_set(e, -EPERM,
+			    "pool %s is led by an uncorrected engine, whose upgrade would copy its "
+			    "data; " DAMAGE,
+			    u->pool);
+	if (add_lack_of_space(u, &lack))
+		cli_error_add_reason(e, "%s", strbuf_str(&lack));
+	e->cause = CAUSE_NOT_SAFE;
+	if (u->plan.space.fit == CTL_UPGRADE_DOES_NOT_FIT) { /* as scripts know it from 0.10.0 */
+		e->daos_status = -DER_NOSPACE;
+		e->cause       = CAUSE_NO_SPACE;
+	}
+	e->resolution = str_format(
+	    "%s. Corrected engines upgrade it without a copy; see " MANUAL ". " MARK_OR
+	    "--force accepts the damage",
+	    u->plan.status == POOL_UPGRADE_FAILED
+		? "to reopen the pool as it is, follow \"If an upgrade fails\" in docs/pools.md"
+		: "keep using the pool with its old layout");
+	return -EPERM;
 }
 
 static int
@@ -250,6 +274,8 @@ upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
 			     "meanwhile; " MARK_FIX
 			     "to wait for it: " CMD("dmg pool upgrade " ARG " --wait"),
 			     u->pool);
+	if (u->is_examined)
+		cli_notice_lines(strbuf_str(&u->warnings));
 	r = daosctl_pool_upgrade(dmg_control(call), u->pool, &error);
 	if (r != 0 && waits && error.daos_status == -DER_INPROGRESS)
 		r = 0; /* an earlier command has begun it */
@@ -264,7 +290,8 @@ upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
 	}
 	if (is_current(u))
 		cli_notice("pool %s has the newest layout of its engines already", u->pool);
-	cli_notice_lines(strbuf_str(&u->warnings));
+	if (!u->is_examined) /* only now is it known that there is such a pool */
+		cli_notice_lines(strbuf_str(&u->warnings));
 	r = waits ? await_upgrade(call, u, e) : 0;
 	if (r == 0)
 		cli_print(call, "Pool-upgrade command succeeded\n");
@@ -286,5 +313,5 @@ dmg_pool_upgrade(struct cli_call *call, void *args, struct cli_error *e)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	if (a->dry_run)
 		return dry_run(call, &u, e);
-	return is_refused(&u) && !is_too_old(&u) ? refuse(&u, e) : upgrade(call, &u, e);
+	return is_refused(&u) ? refuse(&u, e) : upgrade(call, &u, e);
 }

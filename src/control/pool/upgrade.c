@@ -1,6 +1,6 @@
 /*
- * Reads a pool's layouts, the state of its upgrade and its space. It uses only upstream's requests,
- * and keeps no state on a server. upgrade_space.c judges the space.
+ * Reads a pool's layouts, the state of its upgrade, its space and the faults of its engines. Only the
+ * faults need more than upstream's requests. upgrade_space.c judges the space.
  */
 #include "control/pool/upgrade.h"
 
@@ -12,15 +12,18 @@
 #include "common/error_cause.h"
 #include "common/names.h"
 #include "control/control_private.h"
+#include "control/health/health_collect.h"
 #include "control/pool/pool_wire.h"
 #include "control/pool/rebuild_wait.h"
+#include "health/fault_gate.h"
+#include "health/pool_usage.h"
 #include "loop/loop.h"
 
 #define POLL_MS      1000ULL
 #define QUERY_MIN_MS 2000ULL
 #define QUERY_MAX_MS 60000ULL
 
-/* The engine answers for this property, although no dmg has a name for it. */
+/* No dmg has a name for this property. A corrected engine answers with the newest for any pool. */
 #define PROP_OBJECT_LAYOUT   20
 #define NEWEST_OBJECT_LAYOUT 2
 
@@ -35,6 +38,7 @@ struct reader {
 	struct daosctl_pool      pool;
 	enum pool_upgrade_status upgrade;
 	bool                     has_old_objects;
+	struct rank_set          ranks, used_ranks; /* if the query asked for them */
 };
 
 static void
@@ -42,6 +46,8 @@ reader_fini(struct reader *x)
 {
 	rpc_status_fini(&x->status);
 	x->memory = ctl_arena_free(x->memory);
+	rank_set_fini(&x->ranks);
+	rank_set_fini(&x->used_ranks);
 }
 
 static uint64_t
@@ -78,13 +84,17 @@ ask(struct reader *x, const char *method, const ProtobufCMessage *req, ctl_take_
 static int
 take_pool(const ProtobufCMessage *message, void *arg)
 {
-	struct reader *x = arg;
-	int            r;
+	const Mgmt__PoolQueryResp *m      = (const Mgmt__PoolQueryResp *)message;
+	const Health__PoolStatus   status = health_status_of_query(m);
+	struct reader             *x      = arg;
+	int                        r;
 
 	x->memory = ctl_arena_free(x->memory);
 	x->pool   = (struct daosctl_pool){.uuid = ""};
 	r         = ctl_arena_new(&x->memory);
-	r         = r ?: ctl_pool_take(x->memory, (const Mgmt__PoolQueryResp *)message, &x->pool);
+	r         = r ?: ctl_pool_take(x->memory, m, &x->pool);
+	r         = r ?: health_pool_ranks(&status, &x->ranks);
+	r         = r ?: health_used_ranks(&status, &x->used_ranks);
 	r         = r ?: ctl_arena_error(x->memory);
 	if (r != 0)
 		return r;
@@ -94,12 +104,12 @@ take_pool(const ProtobufCMessage *message, void *arg)
 
 /* For the space, every rank must answer. */
 static int
-read_pool(struct reader *x, bool with_space, struct daosctl_error *e)
+read_pool(struct reader *x, uint64_t more, struct daosctl_error *e)
 {
 	Mgmt__PoolQueryReq m = MGMT__POOL_QUERY_REQ__INIT;
 
 	m.id         = id_of(x);
-	m.query_mask = DAOSCTL_POOL_REBUILD | (with_space ? DAOSCTL_POOL_SPACE : 0U);
+	m.query_mask = DAOSCTL_POOL_REBUILD | more;
 	return ask(x, "PoolQuery", &m.base, take_pool, e);
 }
 
@@ -162,7 +172,7 @@ plan_space(struct reader *x, struct ctl_upgrade_plan *plan)
 {
 	static const char *const names[2][2] = {{"SCM", "NVMe"}, {"metadata", "data"}};
 
-	if (read_pool(x, true, &plan->space_error) != 0)
+	if (read_pool(x, DAOSCTL_POOL_SPACE, &plan->space_error) != 0)
 		return;
 	if (x->pool.n_tiers == 0 || x->pool.active_targets == 0) {
 		(void)ctl_error_set(&plan->space_error, 0, "the pool reports none");
@@ -175,12 +185,41 @@ plan_space(struct reader *x, struct ctl_upgrade_plan *plan)
 	plan->has_space = true;
 }
 
+/* An excluded rank upgrades its targets when it returns, but it may also be gone for good. */
+static bool
+are_engines_corrected(const struct reader *x)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory     = NULL;
+	struct ctl_collection                        collection = {
+				   .context = x->c, .refresh = true, .brief = true, .hosts_only = true};
+	Health__SystemFacts *facts  = NULL;
+	uint64_t             n_used = 0;
+
+	if (rank_set_empty(&x->used_ranks) || ctl_arena_new(&memory) != 0)
+		return false;
+	collection.memory = memory;
+	if (ctl_collect_facts(&collection, &facts) != 0)
+		return false;
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		const Health__Rank      *rank = facts->ranks[i];
+		const Health__HostFacts *host =
+		    rank->host < facts->n_hosts ? facts->hosts[rank->host]->facts : NULL;
+		bool is_used = rank_set_has(&x->used_ranks, rank->rank);
+
+		if ((is_used || (host != NULL && rank_set_has(&x->ranks, rank->rank))) &&
+		    (health_engine_faults(host, rank->rank) & ENGINE_FAULT_UPGRADES) != 0)
+			return false;
+		n_used += is_used;
+	}
+	return n_used == rank_set_count(&x->used_ranks);
+}
+
 int
 ctl_upgrade_plan(struct daosctl *c, const char *pool, struct ctl_upgrade_plan *ret,
 		 struct daosctl_error *e)
 {
 	_cleanup_(reader_fini) struct reader x = {.c = c, .name = pool, .end_ms = UINT64_MAX};
-	int                                  r = read_pool(&x, false, e);
+	int r = read_pool(&x, DAOSCTL_POOL_ENABLED_ENGINES | DAOSCTL_POOL_DISABLED_ENGINES, e);
 
 	*ret = (struct ctl_upgrade_plan){0};
 	if (r != 0)
@@ -188,11 +227,14 @@ ctl_upgrade_plan(struct daosctl *c, const char *pool, struct ctl_upgrade_plan *r
 	ret->uuid          = x.uuid;
 	ret->layout        = x.pool.layout;
 	ret->newest_layout = x.pool.newest_layout;
-	r                  = is_upgraded(&x) ? 0 : read_properties(&x, e);
+	if (is_upgraded(&x))
+		return 0;
+	r = read_properties(&x, e);
 	if (r != 0)
 		return r;
-	ret->status      = x.upgrade;
-	ret->copies_data = x.has_old_objects;
+	ret->status       = x.upgrade;
+	ret->copies_data  = x.has_old_objects;
+	ret->is_corrected = !ret->copies_data && are_engines_corrected(&x);
 	if (ret->copies_data && ret->status != POOL_UPGRADE_IN_PROGRESS)
 		plan_space(&x, ret);
 	return 0;
@@ -204,7 +246,7 @@ ctl_upgrade_plan(struct daosctl *c, const char *pool, struct ctl_upgrade_plan *r
 static int
 report_failure(struct reader *x, struct daosctl_error *e)
 {
-	int32_t cause     = read_pool(x, false, e) == 0 ? x->pool.rebuild->status : 0;
+	int32_t cause     = read_pool(x, 0, e) == 0 ? x->pool.rebuild->status : 0;
 	char    text[160] = "the engine logs name the cause";
 
 	if (cause != 0)
@@ -235,7 +277,7 @@ static int
 poll_pool(struct reader *x, const struct ctl_upgrade_wait *req, struct daosctl_error *e)
 {
 	char text[sizeof(e->brief) + LABEL_MAX + 32];
-	int  r = read_pool(x, false, e);
+	int  r = read_pool(x, 0, e);
 
 	if (r == 0 && !is_upgraded(x))
 		r = read_properties(x, e);

@@ -10,7 +10,8 @@ struct ctl_upgrade_plan {
 	uint32_t    layout, newest_layout;
 	/* The rest is read only from a pool with an old layout. */
 	enum pool_upgrade_status status;
-	bool                     copies_data;
+	bool                     copies_data;  /* a corrected leader of the pool never does */
+	bool                     is_corrected; /* all its engines are known to upgrade safely */
 	/* Unless its upgrade is in progress, a pool that copies data is asked for its space. */
 	bool                     has_space;
 	struct ctl_upgrade_space space;
