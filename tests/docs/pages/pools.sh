@@ -9,9 +9,9 @@ block put-a-pool-on-some-of-the-ranks
 printed 'Pool would be created'
 shown pools '^Rank Host|^[01] +127|^Nothing was changed'
 
-block upgrade-a-pool
+pool=tank block upgrade-a-pool
 printed 'has the newest layout'
-pool=tank reclaim=lazy block upgrade-a-pool 2
+pool=tank block upgrade-a-pool 2
 printed 'Pool-upgrade command succeeded'
 
 block access-control
