@@ -107,7 +107,7 @@ add_precautions(struct upgrade *u)
 	if (u->plan.copies_data)
 		escape_addf(&u->warnings,
 			    "the upgrade copies the data of pool %s in the background; " DAMAGE "\n"
-			    "stop no rank of pool %s until the upgrade has ended, or the engines "
+			    "stop no rank of pool %s until a minute after the upgrade, or the engines "
 			    "can crash at each start; see " MANUAL "\n",
 			    u->pool, u->pool);
 	/* The engine then declares every container converted, and the servers cannot see which is not. */
