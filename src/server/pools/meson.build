@@ -14,7 +14,6 @@ room_sources = files(
   'pool_lock.c',
   'pool_name.c',
   'pool_plan.c',
-  'pool_progress.c',
   'pool_prop.c',
   'pool_ranks.c',
   'pool_reintegrate.c',

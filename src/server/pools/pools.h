@@ -123,7 +123,7 @@ const struct pool_prop *srv_pool_prop_of(const char *sysprop);
 /* A property with a number, from the text of the system property. */
 int srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolProperty *ret);
 
-/* ---- pool_progress.c ---- */
+/* ---- pool_lock.c: running creations and destructions ---- */
 
 /* The time since the record was last changed. */
 uint64_t srv_pool_record_age_ms(const struct srv_pools *s, const struct sys_pool *p);
