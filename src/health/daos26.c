@@ -95,6 +95,7 @@ static const struct {
     {0, RUN_DRAIN_ONE},
     {0, RUN_FORMAT},
     {0, RUN_POOL_EXTEND},
+    {0, RUN_POOL_EXTEND_RANKS},
     {0, RUN_POOL_LIST},
     {0, RUN_POOL_QUERY},
     {0, RUN_POOL_SET_PROP_REINTEGRATION},

@@ -24,6 +24,7 @@
 #define RUN_POOL_ACKNOWLEDGE            CMD("dmg pool acknowledge {pool}")
 #define RUN_POOL_DRAIN                  CMD("dmg pool drain {pool} --ranks RANKS")
 #define RUN_POOL_EXTEND                 CMD("dmg pool extend {pool} --ranks RANKS")
+#define RUN_POOL_EXTEND_RANKS           CMD("dmg pool extend {pool} --ranks {ranks}")
 #define RUN_POOL_IMPORT_POOL_UUID       CMD("dmg pool import {pool_uuid}")
 #define RUN_POOL_IMPORT                 CMD("dmg pool import {pool}")
 #define RUN_POOL_LIST                   CMD("dmg pool list -nv")

@@ -86,6 +86,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_HELD, WARN)                                                                         \
 	X(POOL_DEGRADED, WARN)                                                                     \
 	X(POOL_REBUILDING, WARN)                                                                   \
+	X(POOL_EXTENSION_FAILED, WARN)                                                             \
 	X(POOL_NEARLY_FULL, WARN)                                                                  \
 	X(POOL_NOT_READY, WARN)                                                                    \
 	X(POOL_CLEANUP_FULL, WARN)                                                                 \

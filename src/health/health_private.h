@@ -283,6 +283,10 @@ enum health_exclusion_cause {
 enum health_exclusion_cause health_exclusion_cause(struct health_run        *run,
 						   const Health__PoolStatus *status, uint32_t rank);
 
+/* ---- pool_extension.c ---- */
+
+void health_check_extension(struct health_run *run, const Health__Pool *pool);
+
 /* ---- pool_drain.c ---- */
 
 void health_check_failed_drain(struct health_run *run, const Health__Pool *pool);

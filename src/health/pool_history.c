@@ -5,6 +5,7 @@
 
 struct view {
 	struct rank_set excluded, unrebuilt;
+	struct rank_set unadded; /* the excluded ranks that never had data; not stored */
 };
 
 static void
@@ -12,6 +13,7 @@ view_fini(struct view *view)
 {
 	rank_set_fini(&view->excluded);
 	rank_set_fini(&view->unrebuilt);
+	rank_set_fini(&view->unadded);
 }
 
 static int
@@ -101,7 +103,8 @@ note_unseen(Health__PoolHistory *history, const struct view *before, const struc
 	int                                      r       = rank_set_copy(&unseen, &now->excluded)
 		    ?: health_ranks_remove(&unseen, &before->excluded)
 		    ?: health_ranks_remove(&unseen, &now->unrebuilt)
-		    ?: health_ranks_remove(&unseen, drained);
+		    ?: health_ranks_remove(&unseen, drained)
+		    ?: health_ranks_remove(&unseen, &now->unadded);
 
 	if (r < 0 || rank_set_empty(&unseen) || !may_have_containers(o->status))
 		return r;
@@ -118,6 +121,8 @@ health_history_observe(Health__PoolHistory *history, const struct health_observa
 		    ?: parse(&before.unrebuilt, history->unrebuilt_ranks)
 		    ?: parse(&drained, history->drained_ranks)
 		    ?: parse(&now.excluded, o->status->disabled_ranks)
+		    ?: parse(&now.unadded, o->status->new_ranks)
+		    ?: rank_set_merge(&now.excluded, &now.unadded)
 		    ?: parse(&now.unrebuilt, o->status->unrebuilt_ranks);
 
 	if (r == 0)

@@ -10,6 +10,7 @@
 #include "common/vec.h"
 #include "embedded/pool_ext.h"
 #include "health/pool_usage.h"
+#include "health/rank_sets.h"
 #include "health/target_survey.h"
 
 /* Bits of query_mask. */
@@ -377,6 +378,29 @@ has_returning_target(const Mgmt__PoolQueryTargetResp *resp)
 	return false;
 }
 
+/*
+ * The status describes the pool without its new ranks. The engine reports the failure of their
+ * extension until the next rebuild, although no work is left.
+ */
+static int
+set_new_rank_apart(struct health_pool_probe *p)
+{
+	_cleanup_(rank_set_fini) struct rank_set disabled = RANK_SET_INIT;
+	Health__PoolStatus                      *status   = &p->status;
+	int r = rank_set_parse(&disabled, status->disabled_ranks, NULL)
+		    ?: health_ranks_remove(&disabled, &p->survey.new_ranks)
+		    ?: keep_ranks(p, &p->survey.new_ranks, &status->new_ranks)
+		    ?: keep_ranks(p, &disabled, &status->disabled_ranks);
+
+	if (r < 0)
+		return r;
+	status->total_targets -= MIN(status->total_targets, p->survey.targets);
+	if (status->rebuild == HEALTH__POOL_STATUS__REBUILD__FAILED && !status->degraded &&
+	    !status->rebuild_keeps_failing && !p->details.busy)
+		status->rebuild = HEALTH__POOL_STATUS__REBUILD__IDLE;
+	return 0;
+}
+
 static void
 take_targets(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
 {
@@ -385,6 +409,8 @@ take_targets(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
 
 	if (r == 0 && !rank_set_empty(&in_use))
 		r = add_partial_targets(p, &in_use);
+	if (r == 0 && rank_set_has(&p->survey.new_ranks, p->targets.rank))
+		r = set_new_rank_apart(p);
 	if (rank_set_has(&p->returning, p->targets.rank) && !p->status.single_copy)
 		p->details.busy |= has_returning_target(resp);
 	if (publish_survey(p) < 0 || r < 0)
@@ -580,7 +606,7 @@ health_pool_probe_activity(struct health_pool_probe *p, const struct health_rebu
 const Health__PoolStatus *
 health_pool_probe_map(const struct health_pool_probe *p)
 {
-	return p->has_status && (p->status.single_copy || p->status.has_unrebuilt_ranks)
-		   ? &p->status
-		   : NULL;
+	if (!p->has_status || health_survey_seeks_new_ranks(&p->survey))
+		return NULL;
+	return p->status.single_copy || p->status.has_unrebuilt_ranks ? &p->status : NULL;
 }

@@ -21,12 +21,28 @@ health_whole_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 }
 
 int
-health_pool_ranks(const Health__PoolStatus *status, struct rank_set *ret)
+health_new_ranks(const Health__PoolStatus *status, struct rank_set *ret)
+{
+	return parse(ret, status->new_ranks);
+}
+
+/* The ranks that total_targets counts. */
+static int
+counted_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 {
 	RANKS(disabled);
 
 	return health_whole_ranks(status, ret)
 		   ?: parse(&disabled, status->disabled_ranks) ?: rank_set_merge(ret, &disabled);
+}
+
+int
+health_pool_ranks(const Health__PoolStatus *status, struct rank_set *ret)
+{
+	RANKS(unadded);
+
+	return counted_ranks(status, ret)
+		   ?: health_new_ranks(status, &unadded) ?: rank_set_merge(ret, &unadded);
 }
 
 int
@@ -72,12 +88,23 @@ health_out_among(const Health__PoolStatus *status, const struct rank_set *ranks,
 		   ?: health_used_ranks(status, &used) ?: health_ranks_remove(ret, &used);
 }
 
+int
+health_unused_among(const Health__PoolStatus *status, const struct rank_set *ranks,
+		    struct rank_set *ret)
+{
+	RANKS(used);
+
+	rank_set_fini(ret);
+	return health_used_ranks(status, &used)
+		   ?: rank_set_copy(ret, ranks) ?: health_ranks_remove(ret, &used);
+}
+
 uint32_t
 health_targets_per_rank(const Health__PoolStatus *status)
 {
 	RANKS(ranks);
 
-	if (health_pool_ranks(status, &ranks) < 0 || rank_set_empty(&ranks))
+	if (counted_ranks(status, &ranks) < 0 || rank_set_empty(&ranks))
 		return 0;
 	return (uint32_t)(status->total_targets / rank_set_count(&ranks));
 }
@@ -110,16 +137,7 @@ health_out_targets(const Health__PoolStatus *status, uint32_t rank, struct rank_
 		   ?: rank_set_add_range(ret, 0, n - 1) ?: health_ranks_remove(ret, &in_use);
 }
 
-/* Each other disabled rank has at least one target out. */
-static uint32_t
-max_out_of_disabled(const Health__PoolStatus *status, const struct rank_set *disabled)
-{
-	size_t n = rank_set_count(disabled);
-
-	return status->disabled_targets >= n ? (uint32_t)(status->disabled_targets + 1 - n)
-					     : UINT32_MAX;
-}
-
+/* The other disabled ranks may be new, and then have no target out. */
 uint32_t
 health_max_targets_out(const Health__PoolStatus *status, uint32_t rank)
 {
@@ -127,7 +145,7 @@ health_max_targets_out(const Health__PoolStatus *status, uint32_t rank)
 
 	if (parse(&disabled, status->disabled_ranks) < 0)
 		return UINT32_MAX;
-	return rank_set_has(&disabled, rank) ? max_out_of_disabled(status, &disabled) : 0;
+	return rank_set_has(&disabled, rank) ? status->disabled_targets : 0;
 }
 
 int
@@ -139,7 +157,9 @@ health_blocking_ranks(const Health__PoolStatus *status, health_rank_runs_fn runs
 	int r = parse(ret, status->dead_ranks)
 		    ?: health_whole_ranks(status, &used) ?: parse(&disabled, status->disabled_ranks);
 
-	if (r == 0 && max_out_of_disabled(status, &disabled) < health_targets_per_rank(status))
+	/* Of several disabled ranks, any may be new. */
+	if (r == 0 && rank_set_count(&disabled) == 1 && status->disabled_targets > 0 &&
+	    status->disabled_targets < health_targets_per_rank(status))
 		r = rank_set_merge(&used, &disabled);
 	for (uint64_t rank = 0; r == 0 && runs != NULL && rank_set_next(&used, &rank); rank++)
 		if (!runs((uint32_t)rank, arg))

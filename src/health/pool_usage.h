@@ -19,9 +19,14 @@ int health_used_among(const Health__PoolStatus *status, const struct rank_set *r
 /* Those of `ranks` that the pool has, with all their targets out. */
 int health_out_among(const Health__PoolStatus *status, const struct rank_set *ranks,
 		     struct rank_set *ret);
+/* Those of `ranks` that the pool does not use, for whatever reason. */
+int health_unused_among(const Health__PoolStatus *status, const struct rank_set *ranks,
+			struct rank_set *ret);
 /* The ranks with all their targets in use, and the pool's ranks in any state. */
 int health_whole_ranks(const Health__PoolStatus *status, struct rank_set *ret);
 int health_pool_ranks(const Health__PoolStatus *status, struct rank_set *ret);
+/* The ranks whose extension the pool has taken back. A probe finds them; an engine calls them disabled. */
+int health_new_ranks(const Health__PoolStatus *status, struct rank_set *ret);
 
 /* All ranks of a pool have the same number of targets. 0: it is not known. */
 uint32_t health_targets_per_rank(const Health__PoolStatus *status);
@@ -30,7 +35,7 @@ const char *health_partial_targets(const Health__PoolStatus *status, uint32_t ra
 /* The indexes of a rank's targets that are out. -ENODATA: they are not known. */
 int health_out_targets(const Health__PoolStatus *status, uint32_t rank, struct rank_set *ret);
 
-/* An upper limit for the number of a rank's targets that are out. */
+/* An upper limit for the number of a rank's targets that are out, unless the rank is new. */
 uint32_t health_max_targets_out(const Health__PoolStatus *status, uint32_t rank);
 
 typedef bool (*health_rank_runs_fn)(uint32_t rank, const void *arg);

@@ -751,6 +751,7 @@ check_pool(struct pool_check *c)
 	check_label(c);
 	check_availability(c);
 	check_targets(c);
+	health_check_extension(c->run, c->pool);
 	health_check_upgrade(c->run, c->pool);
 	health_check_rebuild(c->run, c->pool, &c->loss);
 	check_self_heal(c);

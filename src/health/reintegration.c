@@ -67,6 +67,7 @@ add_unadvised(struct health_run *run, const Health__Pool *pool, const struct ran
 	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT;
 
 	add_ranks(run, &out, pool->status->disabled_ranks);
+	add_ranks(run, &out, pool->status->new_ranks); /* it would fail for these */
 	if (pool->history != NULL) /* a drain that runs has not disabled them yet */
 		add_ranks(run, &out, pool->history->drained_ranks);
 	health_note_error(run,

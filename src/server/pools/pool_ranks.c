@@ -258,7 +258,7 @@ search_read_map_done(void *arg, const struct srv_outcome *outcome)
 	struct srv_pool_ranks                   *row    = &x->found.list.v[doubt->row];
 	size_t                                   n      = 0;
 
-	if (status != NULL && health_out_among(status, &doubt->ranks, &out) < 0)
+	if (status != NULL && health_unused_among(status, &doubt->ranks, &out) < 0)
 		rank_set_fini(&out);
 	rank_set_fini(&doubt->ranks);
 	for (size_t i = 0; i < row->n; i++)

@@ -2492,6 +2492,26 @@ excluded_ranks_that_run_need_no_start(void **state)
 	assert_true(advises("start the ranks") && advises("once the ranks are joined"));
 }
 
+static void
+a_failed_extension_is_to_be_repeated_while_its_ranks_are_members(void **state)
+{
+	s.status.new_ranks = TEXT("[78-79]");
+	assert_string_equal(problems(), "POOL_EXTENSION_FAILED");
+	assert_string_equal(fix_of("POOL_EXTENSION_FAILED"),
+			    "repeat the extension: dmg pool extend tank --ranks 78-79");
+	s.status.rebuild_error = -DER_NOSPACE;
+	assert_non_null(strstr(summary_of("POOL_EXTENSION_FAILED"), "DER_NOSPACE"));
+
+	stop_host(39);
+	assert_string_equal(problems(), "SERVER_UNREACHABLE RANK_NOT_JOINED POOL_EXTENSION_FAILED");
+	assert_false(advises("pool extend") || advises("reintegrate"));
+	assert_string_equal(drain_reasons(HOST(7), false), "");
+
+	s.facts.n_hosts--;
+	s.facts.n_ranks -= 2;
+	assert_string_equal(problems(), "");
+}
+
 /* ---- the views ---- */
 
 /* The conditions of the first pool and of a rank: "Held maintenance". */
@@ -2833,6 +2853,7 @@ main(void)
 	    CASE(a_label_is_one_operand_of_its_commands),
 	    CASE(only_excluded_ranks_are_to_be_reintegrated),
 	    CASE(excluded_ranks_that_run_need_no_start),
+	    CASE(a_failed_extension_is_to_be_repeated_while_its_ranks_are_members),
 	    CASE(a_pool_is_held_also_if_it_would_tolerate_the_loss),
 	    CASE(a_hold_hides_no_failure),
 	    CASE(a_stop_must_be_safe_by_the_former_and_the_present_domains),

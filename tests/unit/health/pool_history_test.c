@@ -108,6 +108,17 @@ what_happened_between_two_views_is_not_forgotten(void **state)
 }
 
 static void
+a_new_rank_takes_no_data_with_it(void **state)
+{
+	status.new_ranks = TEXT("3");
+	see("", "", false);
+	assert_false(health_history_acknowledge(history));
+	assert_string_equal(history->excluded_ranks, "3");
+	see("2", "", false);
+	assert_string_equal(history->unseen->ranks, "2");
+}
+
+static void
 an_empty_pool_has_no_containers_to_check(void **state)
 {
 	status.has_containers = true;
@@ -174,6 +185,7 @@ main(void)
 	    CASE(ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy),
 	    CASE(the_stored_form_is_read),
 	    CASE(the_stored_risks_are_read_and_acknowledged),
+	    CASE(a_new_rank_takes_no_data_with_it),
 	    CASE(an_empty_pool_has_no_containers_to_check),
 	};
 

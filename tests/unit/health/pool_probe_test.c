@@ -64,18 +64,27 @@ answer_map(void)
 	answer_map_with(4);
 }
 
+#define STATE(name) MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__##name
+
 static void
-answer_targets(Mgmt__PoolQueryTargetInfo__TargetState second)
+answer_states(Mgmt__PoolQueryTargetInfo__TargetState first,
+	      Mgmt__PoolQueryTargetInfo__TargetState second)
 {
 	Mgmt__PoolQueryTargetResp resp = MGMT__POOL_QUERY_TARGET_RESP__INIT;
 	Mgmt__PoolQueryTargetInfo a = MGMT__POOL_QUERY_TARGET_INFO__INIT, b = a, *list[] = {&a, &b};
 
-	a.state      = MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__DOWN_OUT;
+	a.state      = first;
 	b.state      = second;
 	resp.infos   = list;
 	resp.n_infos = 2;
 	assert_string_equal(next(), "PoolQueryTarget");
 	health_pool_probe_answer(probe, &resp.base);
+}
+
+static void
+answer_targets(Mgmt__PoolQueryTargetInfo__TargetState second)
+{
+	answer_states(STATE(DOWN_OUT), second);
 }
 
 static void
@@ -235,6 +244,53 @@ a_rank_that_returns_makes_the_pool_busy(void **state)
 	assert_int_equal(rank_set_count(&health_pool_probe_details(probe)->not_down), 2);
 }
 
+/* The counts are also those of two ranks with one target out each. */
+static void
+a_new_rank_is_set_apart_from_the_disabled_ones(void **state)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT, all = RANK_SET_INIT;
+	uint32_t                                 stopped = 2;
+
+	health_pool_probe_ranks_run(probe, runs_except, &stopped);
+	answer_map_with(2);
+	answer_targets(STATE(DOWN_OUT));
+	assert_null(health_pool_probe_map(probe));
+	answer_states(STATE(NEW), STATE(NEW));
+	assert_string_equal(next(), "");
+	assert_non_null(health_pool_probe_map(probe));
+	assert_string_equal(result()->new_ranks, "2");
+	assert_string_equal(result()->disabled_ranks, "1");
+	assert_int_equal(health_targets_per_rank(result()), 2);
+	assert_int_equal(health_used_ranks(result(), &used) + health_pool_ranks(result(), &all), 0);
+	assert_int_equal(rank_set_count(&used), 1);
+	assert_int_equal(rank_set_count(&all), 3);
+}
+
+static void
+a_failure_that_was_taken_back_is_no_rebuild(void **state)
+{
+	static const struct {
+		Mgmt__PoolRebuildStatus__State state;
+		bool                           degraded;
+		Health__PoolStatus__Rebuild    expected;
+	} cases[] = {
+	    {MGMT__POOL_REBUILD_STATUS__STATE__DONE, false, HEALTH__POOL_STATUS__REBUILD__IDLE},
+	    {MGMT__POOL_REBUILD_STATUS__STATE__DONE, true, HEALTH__POOL_STATUS__REBUILD__FAILED},
+	    {MGMT__POOL_REBUILD_STATUS__STATE__BUSY, false, HEALTH__POOL_STATUS__REBUILD__FAILED},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		assert_int_equal(teardown(state) + setup(state), 0);
+		rebuild.state    = cases[i].state;
+		rebuild.degraded = cases[i].degraded;
+		rebuild.status   = -DER_NOSPACE;
+		answer_map_with(2);
+		answer_states(STATE(NEW), STATE(NEW));
+		assert_int_equal(result()->rebuild, cases[i].expected);
+		assert_int_equal(result()->rebuild_error, -DER_NOSPACE);
+	}
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -247,6 +303,8 @@ main(void)
 	    CASE(a_rebuild_that_retries_has_not_failed),
 	    CASE(a_rank_whose_targets_do_not_answer_stays_in_use),
 	    CASE(a_rank_that_returns_makes_the_pool_busy),
+	    CASE(a_new_rank_is_set_apart_from_the_disabled_ones),
+	    CASE(a_failure_that_was_taken_back_is_no_rebuild),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -132,13 +132,40 @@ a_stopped_rank_with_a_target_in_use_is_not_asked(void **state)
 }
 
 static void
+a_stopped_rank_that_may_be_new_is_asked_unless_the_pool_calls_it_dead(void **state)
+{
+	for (int is_dead = 0; is_dead < 2; is_dead++) {
+		_cleanup_(health_survey_fini) struct health_survey survey = {0};
+		Health__PoolStatus                                 status = status_with(2);
+		struct rank_set                                    none   = RANK_SET_INIT;
+		uint32_t                                           rank;
+
+		status.dead_ranks = TEXT(is_dead ? "2" : "");
+		assert_int_equal(health_survey_init(&survey, &status, TARGETS, is_rank_3, NULL), 0);
+		assert_true(health_survey_next(&survey, 0, &none, &rank));
+		assert_int_equal(rank, 3);
+		answer(&survey, 3, 2);
+		assert_int_equal(health_survey_next(&survey, 0, &none, &rank), !is_dead);
+	}
+}
+
+static void
 only_a_rank_that_is_certainly_asked_blocks_a_query(void **state)
 {
 	_cleanup_(rank_set_fini) struct rank_set down   = RANK_SET_INIT;
-	Health__PoolStatus                       status = status_with(TARGETS);
+	Health__PoolStatus                       status = status_with(TARGETS - 1);
 
+	status.enabled_ranks  = TEXT("[0-1,3]");
+	status.disabled_ranks = TEXT("2");
 	assert_int_equal(health_blocking_ranks(&status, is_rank_3, NULL, &down), 0);
 	assert_ranks(&down, "0-2");
+	status.disabled_targets = 0; /* rank 2 is new */
+	assert_int_equal(health_blocking_ranks(&status, is_rank_3, NULL, &down), 0);
+	assert_ranks(&down, "0-1");
+	status = status_with(TARGETS); /* one rank may be new, and the other wholly out */
+	assert_int_equal(health_blocking_ranks(&status, is_rank_3, NULL, &down), 0);
+	assert_ranks(&down, "0-1");
+	assert_int_equal(health_max_targets_out(&status, 2), TARGETS);
 	status = status_with(TARGETS + 1); /* rank 2 may be wholly out */
 	assert_int_equal(health_blocking_ranks(&status, is_rank_3, NULL, &down), 0);
 	assert_ranks(&down, "0-1");
@@ -154,6 +181,7 @@ main(void)
 	    cmocka_unit_test(a_rank_is_used_until_all_its_targets_are_known_to_be_out),
 	    cmocka_unit_test(the_targets_of_a_partial_rank_are_not_guessed),
 	    cmocka_unit_test(only_a_rank_that_is_certainly_asked_blocks_a_query),
+	    cmocka_unit_test(a_stopped_rank_that_may_be_new_is_asked_unless_the_pool_calls_it_dead),
 	    cmocka_unit_test(a_survey_asks_running_ranks_first),
 	    cmocka_unit_test(a_stopped_rank_with_a_target_in_use_is_not_asked),
 	};
