@@ -6,6 +6,7 @@ room_sources = files(
   'pool_destroy.c',
   'pool_engine.c',
   'pool_evict.c',
+  'pool_extend.c',
   'pool_extent.c',
   'pool_guard.c',
   'pool_import.c',

@@ -229,6 +229,11 @@ int srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms,
  */
 int srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o);
 
+/* ---- pool_extend.c ---- */
+
+/* PoolExtend, in two requests if the engine needs that. If this fails cb never runs. */
+int srv_pool_extend(struct srv_pools *s, const struct srv_pool_opts *o);
+
 /* ---- pool_risks.c ---- */
 
 /* What the checks of a reintegration have found. */
