@@ -95,6 +95,27 @@ common_ranks(const char *asked, const char *of_pool)
 	return rank_set_text(&both);
 }
 
+/* The disabled ranks among those asked, without those whose extension the pool has taken back. */
+static char *
+excluded_ranks(struct daosctl *c, const struct dmg_pool_args *a, const struct daosctl_pool *pool)
+{
+	_cleanup_(freep) char                   *text  = common_ranks(a->ranks, pool->disabled_ranks);
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	struct daosctl_pool_targets              first;
+
+	if (text == NULL || rank_set_parse(&ranks, text, NULL) < 0)
+		return NULL;
+	for (uint64_t rank = 0; rank_set_next(&ranks, &rank); rank++) {
+		if (daosctl_pool_query_targets(c, a->pool.s, (uint32_t)rank, &(uint32_t){0}, 1, &first,
+					       NULL) != 0)
+			break;
+		if (first.n > 0 && str_eq(first.v[0].state, "new"))
+			(void)rank_set_del(&ranks, (uint32_t)rank); /* it is only for a notice */
+		daosctl_pool_targets_fini(&first);
+	}
+	return rank_set_empty(&ranks) ? NULL : rank_set_text(&ranks);
+}
+
 static int
 await_extension(struct cli_call *call, const struct dmg_pool_args *a, uint32_t version_before,
 		struct cli_error *e)
@@ -138,7 +159,7 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
 	if (daosctl_pool_query(c, &query, &before, &error) == 0) {
 		enabled  = common_ranks(a->ranks, before.enabled_ranks);
-		disabled = common_ranks(a->ranks, before.disabled_ranks);
+		disabled = excluded_ranks(c, a, &before);
 		version  = before.version;
 		daosctl_pool_fini(&before);
 	}

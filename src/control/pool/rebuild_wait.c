@@ -37,6 +37,7 @@ struct pool {
 	struct rank_set ranks;
 	struct rank_set unreported; /* these count only if their data is found moving */
 	bool            has_ended, is_embedded, has_targets, knows_policy, is_delayed;
+	bool            is_taken_back; /* the targets of astray_rank are new again */
 	uint32_t        targets_per_rank, targets_version, astray_rank;
 	uint64_t        objects;
 	size_t          n_excluded; /* targets of the change that wait for a rebuild */
@@ -245,7 +246,7 @@ ctl_pool_map_version(struct daosctl *c, const char *pool)
 
 struct tally {
 	bool   are_leaving;
-	size_t n_moving, n_astray, n_excluded;
+	size_t n_moving, n_astray, n_excluded, n_new;
 };
 
 static int
@@ -258,10 +259,13 @@ take_targets(const ProtobufCMessage *message, void *arg)
 		int  state = m->infos[i]->state;
 		bool moves = t->are_leaving ? state == STATE(DOWN) || state == STATE(DRAIN)
 					    : state == STATE(UP);
+		bool is_at_goal = t->are_leaving ? state == STATE(DOWN_OUT) || state == STATE(NEW)
+						 : state == STATE(UP_IN);
 
 		t->n_moving += moves;
 		t->n_excluded += moves && state == STATE(DOWN);
-		t->n_astray += !moves && state != (t->are_leaving ? STATE(DOWN_OUT) : STATE(UP_IN));
+		t->n_astray += !moves && !is_at_goal;
+		t->n_new += state == STATE(NEW);
 	}
 	return m->n_infos > 0 ? 0 : -EBADMSG;
 }
@@ -312,8 +316,10 @@ read_targets(struct wait *w, struct pool *p)
 		struct tally t = {0};
 
 		r = read_rank(w, p, (uint32_t)rank, &t);
-		if (t.n_astray > 0 && n_astray == 0)
-			p->astray_rank = (uint32_t)rank;
+		if (t.n_astray > 0 && n_astray == 0) {
+			p->astray_rank   = (uint32_t)rank;
+			p->is_taken_back = !t.are_leaving && t.n_new > 0;
+		}
 		n_moving += t.n_moving;
 		n_astray += t.n_astray;
 		n_excluded += t.n_excluded;
@@ -387,6 +393,11 @@ fail_rebuild(struct wait *w, struct pool *p, enum ctl_rebuild_verdict verdict)
 	} else if (verdict == CTL_REBUILD_FAILED) {
 		(void)fault_plain(&f, -EIO, "pool %s" CAUSE_TEXT_REBUILD_FAILED "%s", p->name,
 				  der_format(p->progress.last_failure, status, sizeof(status)));
+	} else if (p->is_taken_back) {
+		(void)fault_plain(&f, -EIO,
+				  "pool %s" CAUSE_TEXT_REBUILD_FAILED
+				  "the extension was taken back, and rank %u holds no data",
+				  p->name, p->astray_rank);
 	} else {
 		(void)fault_plain(
 		    &f, -EIO, "pool %s" CAUSE_TEXT_REBUILD_FAILED "targets of rank %u are %s",
@@ -396,7 +407,9 @@ fail_rebuild(struct wait *w, struct pool *p, enum ctl_rebuild_verdict verdict)
 	if (verdict == CTL_REBUILD_FAILED)
 		w->error.daos_status = p->progress.last_failure;
 	(void)marks_snprintf(w->error.resolution, sizeof(w->error.resolution),
-			     "find the cause: " CMD("dmg system health"));
+			     "%s: " CMD("dmg system health"),
+			     p->is_taken_back ? "remove the cause, and repeat the extension; to find it"
+					      : "find the cause");
 	fail(w, p, -EREMOTEIO, "waiting for rebuild: ");
 }
 
