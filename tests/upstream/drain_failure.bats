@@ -141,59 +141,115 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	survives_loss_of 4
 }
 
+# dies_in HOST DMG_ARGUMENT...: the host dies while the command waits for its data. The command fails, and sets $output.
+dies_in() {
+	local job status=0
+	RANK=$(rank_of "$1")
+	dmg "${@:2}" --wait=8m >"$H/wait.out" 2>&1 3>&- &
+	job=$!
+	await_moving "$1"
+	cut_power "$1"
+	tc qdisc del dev "host$1" root
+	in_host "$1" tc qdisc del dev eth0 root || true # the power cut may have removed it
+	wait $job || status=$?
+	output=$(cat "$H/wait.out")
+	note <<<"$output"
+	[ $status = 1 ]
+	[[ $output == *'pool tank rebuild failed'* ]]
+	wait_until 400 is_rebuilt_without "$RANK"
+}
+
 @test "a host dies during its reintegration" {
 	filled_site 5
 	moves 2 dmg pool drain tank --ranks "$(rank_of 5)"
-	dmg pool reintegrate tank --ranks "$(rank_of 5)"
-	await_moving 5
-	cut_power 5
-	wait_until 400 is_rebuilt tank 2
+	dies_in 5 pool reintegrate tank --ranks "$(rank_of 5)"
+	is_rebuilt tank 2
 	survives_loss_of 4
 }
 
-# dies_in_extension: host 5, with the exclusions off as the manual says. The engine gives up the extension.
-dies_in_extension() {
-	RANK=$(rank_of 5)
-	dmg pool set-prop tank self_heal:rebuild
-	dmg system extend --ranks "$RANK"
-	await_moving 5
-	cut_power 5
-	wait_until 400 is_rebuilt_without "$RANK"
-	expect POOL_REBUILD_FAILED health
+# reports_failed_extension PATTERN: with that advice, and without a problem of the pool's data.
+reports_failed_extension() {
+	expect "POOL_EXTENSION_FAILED.*$1" health --verbose
+	run -1 grep -E 'reintegrate|CONTAINERS_UNCHECKED|POOL_DEGRADED|POOL_REBUILD_FAILED|RANK_AWAITED' "$H/report"
 }
 
-@test "a host dies for good while the pool is extended to it" {
+@test "a new host dies for good: the pool excludes another without waiting, and both are removed" {
+	local lost
 	POOL_HOSTS=4 filled_site 5
-	dies_in_extension
-	dmg pool set-prop tank 'self_heal:exclude;rebuild'
-	await_steps 10
-	stop_writers
-	read_all
+	dies_in 5 pool extend tank --ranks "$(rank_of 5)"
+	[[ $output == *'repeat the extension'* ]]
+	reports_failed_extension 'bring the ranks back'
+	wait_until 120 dmg system ok-to-stop "$(address 4)"
+	lost=$(rank_of 4)
+	survives_loss_of 4
+	dmg pool query tank # with the space, for which the server takes no new rank for one in use
 
-	# The engine does not count new targets as disabled, so the leader takes the rank for one with data.
-	cut_power 4
-	expect RANK_AWAITED health
+	dmg system exclude --ranks "$RANK,$lost"
+	dmg system remove "$(address 5)"
+	dmg system remove "$(address 4)"
+	dmg pool acknowledge tank
+	expect '^OK$' health
 }
 
-@test "a host dies while the pool is extended to it, returns, and the extension is repeated" {
+@test "a new host dies and returns, and the extension is repeated as health advises" {
 	POOL_HOSTS=4 filled_site 5
-	dies_in_extension
-	tc qdisc del dev host5 root
-	in_host 5 tc qdisc del dev eth0 root || true # the power cut may have removed it
+	dies_in 5 system extend --ranks "$(rank_of 5)"
+	[[ $output == *'repeat the command'* ]]
 	start_host ours 5
-	dmg system start --ranks "$RANK" --wait
-	dmg system extend --ranks "$RANK" --wait=5m
-	dmg pool set-prop tank 'self_heal:exclude;rebuild'
+	wait_until 240 all_joined 5
+	reports_failed_extension "dmg pool extend tank --ranks $RANK"
+	dmg system rolling-restart --ranks "$RANK" | note
+	dmg pool extend tank --ranks "$RANK" --wait=5m
+	expect '^OK$' health
 	survives_loss_of 4
 }
 
-@test "files lose data if the pool excludes a new host that has died during the extension" {
+@test "a new host dies and is replaced, and upstream's dmg extends the pool to it and to a further host" {
+	local ranks
+	POOL_HOSTS=3 filled_site 5
+	ranks=$(rank_of 4),$(rank_of 5)
+	dies_in 4 pool extend tank --ranks "$(rank_of 4)"
+	lose_storage 4
+	wait_until 120 says Excluded query --ranks "$RANK"
+	start_host ours 4
+	dmg storage format --replace -l "$(address 4)" --wait
+	DMG=$UPSTREAM_BIN/dmg dmg pool extend tank --ranks "$ranks"
+	dmg system extend --ranks "$ranks" --wait=5m
+	[ "$(pool_field '.total_engines == 5 and (.disabled_ranks | length) == 0')" = true ]
+	survives_loss_of 3
+}
+
+# excludes_new_host: it dies, and is excluded before the engine can give up the extension.
+excludes_new_host() {
 	POOL_HOSTS=4 filled_site 5
 	stop_writers
 	RANK=$(rank_of 5)
 	dmg pool extend tank --ranks "$RANK"
 	cut_power 5
-	dmg pool exclude tank --ranks "$RANK" # before the engine can give up the extension
+	dmg pool exclude tank --ranks "$RANK"
 	wait_until 400 is_rebuilt_without "$RANK"
+}
+
+@test "files keep their data if the pool excludes a new host that has died during the extension" {
+	excludes_new_host
+	read_all
+}
+
+@test "without corrections, files lose data if the pool excludes a new host that has died during the extension" {
+	UNCORRECTED=1 excludes_new_host
 	run -1 read_all
+}
+
+@test "without corrections, a pool that excludes no rank keeps its data when a new host dies" {
+	UNCORRECTED=1 POOL_HOSTS=4 filled_site 5
+	dmg pool set-prop tank self_heal:rebuild
+	dies_in 5 system extend --ranks "$(rank_of 5)"
+	reports_failed_extension 'bring the ranks back'
+	start_host ours 5
+	dmg system start --ranks "$RANK" --wait
+	dmg system extend --ranks "$RANK" --wait=5m
+	dmg pool set-prop tank 'self_heal:exclude;rebuild'
+	await_steps 10
+	stop_writers
+	read_all
 }
