@@ -19,8 +19,8 @@ enum health_survey_goal {
 
 /* All zeroes is a survey of no ranks. */
 struct health_survey {
-	bool            rebuilds;  /* false for the embedded engine, which takes no extension back */
-	uint32_t        targets;   /* of each rank */
+	bool            rebuilds; /* false for the embedded engine, which takes no extension back */
+	uint32_t        targets;  /* of each rank */
 	uint64_t        uncounted; /* targets that are out on the ranks of `open` */
 	struct rank_set open;      /* disabled ranks without an answer */
 	struct rank_set unasked;   /* those of them that may still be asked */

@@ -256,9 +256,9 @@ take_targets(const ProtobufCMessage *message, void *arg)
 	struct tally                    *t = arg;
 
 	for (size_t i = 0; i < m->n_infos; i++) {
-		int  state = m->infos[i]->state;
-		bool moves = t->are_leaving ? state == STATE(DOWN) || state == STATE(DRAIN)
-					    : state == STATE(UP);
+		int  state      = m->infos[i]->state;
+		bool moves      = t->are_leaving ? state == STATE(DOWN) || state == STATE(DRAIN)
+						 : state == STATE(UP);
 		bool is_at_goal = t->are_leaving ? state == STATE(DOWN_OUT) || state == STATE(NEW)
 						 : state == STATE(UP_IN);
 
@@ -406,10 +406,10 @@ fail_rebuild(struct wait *w, struct pool *p, enum ctl_rebuild_verdict verdict)
 	ctl_error_from_fault(&w->error, &f);
 	if (verdict == CTL_REBUILD_FAILED)
 		w->error.daos_status = p->progress.last_failure;
-	(void)marks_snprintf(w->error.resolution, sizeof(w->error.resolution),
-			     "%s: " CMD("dmg system health"),
-			     p->is_taken_back ? "remove the cause, and repeat the extension; to find it"
-					      : "find the cause");
+	(void)marks_snprintf(
+	    w->error.resolution, sizeof(w->error.resolution), "%s: " CMD("dmg system health"),
+	    p->is_taken_back ? "remove the cause, and repeat the extension; to find it"
+			     : "find the cause");
 	fail(w, p, -EREMOTEIO, "waiting for rebuild: ");
 }
 
