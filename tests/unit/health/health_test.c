@@ -2495,12 +2495,21 @@ excluded_ranks_that_run_need_no_start(void **state)
 static void
 a_failed_extension_is_to_be_repeated_while_its_ranks_are_members(void **state)
 {
+	Health__FaultyDevice drive = HEALTH__FAULTY_DEVICE__INIT, *drives = &drive;
+
 	s.status.new_ranks = TEXT("[78-79]");
 	assert_string_equal(problems(), "POOL_EXTENSION_FAILED");
 	assert_string_equal(fix_of("POOL_EXTENSION_FAILED"),
 			    "repeat the extension: dmg pool extend tank --ranks 78-79");
 	s.status.rebuild_error = -DER_NOSPACE;
 	assert_non_null(strstr(summary_of("POOL_EXTENSION_FAILED"), "DER_NOSPACE"));
+
+	drive.rank                        = 79;
+	drive.kind                        = HEALTH__FAULTY_DEVICE__KIND__NVME;
+	s.host_facts[39].faulty_devices   = &drives;
+	s.host_facts[39].n_faulty_devices = 1;
+	assert_true(advises("replace the faulty drive"));
+	assert_false(advises("pool extend tank --ranks 78-79"));
 
 	stop_host(39);
 	assert_string_equal(problems(), "SERVER_UNREACHABLE RANK_NOT_JOINED POOL_EXTENSION_FAILED");
