@@ -70,14 +70,16 @@ extend_pool(struct ctl_extension *x, struct ctl_extend_pool *p)
 }
 
 static void
-on_rebuild_failure(const struct daosctl_error *e, bool is_destroyed, void *arg)
+on_rebuild_failure(const struct daosctl_error *e, enum ctl_wait_failure failure, void *arg)
 {
 	struct ctl_extend_pool *p = arg;
 
-	if (is_destroyed) {
+	if (failure == CTL_WAIT_DESTROYED) {
 		ctl_extend_skip(p, "the pool was destroyed");
 		return;
 	}
+	if (failure == CTL_WAIT_TAKEN_BACK)
+		p->result->status = DAOSCTL_EXTEND_FAILED;
 	p->result->errored = true;
 	p->result->msg     = ctl_arena_text(p->all->arena, e->text);
 }

@@ -10,7 +10,7 @@ struct ctl_extend_opts {
 	void (*on_progress)(const char *text);
 };
 
-/* A pool whose rebuild was not seen to end keeps its status, and has an error. */
+/* A pool whose rebuild was not seen to end has an error. It keeps its status unless it took the extension back. */
 int ctl_system_extend(struct daosctl *c, const struct daosctl_system_extend_req *req,
 		      const struct ctl_extend_opts *opts, struct daosctl_extension *ret,
 		      struct daosctl_error *e);

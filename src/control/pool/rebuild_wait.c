@@ -312,6 +312,7 @@ read_targets(struct wait *w, struct pool *p)
 	size_t n_moving = 0, n_astray = 0, n_excluded = 0;
 	int    r = adopt_unreported(w, p);
 
+	p->is_taken_back = false;
 	for (uint64_t rank = 0; r == 0 && rank_set_next(&p->ranks, &rank); rank++) {
 		struct tally t = {0};
 
@@ -370,11 +371,14 @@ is_delayed(struct wait *w, struct pool *p)
 static void
 fail(struct wait *w, struct pool *p, int err, const char *prefix)
 {
+	enum ctl_wait_failure failure =
+	    p->is_taken_back ? CTL_WAIT_TAKEN_BACK : CTL_WAIT_UNFINISHED;
+
+	if (err == -EREMOTEIO && w->status.detail == RPC_DETAIL_POOL_NOT_FOUND)
+		failure = CTL_WAIT_DESTROYED;
 	p->has_ended = true;
 	if (w->req->on_failure != NULL)
-		w->req->on_failure(
-		    &w->error, err == -EREMOTEIO && w->status.detail == RPC_DETAIL_POOL_NOT_FOUND,
-		    p->arg);
+		w->req->on_failure(&w->error, failure, p->arg);
 	strbuf_addf(&w->failures, "%s%s%s", w->result != 0 ? ", " : "", prefix, w->error.text);
 	if (w->result != 0)
 		return;

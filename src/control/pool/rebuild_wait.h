@@ -11,13 +11,19 @@ struct ctl_awaited_pool {
 	void       *arg;
 };
 
+enum ctl_wait_failure {
+	CTL_WAIT_UNFINISHED, /* the change may still be in effect */
+	CTL_WAIT_DESTROYED,
+	CTL_WAIT_TAKEN_BACK, /* an extension */
+};
+
 struct ctl_rebuild_wait {
 	/* The pools and ranks of the change. Those that have failed are left out. May be NULL. */
 	const struct daosctl_pool_results *changed;
 	/* Instead of `changed`. on_failure gets the `arg` of each one whose rebuild was not seen to end. */
 	const struct ctl_awaited_pool *pools;
 	size_t                         n_pools;
-	void (*on_failure)(const struct daosctl_error *e, bool is_destroyed, void *arg);
+	void (*on_failure)(const struct daosctl_error *e, enum ctl_wait_failure failure, void *arg);
 	/*
 	 * A request for all pools does not report what an earlier one has begun. If there may have been
 	 * one, this is the filter, and the other pools are asked about those ranks too. Otherwise NULL.
