@@ -105,11 +105,12 @@ add_precautions(struct upgrade *u)
 	if (add_lack_of_space(u, &u->warnings))
 		strbuf_add(&u->warnings, "\n");
 	if (u->plan.copies_data)
-		escape_addf(&u->warnings,
-			    "the upgrade copies the data of pool %s in the background; " DAMAGE "\n"
-			    "stop no rank of pool %s until the upgrade has ended, or the engines "
-			    "can crash at each start; see " MANUAL "\n",
-			    u->pool, u->pool);
+		escape_addf(
+		    &u->warnings,
+		    "the upgrade copies the data of pool %s in the background; " DAMAGE "\n"
+		    "stop no rank of pool %s until a minute after the upgrade, or the engines "
+		    "can crash at each start; see " MANUAL "\n",
+		    u->pool, u->pool);
 	/* The engine then declares every container converted, and the servers cannot see which is not. */
 	else if (u->is_examined)
 		escape_addf(
