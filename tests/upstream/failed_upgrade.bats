@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The upgrade of a pool of DAOS 2.6 fails for lack of space, and the way back of docs/pools.md reopens it.
+# An uncorrected engine's upgrade of a pool of DAOS 2.6 fails for lack of space, and the ways on of docs/pools.md reopen it.
 # The pool `early` must get the first object layout; see README.md.
 # shellcheck disable=SC2154 # bats sets output
 bats_require_minimum_version 1.5.0
@@ -43,25 +43,49 @@ answers() { dmg_json pool query early | jq -e '.response.total_targets > 0' >/de
 is_closed() { [[ $(dmg system health) == *'[ERROR] POOL_UNAVAILABLE (pool early)'*'its upgrade has failed'*"${1:-}"* ]]; }
 has_removed_copies() { [[ $(dmg system events --pool early --id pool_rebuild_finished) == *'op: [Reclaim fail]'* ]]; }
 has_checked() { [[ $(dmg check query) == *'Current status: COMPLETED'* ]]; }
-has_space() { dmg pool upgrade early --dry-run >/dev/null 2>&1; }
 
-@test "an upgrade without space is refused; a forced one closes the pool, and the checker reopens it" {
+fail_upgrade() {
 	new_site_2_6 1
 	export NO_FORMAT=1
 	populate
 	install_upstream 2.8
 	DMG=$BUILD_DIR/bin/dmg
-	start_servers ours
+	start_servers ours # once with corrections, for the headers of 2.6
+	wait_until 120 answers
+	restart_with_corrections no
 	wait_until 120 answers
 	start_agent
 
 	run -1 dmg pool upgrade early
-	[[ $output == *'lacks the space'* ]]
+	[[ $output == *'would copy its data'*'lacks the space'* ]]
 	has_files small
 	run -1 dmg pool upgrade early --force --wait=5m
 	[[ $output == *'its upgrade has failed: DER_NOSPACE'* ]]
 	wait_until 300 has_removed_copies
 	wait_until 30 is_closed 'with DER_NOSPACE'
+	await_garbage_collection
+}
+
+# The pool is still too full for a copy.
+upgrade_with_corrections() {
+	restart_with_corrections yes
+	wait_until 120 answers
+	run -0 dmg pool upgrade early
+	[[ $output != *parity* ]]
+	has_files small
+	has_files large
+	run ! is_closed
+}
+
+@test "an upgrade without space is refused; a forced one closes the pool, and corrected engines complete it" {
+	fail_upgrade
+	upgrade_with_corrections
+	daos container destroy early large
+	has_files small
+}
+
+@test "after a failed upgrade, the checker reopens the pool" {
+	fail_upgrade
 	cut_power 1
 	start_servers ours
 	wait_until 120 is_closed
@@ -76,10 +100,5 @@ has_space() { dmg pool upgrade early --dry-run >/dev/null 2>&1; }
 	dmg system start --wait
 	wait_until 120 answers
 	has_files large
-
-	daos container destroy early large
-	wait_until 120 has_space
-	dmg pool upgrade early --wait=5m
-	has_files small
-	run ! is_closed
+	upgrade_with_corrections
 }

@@ -55,6 +55,18 @@ start_servers() {
 	done
 }
 
+# The manual's minute after the cleanup of a copy. No answer of the engine shows the end of its garbage collection.
+await_garbage_collection() { sleep 60; }
+
+# restart_with_corrections yes|no: all servers, after a clean stop.
+restart_with_corrections() {
+	dmg system stop
+	each_host stop_server
+	each_host config_set /^disable_engine_corrections/d
+	[ "$1" = yes ] || each_host config_line 'disable_engine_corrections: true'
+	start_servers ours
+}
+
 # ---- the manual's commands, each for all hosts at once ----
 
 # follow BLOCK: runs a block of the page.

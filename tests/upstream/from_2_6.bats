@@ -174,8 +174,8 @@ steps_4_to_9() {
 	for pool in "${POOLS[@]}"; do
 		run -0 follow upgrade-the-pools.1
 		note <<<"$output"
-		reclaim='time' block pools upgrade-a-pool.2
-		await_system
+		[[ $output == *'copy no data'* && $output != *parity* ]]
+		block pools upgrade-a-pool.2
 		container=$pool-EC_2P1GX file=fio.0.0 copy=$H/read-$pool
 		[[ $(follow upgrade-the-pools.2) == *"$(sha256sum <"$H/copies/copy/$container/$file" | cut -d' ' -f1)"* ]]
 		run ! with_2_6 daos pool query "$pool"

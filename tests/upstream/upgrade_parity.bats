@@ -1,15 +1,13 @@
 #!/usr/bin/env bats
-# Both causes of wrong parity after a pool's upgrade, and the steps of docs/pools.md that avoid them.
+# The upgrade of pools of DAOS 2.6 with and without corrections: wrong parity, and files that cannot be shortened.
 # shellcheck disable=SC2034 # mount_box and the manual's block read variables
 bats_require_minimum_version 1.5.0
 # shellcheck source=from_2_6.bash
 . "$BATS_TEST_DIRNAME/from_2_6.bash"
 
-# The pools `old-*` have the first object layout. Only the pools `*-safe` follow the manual.
-POOLS=(old-plain new-plain old-safe new-safe)
-
-answers() { dmg_json pool list | jq -e '[.response.pools[] | select(.total_targets > 0)] | length == 4' >/dev/null; }
-await_aggregation() { wait_until 300 has_passed "$1" "$(epoch)" $((${#POOLS[@]} * N_HOSTS)); }
+# The pools `old-*` have the first object layout. Each case sets POOLS.
+answers() { dmg_json pool list | jq -e "[.response.pools[] | select(.total_targets > 0)] | length == ${#POOLS[@]}" >/dev/null; }
+await_aggregation() { wait_until 300 has_passed "$1" "$(epoch)" $((2 * ${#POOLS[@]} * N_HOSTS)); }
 
 populate() {
 	local pool is_old label
@@ -24,6 +22,7 @@ populate() {
 		dmg pool create --scm-size 128M --nvme-size 2G -P reclaim:time $label
 		dmg pool set-prop $label "label:$pool"
 		EARLY_CLIENT=$is_old with_2_6 fill "$pool" box EC_2P1G1 --dir-oclass S1
+		EARLY_CLIENT=$is_old with_2_6 fill "$pool" wide SX --dir-oclass SX
 	done
 	dmg system stop
 	cut_power 1 2 3
@@ -52,8 +51,20 @@ damaged() {
 	done | xargs | tee >(sed 's/^/damaged: /' | note)
 }
 
-@test "a plain upgrade leads to wrong parity, before or after a restart; the manual's steps do not" {
-	local pool reclaim=time
+# The pools in which a file with a group on each target cannot be shortened. The file then gets its bytes back.
+unshortened() {
+	local POOL
+	for POOL in "${POOLS[@]}"; do
+		mount_box wide
+		truncate -s 5 "$H/wide/value"
+		[ "$(stat -c %s "$H/wide/value")" = 5 ] || echo "$POOL"
+		dd if="$H/value" of="$H/wide/value" bs=1M conv=notrunc status=none
+		umount "$H/wide"
+		wait "${DFUSE_PIDS[-1]}"
+	done | xargs | tee >(sed 's/^/unshortened: /' | note)
+}
+
+move_from_2_6() {
 	TARGETS=1 new_site_2_6 3
 	populate
 	install_upstream 2.8
@@ -62,18 +73,92 @@ damaged() {
 	each_host config_set 's/log_mask: INFO/log_mask: "INFO,container=DEBUG"/'
 	start_servers ours
 	wait_until 120 answers
+}
+
+restart() {
+	restart_with_corrections "$1"
+	wait_until 120 answers
+}
+
+# append_until_failure DIR: counts the acknowledged blocks in $H/acknowledged.
+append_until_failure() {
+	local n=0
+	while dd if="$H/value" of="$1/log" bs=4k count=1 skip=$((n % 2048)) seek=$n conv=notrunc status=none; do
+		echo $((++n)) >>"$H/acknowledged"
+	done
+}
+has_appended() { [ "$(wc -l <"$H/acknowledged")" -ge 20 ]; }
+
+# upgrade_under_writer POOL
+upgrade_under_writer() {
+	local pool=$1 POOL=$1 writer n
+	mount_box box
+	: >"$H/acknowledged"
+	append_until_failure "$H/box" 3>&- &
+	writer=$!
+	wait_until 60 has_appended
+	run -0 block pools upgrade-a-pool.2
+	[[ $output != *parity* ]]
+	[ "$(dmg_json pool query "$pool" | jq .response.pool_layout_ver)" = 4 ]
+	wait $writer
+	umount "$H/box"
+	wait "${DFUSE_PIDS[-1]}" || true # it has lost its handles
+	n=$(wc -l <"$H/acknowledged")
+	echo "$pool: $n blocks were acknowledged" | note
+	mount_box box
+	cmp -n $((n * 4096)) "$H/box/log" <(while cat "$H/value"; do :; done)
+	umount "$H/box"
+	wait "${DFUSE_PIDS[-1]}"
+}
+
+@test "corrected engines upgrade under a writer and without a restart, and the pools stay right without the corrections" {
+	local pool
+	POOLS=(old-plain new-plain)
+	move_from_2_6
+	await_aggregation ec
+	for pool in "${POOLS[@]}"; do
+		upgrade_under_writer "$pool"
+	done
+	daos container get-prop old-plain box | grep 'obj_version) *1'
+	daos container get-prop new-plain box | grep 'obj_version) *2'
+	overwrite "${POOLS[@]}"
+	[ -z "$(damaged)$(unshortened)" ]
+
+	restart no
+	await_aggregation ec
+	overwrite "${POOLS[@]}"
+	[ -z "$(damaged)$(unshortened)" ]
+	for pool in "${POOLS[@]}"; do
+		is_intact "$pool/wide"
+	done
+}
+
+@test "uncorrected engines get wrong parity unless they follow the precautions, and a copy undoes truncations" {
+	local pool
+	POOLS=(old-plain new-plain old-safe new-safe)
+	move_from_2_6 # once with corrections, for the headers of 2.6
+	restart no
 	await_aggregation ec
 
-	dmg pool upgrade old-plain --wait
-	dmg pool upgrade new-plain --wait
+	run -1 dmg pool upgrade old-plain
+	[[ $output == *'would copy its data'* ]]
+	dmg pool upgrade old-plain --force --wait
+	run -0 dmg pool upgrade new-plain --wait
+	[[ $output == *'can get wrong parity'* ]]
 	overwrite old-plain new-plain
 	[ "$(damaged)" = old-plain:1 ]
 
 	for pool in old-safe new-safe; do
-		block pools upgrade-a-pool.2
-		wait_until 120 answers
+		dmg pool set-prop "$pool" reclaim:disabled
+		dmg pool upgrade "$pool" --force --wait
+	done
+	await_garbage_collection
+	restart no
+	for pool in old-safe new-safe; do
+		dmg pool set-prop "$pool" reclaim:time
 	done
 	await_aggregation ec
 	overwrite new-plain old-safe new-safe
 	[ "$(damaged)" = 'old-plain:1 new-plain:1' ]
+	[ "$(unshortened)" = 'old-plain old-safe' ]
 }
