@@ -46,8 +46,6 @@ void cli_error_wrap(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
 void cli_error_reword(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
 /* For an error that is set: a line below the verdict. */
 void cli_error_add_reason(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
-/* For an error that is set: lines that are escaped and laid out already, such as a table. */
-void cli_error_add_lines(struct cli_error *e, const char *lines);
 /* For an error that is set: a layout that adds whole problems, indented, below the verdict. */
 struct diag_layout cli_error_details(struct cli_error *e);
 

@@ -27,6 +27,8 @@ bool cli_list_has(const char *list, const char *word);
 const char *cli_command_word(const struct cli_command *c);
 /* Whether `c` lies directly below `parent` (NULL: the top). */
 bool cli_command_is_child(const struct cli_command *parent, const struct cli_command *c);
+/* Whether DAOS 2.8 lacks the command (may be NULL), its group or the whole program. */
+bool cli_command_is_addition(const struct cli_app *app, const struct cli_command *command);
 bool cli_command_has_children(const struct cli_app *app, const struct cli_command *parent);
 /* The child a word or alias names, or NULL. */
 const struct cli_command *cli_command_find(const struct cli_app     *app,

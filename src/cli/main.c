@@ -22,7 +22,7 @@ terminal_width(void)
 {
 	struct winsize size;
 
-	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
+	if (terminal_is_dumb() || ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
 		return DEFAULT_WIDTH;
 	return size.ws_col;
 }
@@ -126,7 +126,10 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 		cli_complete(app, argc, argv, &help);
 		return fputs(strbuf_str(&help), stdout) < 0 || fflush(stdout) != 0;
 	}
+	/* Scripts run the commands of DAOS 2.8 through `ssh -t`, and so on a terminal. */
+	terminal_set_ignored(!app->addition);
 	r = cli_parse(app, argc, argv, terminal_width(), &call, &args, &how, &help, &e);
+	terminal_set_ignored(!cli_command_is_addition(app, call.command));
 	if (app->has_colour && !call.json)
 		terminal_set_colour(terminal_allows_colour(STDOUT_FILENO),
 				    terminal_allows_colour(STDERR_FILENO));

@@ -187,9 +187,10 @@ cli_manual(const struct cli_app *app, unsigned section, const char *version, str
 			"the command's own option of the same name takes precedence.\n");
 	add_options(out, app, NULL, app->globals);
 	if (app->has_colour)
-		strbuf_add(out, ".SH ENVIRONMENT\n.TP\n.BR NO_COLOR \", \" TERM\nOn a terminal, states "
-				"and severities have colour, unless NO_COLOR has a value, or TERM is "
-				"unset or dumb.\n");
+		strbuf_add(out, ".SH ENVIRONMENT\n.TP\n.BR NO_COLOR \", \" TERM\nOn a terminal, the "
+				"commands that DAOS 2.8 lacks show states and severities in colour, "
+				"unless NO_COLOR has a value, or TERM is unset or dumb. They also fit "
+				"their lines into its width, unless TERM is dumb.\n");
 	strbuf_add(out, ".SH EXIT STATUS\n0 when all went well, 1 otherwise.\n");
 	strbuf_add(out, ".SH SEE ALSO\nThe pages of the manual, such as docs/troubleshooting.md, "
 			"are in " MANUAL_DIR " below the prefix of the installation.\n");

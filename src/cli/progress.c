@@ -18,7 +18,7 @@ static bool is_shown;
 bool
 cli_progress_has_line(void)
 {
-	return isatty(STDERR_FILENO) && !terminal_is_dumb() && !log_is_json();
+	return terminal_is_used(STDERR_FILENO) && !terminal_is_dumb() && !log_is_json();
 }
 
 /* The bytes of the words that take at most so many columns. */

@@ -19,7 +19,7 @@
 bool
 cli_errors_on_terminal(void)
 {
-	return isatty(STDERR_FILENO) && !log_is_json();
+	return terminal_is_used(STDERR_FILENO) && !log_is_json();
 }
 
 static void
@@ -130,15 +130,6 @@ cli_print_problem(const char *text)
 
 /* ---- the error that ends a command ---- */
 
-void
-cli_error_add_lines(struct cli_error *e, const char *lines)
-{
-	_cleanup_(freep) char *resolved = manual_resolve(lines);
-	_cleanup_(freep) char *named    = host_names_text(resolved ?: lines);
-
-	strbuf_add(&e->details, named != NULL ? diag_make_plain(named) : lines);
-}
-
 /* "DER_BUSY(-1012): resource in use: REASON": the reason says more, so the status goes below it. */
 static void
 put_reason_first(struct cli_error *e)
@@ -163,7 +154,7 @@ put_text_for_scripts(const struct cli_app *app, const struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, line = STRBUF_INIT;
 
-	if (e->text == NULL || isatty(STDERR_FILENO))
+	if (e->text == NULL || terminal_is_used(STDERR_FILENO))
 		return;
 	diag_add_plain(&plain, e->text);
 	if (!e->is_searched && str_eq(strbuf_str(&plain), e->text))

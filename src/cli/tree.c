@@ -30,6 +30,18 @@ cli_command_is_child(const struct cli_command *parent, const struct cli_command 
 }
 
 bool
+cli_command_is_addition(const struct cli_app *app, const struct cli_command *command)
+{
+	for (size_t i = 0; command != NULL && i < app->n_commands; i++) {
+		const struct cli_command *c = &app->commands[i];
+
+		if (c->addition && (c == command || cli_command_is_child(c, command)))
+			return true;
+	}
+	return app->addition;
+}
+
+bool
 cli_command_has_children(const struct cli_app *app, const struct cli_command *parent)
 {
 	for (size_t i = 0; i < app->n_commands; i++)

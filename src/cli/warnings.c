@@ -11,23 +11,11 @@ static struct {
 	VEC(char *) texts;
 } warnings;
 
-static bool
-is_addition(const struct cli_app *app, const struct cli_command *command)
-{
-	for (size_t i = 0; i < app->n_commands; i++) {
-		const struct cli_command *c = &app->commands[i];
-
-		if (c->addition && (c == command || cli_command_is_child(c, command)))
-			return true;
-	}
-	return app->addition;
-}
-
 void
 cli_warnings_start(const struct cli_call *call)
 {
 	warnings.is_active =
-	    call->json && (call->command->has_warnings || is_addition(call->app, call->command));
+	    call->json && (call->command->has_warnings || cli_command_is_addition(call->app, call->command));
 }
 
 static void

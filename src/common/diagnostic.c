@@ -17,7 +17,8 @@ diag_width(int fd)
 {
 	struct winsize size;
 
-	if (ioctl(fd, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
+	if (!terminal_is_used(fd) || terminal_is_dumb() || ioctl(fd, TIOCGWINSZ, &size) != 0 ||
+	    size.ws_col == 0)
 		return 0;
 	return MAX(size.ws_col, MIN_WIDTH);
 }

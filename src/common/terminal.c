@@ -71,7 +71,19 @@ static const char *const bad_words[] = {
 static const char *const *const vocabulary[_TONE_MAX] = {
     [TONE_GOOD] = good_words, [TONE_WARN] = warning_words, [TONE_BAD] = bad_words};
 
-static bool stdout_has_colour, stderr_has_colour;
+static bool stdout_has_colour, stderr_has_colour, ignores_terminals;
+
+void
+terminal_set_ignored(bool is_ignored)
+{
+	ignores_terminals = is_ignored;
+}
+
+bool
+terminal_is_used(int fd)
+{
+	return !ignores_terminals && isatty(fd);
+}
 
 bool
 terminal_is_dumb(void)
@@ -83,7 +95,7 @@ bool
 terminal_allows_colour(int fd)
 {
 	return str_empty(getenv("NO_COLOR")) && !str_empty(getenv("TERM")) && !terminal_is_dumb() &&
-	       isatty(fd);
+	       terminal_is_used(fd);
 }
 
 void

@@ -8,7 +8,11 @@
 
 enum tone { TONE_NONE, TONE_GOOD, TONE_WARN, TONE_BAD, _TONE_MAX };
 
-/* Whether TERM names a terminal that knows no control sequences. */
+/* While this is set, a terminal gets what a pipe gets. Call it before any thread starts. */
+void terminal_set_ignored(bool is_ignored);
+/* Whether fd is a terminal that is not ignored. */
+bool terminal_is_used(int fd);
+/* Whether TERM names a terminal that knows no control sequences. It gets no fitted lines either. */
 bool terminal_is_dumb(void);
 /* Whether fd is a terminal, and NO_COLOR and TERM allow colour. */
 bool terminal_allows_colour(int fd);

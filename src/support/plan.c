@@ -6,12 +6,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/diagnostic.h"
 #include "support/target.h"
 #include "support_private.h"
 
-#define BAR        100 /* in a pipe, as in DAOS 2.8 */
-#define BESIDE_BAR 15  /* the brackets, the count and a free column */
+#define BAR        100 /* as in DAOS 2.8 */
 
 char *
 sup_default_folder(const char *kind)
@@ -131,14 +129,11 @@ sup_progress(struct sup_progress *p)
 {
 	bool                                 end  = p->done == p->total;
 	unsigned                             bars = end ? BAR : BAR / p->total * ++p->done;
-	unsigned                             columns = diag_width(STDOUT_FILENO);
-	unsigned                             width = columns > 0 ? MIN(columns - BESIDE_BAR, BAR) : BAR;
 	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
 
-	bars = bars * width / BAR;
 	strbuf_add(&out, "\r[");
 	strbuf_pad(&out, '=', bars);
-	strbuf_pad(&out, ' ', width - bars);
+	strbuf_pad(&out, ' ', BAR - bars);
 	strbuf_addf(&out, "] %8u/%u%s", p->done, p->total, end ? "\n" : "");
 	(void)fputs(strbuf_str(&out), stdout); /* a result that cannot be shown is noticed later */
 	(void)fflush(stdout);

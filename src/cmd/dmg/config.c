@@ -37,7 +37,7 @@ dmg_config_generate(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0) {
 		(void)dmg_error(e, r, &error);
 		if (!call->json)
-			dmg_print_host_errors(&errors, e);
+			dmg_print_host_errors(&errors);
 	} else if (call->json) {
 		print_notes(g.notes, true);
 		cli_print_envelope(call, write_json, g.json, NULL);

@@ -93,7 +93,7 @@ list(struct cli_call *call, const struct daosctl_smd_query_req *req, const struc
 	if (call->json) {
 		cli_print_envelope(call, show_smd_json, &resp, e);
 	} else {
-		dmg_print_host_errors(&resp.errors, e);
+		dmg_print_host_errors(&resp.errors);
 		show_smd(&resp, o, &out);
 		if (strbuf_error(&out) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
@@ -139,7 +139,7 @@ print_usage(struct cli_call *call, const struct daosctl_storage_resp *resp, bool
 	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
 	int                                  r   = dmg_host_errors(e, &resp->errors);
 
-	dmg_print_host_errors(&resp->errors, e);
+	dmg_print_host_errors(&resp->errors);
 	if (show_is_md_on_ssd(resp)) {
 		if (show_usage_by_rank(resp, usable, &out, &why) != 0 && why.len > 0)
 			cli_print_error(strbuf_str(&why));
@@ -206,11 +206,6 @@ print_change(struct cli_call *call, const char *what, const struct daosctl_stora
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-	if (resp->errors.n > 0 && cli_errors_on_terminal()) {
-		cli_error_reword(e, "%s operation failed on %s: %s", what, resp->errors.v[0].hosts,
-				 resp->errors.v[0].text);
-		return 0;
-	}
 	for (size_t i = 0; i < resp->errors.n; i++) {
 		escape_addf(&out, "%s operation failed on %s: %s\n", what, resp->errors.v[i].hosts,
 			    resp->errors.v[i].text);
@@ -245,7 +240,7 @@ manage(struct cli_call *call, const struct daosctl_smd_manage_req *req, struct c
 				 &resp, e) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
 	} else {
-		dmg_print_host_errors(&resp.errors, e);
+		dmg_print_host_errors(&resp.errors);
 		show_smd(&resp, &(struct show_smd_opts){.devices = true, .leds = true}, &out);
 		if (strbuf_error(&out) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");
@@ -414,7 +409,7 @@ print_drive(struct cli_call *call, struct daosctl_storage_resp *resp, struct cli
 	if (call->json)
 		cli_print_envelope(call, write_errors, resp, e);
 	else
-		dmg_print_host_errors(&resp->errors, e);
+		dmg_print_host_errors(&resp->errors);
 	if (r == 0)
 		cli_print(call, "Command completed successfully");
 	daosctl_storage_resp_fini(resp);

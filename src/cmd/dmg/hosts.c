@@ -158,17 +158,14 @@ dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *ou
 }
 
 void
-dmg_print_host_errors(const struct daosctl_host_errors *errors, struct cli_error *e)
+dmg_print_host_errors(const struct daosctl_host_errors *errors)
 {
-	_cleanup_(strbuf_fini) struct strbuf out         = STRBUF_INIT;
-	bool                                 on_terminal = cli_errors_on_terminal();
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
 	if (errors->n == 0)
 		return;
-	if ((on_terminal ? add_table : add_block)(errors, cli_output_width(STDERR_FILENO), &out) != 0)
+	if (add_block(errors, cli_output_width(STDERR_FILENO), &out) != 0)
 		cli_print_error("out of memory: the errors of hosts are not shown");
-	else if (on_terminal)
-		cli_error_add_lines(e, strbuf_str(&out));
 	else
 		cli_print_error(strbuf_str(&out));
 }

@@ -163,7 +163,7 @@ set_up_log(const struct cli_call *call, struct cli_error *e)
 	return 0;
 }
 
-/* Before the command, -l is the form of old scripts, so a pipe gets only the line of DAOS 2.8. */
+/* Before the command, -l is the form of old scripts, so they get only the line of DAOS 2.8. */
 static int
 refuse_host_list(const struct cli_call *call, struct cli_error *e)
 {

@@ -40,7 +40,7 @@ dmg_add_warning(const struct cli_call *call, struct strbuf *out, const char *tex
 char *
 dmg_host_name(const char *address)
 {
-	_cleanup_(freep) char *name = isatty(STDOUT_FILENO) ? host_names_text(address) : NULL;
+	_cleanup_(freep) char *name = terminal_is_used(STDOUT_FILENO) ? host_names_text(address) : NULL;
 
 	return str_eq(name, address) ? NULL : TAKE_PTR(name);
 }

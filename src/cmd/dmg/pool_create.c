@@ -184,12 +184,11 @@ print_members(struct cli_call *call, const Plan__PoolPlan *plan, struct cli_erro
 	if (t == NULL)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < plan->n_members; i++) {
-		const Plan__PlannedRank *m    = plan->members[i];
-		_cleanup_(freep) char   *name = dmg_host_name(m->addr);
+		const Plan__PlannedRank *m = plan->members[i];
 
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%u", m->rank);
-		cli_table_cell(t, 1, "%s", name ?: m->addr);
+		cli_table_cell(t, 1, "%s", m->addr);
 		cli_table_cell(t, 2, "%s", m->fault_domain);
 	}
 	return dmg_print_table(
@@ -242,14 +241,13 @@ complete_owner(const char *text, char **owned, const char **ret, struct cli_erro
 	return 0;
 }
 
-/* Says what is asked for. A terminal gets it with the pool, so that a failure begins with its verdict. */
+/* Says what is asked for. */
 static void
-announce(const struct cli_call *call, const struct pool_size_request *s, bool is_created)
+announce(const struct cli_call *call, const struct pool_size_request *s)
 {
-	_cleanup_(freep) char *line        = pool_size_announcement(s);
-	bool                   on_terminal = isatty(STDOUT_FILENO) && cli_errors_on_terminal();
+	_cleanup_(freep) char *line = pool_size_announcement(s);
 
-	if (line != NULL && is_created == on_terminal)
+	if (line != NULL)
 		cli_print(call, line);
 }
 
@@ -342,9 +340,7 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 	const char *notice = pool_size_notice(size, r == 0 && created.md_on_ssd);
 	bool        has_rd_fac = has_property(&a->properties, "rd_fac");
 
-	if (r == 0)
-		announce(call, size, true);
-	if (notice != NULL && (r == 0 || !cli_errors_on_terminal()))
+	if (notice != NULL)
 		cli_print_notice(notice);
 	if (r != 0)
 		return explain_failure(call, a, req, r, &error, e);
@@ -405,6 +401,6 @@ dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e)
 	req.n_acl        = acl.entries.n;
 	if (a->dry_run)
 		return dry_run(call, a, &req, e);
-	announce(call, &size, false);
+	announce(call, &size);
 	return create(call, a, &size, &req, e);
 }

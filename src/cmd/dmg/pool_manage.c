@@ -2,7 +2,6 @@
  * dmg pool: destroy, evict, extend, rebuild, and what is done to single ranks; dmg container set-owner.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "common/acl.h"
 #include "common/der.h"
@@ -12,20 +11,9 @@
 #include "pool.h"
 #include "pool_wait.h"
 
-/* Puts the heading in the place of "COMMAND failed", or before the text. */
-static void
-replace_heading(const struct cli_call *call, const char *what, const char *bad, struct cli_error *e)
-{
-	_cleanup_(freep) char *own = str_format("%s failed: ", call->command->path);
-
-	if (own != NULL && e->text != NULL && str_starts(e->text, own))
-		memmove(e->text, e->text + strlen(own), strlen(e->text) - strlen(own) + 1);
-	cli_error_wrap(e, "%s command %s", what, bad);
-}
-
 /*
  * The end of a command that says on standard output, too, how it went: `WHAT command succeeded`, or `failed`.
- * Scripts find the reason there. A terminal shows the failure once: the error begins with these words.
+ * Scripts find the reason there.
  */
 static int
 report(struct cli_call *call, const char *what, const char *good, const char *bad, int r,
@@ -33,11 +21,6 @@ report(struct cli_call *call, const char *what, const char *good, const char *ba
 {
 	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
 
-	if (r != 0 && !call->json && isatty(STDOUT_FILENO) && cli_errors_on_terminal()) {
-		(void)dmg_error(e, r, error);
-		replace_heading(call, what, bad, e);
-		return r;
-	}
 	if (r != 0)
 		escape_addf(&line, "%s command %s: %s\n", what, bad, error->text);
 	else

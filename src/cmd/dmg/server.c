@@ -15,7 +15,7 @@ show_masks(struct cli_call *call, const struct daosctl_storage_resp *resp, struc
 		cli_print_envelope(call, show_storage_json, resp, e);
 		return r;
 	}
-	dmg_print_host_errors(&resp->errors, e);
+	dmg_print_host_errors(&resp->errors);
 	if (resp->n_hosts > 0) {
 		strbuf_addf(&out,
 			    "Engine log-masks updated successfully on the following host%s: %s\n",

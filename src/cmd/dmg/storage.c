@@ -22,7 +22,7 @@ show(struct cli_call *call, const struct daosctl_storage_resp *resp, print_fn pr
 		cli_print_envelope(call, show_storage_json, resp, e);
 		return r;
 	}
-	dmg_print_host_errors(&resp->errors, e);
+	dmg_print_host_errors(&resp->errors);
 	print(resp, &out);
 	if (strbuf_error(&out) != 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
@@ -67,7 +67,7 @@ show_format_plan(struct cli_call *call, const struct daosctl_storage_format_req 
 	if (call->json) {
 		cli_print_envelope(call, show_plan_json, &resp, e);
 	} else {
-		dmg_print_host_errors(&resp.errors, e);
+		dmg_print_host_errors(&resp.errors);
 		show_plan(&resp, &out);
 		cli_print(call, strbuf_str(&out));
 		if (strbuf_error(&out) != 0)

@@ -164,7 +164,7 @@ print_absent(const char *what, const char *text, size_t n)
 {
 	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
 
-	if (n == 0 || cli_errors_on_terminal()) /* the command's error names them too */
+	if (n == 0)
 		return;
 	strbuf_add(&line, "Unknown ");
 	dmg_add_count(&line, n, what);
@@ -264,18 +264,11 @@ dmg_json_members(struct cli_json *j, const void *data)
 static int
 print_members_verbose(const struct daosctl_system_query_resp *resp, struct strbuf *out)
 {
-	const char *titles[] = {"Rank", "UUID", "Control Address", "Fault Domain", "State",
-				"Host", NULL};
-	_cleanup_(cli_table_freep) struct cli_table *t     = NULL;
-	bool                                         named = false;
-	size_t                                       reason;
+	static const char *const titles[] = {"Rank",         "UUID",  "Control Address",
+					     "Fault Domain", "State", "Reason"};
+	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
 	int                                          r;
 
-	for (size_t i = 0; !named && i < resp->n_members; i++)
-		named = dmg_has_host_name(resp->members[i].addr);
-	reason         = named ? 6 : 5;
-	titles[reason] = "Reason";
-	t              = cli_table_new(titles, reason + 1);
 	if (t == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < resp->n_members; i++) {
@@ -287,9 +280,7 @@ print_members_verbose(const struct daosctl_system_query_resp *resp, struct strbu
 		cli_table_cell(t, 2, "%s", m->addr);
 		cli_table_cell(t, 3, "%s", m->fault_domain);
 		cli_table_cell(t, 4, "%s", daosctl_member_state_name(m->state));
-		if (named)
-			dmg_host_name_cell(t, 5, m->addr);
-		cli_table_error(t, reason, m->info);
+		cli_table_error(t, 5, m->info);
 	}
 	r = cli_table_print(t, 0, out);
 	strbuf_add_char(out, '\n');
@@ -401,13 +392,8 @@ static void
 add_joined(struct strbuf *out, const char *label, const char *const *v, size_t n)
 {
 	strbuf_add(out, label);
-	for (size_t i = 0; i < n; i++) {
-		_cleanup_(freep) char *name = dmg_host_name(v[i]);
-
+	for (size_t i = 0; i < n; i++)
 		escape_addf(out, "%s%s", i == 0 ? "" : ", ", v[i]);
-		if (name != NULL)
-			escape_addf(out, " (%s)", name);
-	}
 	strbuf_add_char(out, '\n');
 }
 

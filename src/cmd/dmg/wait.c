@@ -6,6 +6,7 @@
 #include <daos_control/health.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/progress.h"
 #include "common/escape.h"
@@ -14,6 +15,7 @@
 
 #define QUIET_MS  2000 /* shorter commands show nothing */
 #define NOTICE_MS 3000 /* before the first notice, and between two */
+#define REPORT_MS 60000 /* at most between two lines about an activity */
 
 struct line {
 	const struct daosctl *control;
@@ -23,6 +25,8 @@ struct line {
 	char                  notice[1600]; /* the latest */
 	char                  step[512];    /* the latest that got a line */
 	uint64_t              notice_ms;
+	bool                  reports_activity; /* in lines of their own */
+	uint64_t              report_ms;
 	char                  activity[128];
 };
 
@@ -61,6 +65,17 @@ print_step(struct line *l, uint64_t elapsed_ms, const char *step)
 	return true;
 }
 
+/* A rebuild can take hours, so the lines become rarer. */
+static void
+report_activity(struct line *l, uint64_t elapsed_ms)
+{
+	if (!l->reports_activity || l->activity[0] == '\0' ||
+	    elapsed_ms < l->report_ms + MIN(MAX(l->report_ms, NOTICE_MS), REPORT_MS))
+		return;
+	l->report_ms = elapsed_ms;
+	show_line(l, elapsed_ms, NULL, cli_progress_print);
+}
+
 static void
 on_progress(uint64_t elapsed_ms, const char *text, void *arg)
 {
@@ -74,6 +89,8 @@ on_progress(uint64_t elapsed_ms, const char *text, void *arg)
 		cli_progress_erase();
 	else if (l->on_terminal && elapsed_ms >= QUIET_MS)
 		show_line(l, elapsed_ms, text, cli_progress_show);
+	else if (text == NULL)
+		report_activity(l, elapsed_ms);
 }
 
 static void
@@ -105,6 +122,8 @@ dmg_show_progress(const struct cli_call *call)
 	line.what    = call->command->path;
 	/* Debug output would run into it. */
 	line.on_terminal = !call->json && !g->debug && cli_progress_has_line();
+	/* Only --wait has an activity, and no script for DAOS 2.8 gives that option. */
+	line.reports_activity = !call->json && !line.on_terminal && isatty(STDERR_FILENO);
 	daosctl_on_stale_answer(dmg_control(call), on_stale_answer, &line);
 	(void)daosctl_set_progress(dmg_control(call), on_progress,
 				   &line); /* a command works without */
