@@ -137,8 +137,7 @@ struct cli_command {
 	/* Returns 0, or a negative errno with *e set. */
 	int (*run)(struct cli_call *call, void *args, struct cli_error *e);
 	bool        hidden;
-	bool        addition; /* not in DAOS 2.8; suggested only if it is the nearest */
-	bool        has_warnings; /* in JSON, as every addition has; see cli/warnings.h */
+	bool        addition; /* not in DAOS 2.8: uses a terminal; suggested only if it is the nearest */
 	const void *data;     /* the program's own */
 	const char *hint;     /* of a group: shown for an unknown command below it; may be NULL */
 };
@@ -260,11 +259,10 @@ int cli_manual(const struct cli_app *app, unsigned section, const char *version,
 /* Prints to stdout unless JSON is on; a newline is added when the text lacks one. */
 void cli_print(const struct cli_call *call, const char *text);
 /*
- * Whether errors go to a terminal. There a failure is one error that begins with its verdict.
- * Elsewhere it also has the further lines of DAOS 2.8, which scripts search.
+ * Whether errors go to a terminal, and the command is one that DAOS 2.8 lacks.
  */
 bool cli_errors_on_terminal(void);
-/* `ERROR: <text>` and `NOTICE: <text>` to stderr, in JSON mode too. */
+/* `ERROR: <text>` and `NOTICE: <text>` to stderr; with -j, see cli/warnings.h. */
 void cli_print_error(const char *text);
 void cli_print_notice(const char *text);
 /* Like log_notice(). Errors and notices are wrapped between words on a terminal. */

@@ -79,12 +79,21 @@ cli_json_object(struct cli_json *j)
 	open_level(j, '{');
 }
 
+/* The warnings go into a response that is an object, or else into the envelope. */
 void
 cli_json_object_end(struct cli_json *j)
 {
-	if (j->in_response && j->depth == RESPONSE_DEPTH && cli_has_warnings())
-		cli_json_set_warnings(j);
+	struct cli_envelope *x = j->envelope;
+	bool gets_warnings     = x != NULL && x->depth == 0 && j->depth <= RESPONSE_DEPTH;
+
+	if (gets_warnings) {
+		x->from      = j->out->len;
+		x->depth     = j->depth;
+		x->is_filled = j->filled[j->depth];
+	}
 	close_level(j, '}');
+	if (gets_warnings)
+		x->to = j->out->len;
 }
 
 void
@@ -334,21 +343,28 @@ cli_json_set_actions(struct cli_json *j, const char *key, const char *advice)
 }
 
 void
-cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e,
-		  struct strbuf *out)
+cli_json_set_warnings(struct cli_json *j)
+{
+	if (j->envelope != NULL)
+		j->envelope->always_has_key = true;
+}
+
+void
+cli_envelope_init(struct cli_envelope *x, cli_json_fn write, const void *data,
+		  const struct cli_error *e)
 {
 	struct cli_json j;
 	bool            failed;
 
-	cli_json_init(&j, out);
+	*x = (struct cli_envelope){.text = STRBUF_INIT};
+	cli_json_init(&j, &x->text);
+	j.envelope = x;
 	cli_json_object(&j);
 	cli_json_key(&j, "response");
-	j.in_response = true;
 	if (write != NULL)
 		write(&j, data);
 	else
 		cli_json_null(&j);
-	j.in_response = false;
 	failed = e != NULL && e->set; /* write() may have set it */
 	cli_json_set_string(&j, "error", failed ? (e->text ? e->text : "out of memory") : NULL);
 	cli_json_set_i64(&j, "status",
@@ -357,8 +373,33 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 		cli_json_set_string(&j, "cause", e->cause);
 	if (failed && !str_empty(e->advice))
 		cli_json_set_actions(&j, "actions", e->advice);
-	if (cli_has_warnings())
-		cli_json_set_warnings(&j);
 	cli_json_object_end(&j);
-	strbuf_add_char(out, '\n');
+	strbuf_add_char(&x->text, '\n');
+}
+
+void
+cli_envelope_finish(struct cli_envelope *x, bool has_failed, struct strbuf *out)
+{
+	struct cli_json j = {.out = out, .depth = x->depth};
+
+	out->error = out->error ?: strbuf_error(&x->text);
+	if (strbuf_error(out) == 0) {
+		j.filled[j.depth] = x->is_filled;
+		strbuf_add_len(out, x->text.s, x->from);
+		cli_warnings_write(&j, has_failed, x->always_has_key);
+		close_level(&j, '}');
+		strbuf_add_len(out, x->text.s + x->to, x->text.len - x->to);
+	}
+	strbuf_fini(&x->text);
+	*x = (struct cli_envelope){.text = STRBUF_INIT};
+}
+
+void
+cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e,
+		  struct strbuf *out)
+{
+	struct cli_envelope x;
+
+	cli_envelope_init(&x, write, data, e);
+	cli_envelope_finish(&x, e != NULL && e->set, out);
 }

@@ -11,13 +11,16 @@
 
 #define CLI_JSON_DEPTH 24
 
+struct cli_envelope;
+
 struct cli_json {
 	struct strbuf *out;
 	unsigned       depth;
 	bool           filled[CLI_JSON_DEPTH]; /* the level has an element */
 	bool           keyed;                  /* a key was written, its value is due */
 	bool           names_hosts;            /* for people: strings get names for addresses */
-	bool           in_response;            /* the envelope's response is being written */
+
+	struct cli_envelope *envelope; /* whose response is being written; may be NULL */
 };
 
 void cli_json_init(struct cli_json *j, struct strbuf *out);
@@ -51,6 +54,9 @@ void cli_json_set_float(struct cli_json *j, const char *key, float v);
 /* An array of strings, `null` when n is 0. */
 void cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, size_t n);
 
+/* In a response: it has the key "warnings" also if there is no warning. */
+void cli_json_set_warnings(struct cli_json *j);
+
 /* Writes the response value. */
 typedef void (*cli_json_fn)(struct cli_json *j, const void *data);
 /*
@@ -59,9 +65,25 @@ typedef void (*cli_json_fn)(struct cli_json *j, const void *data);
  */
 void cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e,
 		       struct strbuf *out);
+
+/* An envelope that lacks only its warnings. */
+struct cli_envelope {
+	struct strbuf text;
+	size_t        from, to; /* the end of the object that gets them */
+	unsigned      depth;    /* of that object; 0: none has ended yet */
+	bool          is_filled, always_has_key;
+};
+/* cli_json_envelope() in two steps, so that it also gets the warnings that come between them. */
+void cli_envelope_init(struct cli_envelope *x, cli_json_fn write, const void *data,
+		       const struct cli_error *e);
+void cli_envelope_finish(struct cli_envelope *x, bool has_failed, struct strbuf *out);
+
 /*
  * Prints `{"response": …, "error": …, "status": …}` on stdout, once a call. `write` NULL: response
  * null. e (may be NULL) goes into error and status; it is printed without prefixes added later.
+ * It goes out when the command ends, with all warnings.
  */
 void cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 			const struct cli_error *e);
+/* For a command that runs until it is stopped: sends it now. */
+void cli_flush_envelope(void);

@@ -55,20 +55,36 @@ cli_print(const struct cli_call *call, const char *text)
 		put_line(stdout, "", text);
 }
 
+static struct cli_envelope pending; /* its depth is 0 while there is none */
+
 void
 cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 		   const struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-
 	if (!call->json || call->wrote_json)
 		return;
 	call->wrote_json = true;
-	cli_json_envelope(write, data, e, &out);
+	cli_envelope_init(&pending, write, data, e);
+}
+
+static void
+send_envelope(bool has_failed)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	if (pending.depth == 0)
+		return;
+	cli_envelope_finish(&pending, has_failed, &out);
 	if (strbuf_error(&out) != 0)
 		cli_print_error("out of memory: the JSON output is lost");
 	else
 		(void)fwrite(out.s, 1, out.len, stdout);
+}
+
+void
+cli_flush_envelope(void)
+{
+	send_envelope(false);
 }
 
 static int
@@ -143,12 +159,13 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 		if (r != 0 && !e.set)
 			(void)cli_error_set(&e, r, "%s", strerror(-r));
 		cli_print_envelope(&call, NULL, NULL, &e);
+		send_envelope(r != 0);
+		cli_warnings_stop();
 		if (r != 0)
 			cli_report_error(app, &e);
 	}
 	r = finish_output(app, r);
 	cli_keep_options(NULL);
-	cli_warnings_stop();
 	cli_error_fini(&e);
 	cli_call_fini(&call);
 	return r == 0 ? 0 : 1;

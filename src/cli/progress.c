@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "cli/warnings.h"
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/terminal.h"
@@ -67,10 +68,10 @@ cli_progress_print(const char *text)
 
 	(void)fflush(stdout);
 	if (log_is_json()) { /* its info lines would go to standard output */
-		log_notice("%s", text);
+		log_lines(LOG_LEVEL_NOTICE, text);
 		return;
 	}
 	escape_addf(&line, "%s\n", text);
 	(void)log_result(strbuf_str(&line)); /* for the file */
-	(void)fputs(strbuf_str(&line), stderr);
+	cli_put_stderr(strbuf_str(&line));
 }

@@ -77,6 +77,7 @@ put_stderr(enum log_level level, const char *text)
 void
 cli_print_error(const char *text)
 {
+	cli_warnings_add_error(text);
 	put_stderr(LOG_LEVEL_ERROR, text);
 }
 

@@ -3,10 +3,11 @@
 
 #include <spawn.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "cli/json.h"
+#include "cli/warnings.h"
 #include "common/escape.h"
 #include "common/fs.h"
 #include "common/user_file.h"
@@ -203,7 +204,17 @@ check_service_config(const char *dir, enum bundle_role role, struct fault *f)
 	return -EEXIST;
 }
 
-/* What systemctl prints goes to standard error, so that JSON stays valid. */
+static void
+pass_on_output(int fd)
+{
+	char    text[4096];
+	ssize_t n = pread(fd, text, sizeof(text) - 1, 0);
+
+	text[MAX(n, 0)] = '\0';
+	cli_put_stderr(marks_defuse(text));
+}
+
+/* What systemctl prints goes to standard error, and is held back with it, so that JSON stays valid. */
 static int
 start_service(const char *unit, struct fault *f)
 {
@@ -211,15 +222,20 @@ start_service(const char *unit, struct fault *f)
 	posix_spawn_file_actions_t actions;
 	pid_t                      pid    = 0;
 	int                        status = 0;
+	_cleanup_(closep) int held = cli_holds_stderr() ? memfd_create("systemctl", MFD_CLOEXEC) : -1;
 	int                        r      = -posix_spawn_file_actions_init(&actions);
 
 	if (r == 0) {
-		r = -posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+		if (held >= 0)
+			r = -posix_spawn_file_actions_adddup2(&actions, held, STDERR_FILENO);
+		r = r ?: -posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
 		r = r ?: -posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
 		(void)posix_spawn_file_actions_destroy(&actions);
 	}
 	if (r == 0 && waitpid(pid, &status, 0) < 0)
 		r = -errno;
+	if (held >= 0)
+		pass_on_output(held);
 	if (r == 0 && status == 0)
 		return 0;
 	r = fault_plain(

@@ -51,6 +51,7 @@ static struct {
 	char	       *prefix;
 	char	       *path;
 	int		fd;
+	log_divert_fn	divert;
 } sink = {
     .lock  = PTHREAD_MUTEX_INITIALIZER,
     .level = LOG_LEVEL_INFO,
@@ -378,7 +379,11 @@ to_terminal(enum log_level level, const char *file, int line, const char *text)
 		add_detailed_line(&out, level, file, line, text);
 	else
 		add_terminal_line(&out, level, text);
-	write_line(&terminal_output, level == LOG_LEVEL_INFO ? STDOUT_FILENO : STDERR_FILENO, 0, &out);
+	if (sink.divert != NULL && level <= LOG_LEVEL_NOTICE) /* only a message has a source */
+		sink.divert(level, line > 0 ? text : NULL, strbuf_str(&out));
+	else
+		write_line(&terminal_output, level == LOG_LEVEL_INFO ? STDOUT_FILENO : STDERR_FILENO,
+			   0, &out);
 }
 
 static void
@@ -458,6 +463,14 @@ log_lines(enum log_level level, const char *text)
 {
 	if (level <= log_get_level())
 		emit(level, "", 0, text, text);
+}
+
+void
+log_divert(log_divert_fn fn)
+{
+	pthread_mutex_lock(&sink.lock);
+	sink.divert = fn;
+	pthread_mutex_unlock(&sink.lock);
 }
 
 bool

@@ -61,6 +61,14 @@ bool	       log_result(const char *text);
 /* Several lines that the caller laid out from escaped fields, such as a table. */
 void	       log_lines(enum log_level level, const char *text);
 
+/*
+ * From now on fn gets each notice and error in the place of standard error; NULL ends that. `line` is
+ * what would have been written. `message` is the text of log_write(), and NULL for log_lines(). fn runs
+ * on the thread that logs, and must not log.
+ */
+typedef void (*log_divert_fn)(enum log_level level, const char *message, const char *line);
+void	       log_divert(log_divert_fn fn);
+
 /* Whether lines are JSON, and so for programs. */
 bool	       log_is_json(void);
 

@@ -206,7 +206,7 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	text = cfg_problems_print(&problems);
 	if (text == NULL || check.error < 0 || r == -ENOMEM)
 		return -ENOMEM;
-	(void)marks_fputs(text, stderr);
+	cli_put_stderr(text);
 	if (problems.n_errors > 0)
 		return cli_error_set(e, -EINVAL, "%s: %zu problem%s found", s.path,
 				     problems.n_errors, problems.n_errors == 1 ? "" : "s");

@@ -5,6 +5,7 @@
 #include "../bundle_command.h"
 #include "../local_hardware.h"
 #include "../support_options.h"
+#include "cli/warnings.h"
 #include "common/open_files.h"
 #include "common/version.h"
 #include "daos_agent.h"
@@ -66,6 +67,7 @@ start(struct cli_call *call, void *args, struct cli_error *e)
 	struct fault                             f = FAULT_INIT;
 	int                                      r;
 
+	cli_warnings_stop();
 	agent_hold_signals(true);
 	r = da_setup_init(&s, call, DA_SERVICE, e);
 	if (r < 0)

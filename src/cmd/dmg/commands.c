@@ -522,7 +522,6 @@ const struct cli_command dmg_commands[] = {
 	    dmg_system_start, NULL),
     {.path         = "system exclude",
      .help         = "Exclude ranks from the system (can lose data)",
-     .has_warnings = true,
      .options      = exclude_options,
      .args_size    = sizeof(struct dmg_system_args),
      .run          = dmg_system_exclude},

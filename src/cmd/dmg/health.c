@@ -220,6 +220,7 @@ print_change(struct cli_call *call, const struct daosctl_health_report *report, 
 	r                = dmg_print_text(call, &out, e);
 	call->wrote_json = false; /* one envelope for each change */
 	cli_print_envelope(call, dmg_json_health, report, NULL);
+	cli_flush_envelope();
 	if (r == 0 && fflush(stdout) != 0)
 		r = cli_error_set(e, -EIO, "unable to write the output: %s", strerror(errno));
 	return r;

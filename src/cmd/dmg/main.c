@@ -243,7 +243,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 	call->context = c;
 	if (!g->json)
 		ctl_use_host_names(c);
-	(void)marks_fputs(daosctl_config_notices(c), stderr);
+	cli_put_stderr(daosctl_config_notices(c));
 	cli_warnings_add_lines(daosctl_config_notices(c));
 	dmg_show_pool_warnings(c);
 	dmg_show_progress(call);

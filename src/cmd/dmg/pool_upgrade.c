@@ -184,29 +184,27 @@ space_word(const struct upgrade *u)
 	return u->plan.has_space ? words[u->plan.space.fit] : "unchecked";
 }
 
-/* Takes the warnings apart. */
-static int
-print_plan_json(struct cli_call *call, struct upgrade *u, struct cli_error *e)
+static void
+write_plan(struct cli_json *j, const void *message)
+{
+	cli_json_object(j);
+	show_message_fields(j, message, (const char *const[]){"warnings", NULL});
+	cli_json_set_warnings(j);
+	cli_json_object_end(j);
+}
+
+static void
+print_plan_json(struct cli_call *call, const struct upgrade *u, const struct cli_error *e)
 {
 	Admin__UpgradeDryRun result = ADMIN__UPGRADE_DRY_RUN__INIT;
-	char                *rest   = u->warnings.s;
-	VEC(char *) warnings        = {0};
-	int r                       = 0;
 
-	while (r == 0 && !str_empty(rest))
-		r = vec_push(&warnings, strsep(&rest, "\n"));
 	result.dry_run            = true;
 	result.uuid               = u->plan.uuid.s;
 	result.pool_layout_ver    = u->plan.layout;
 	result.upgrade_layout_ver = u->plan.newest_layout;
 	result.copies_data        = u->plan.copies_data;
 	result.space              = TEXT(space_word(u));
-	result.warnings           = warnings.v;
-	result.n_warnings         = warnings.n;
-	if (r == 0)
-		cli_print_envelope(call, show_message_json, &result, e);
-	vec_fini(&warnings);
-	return r == 0 ? 0 : cli_error_set(e, r, "out of memory");
+	cli_print_envelope(call, write_plan, &result, e);
 }
 
 static void
@@ -242,7 +240,8 @@ dry_run(struct cli_call *call, struct upgrade *u, struct cli_error *e)
 		r = dmg_print_text(call, &out, e);
 	}
 	cli_notice_lines(strbuf_str(&u->warnings));
-	return print_plan_json(call, u, e) ?: r;
+	print_plan_json(call, u, e);
+	return r;
 }
 
 /* ---- the upgrade ---- */
