@@ -1,4 +1,4 @@
-/* Rewrites a pasted list into the grammar of host sets, which expands one range at a time. */
+/* Rewrites a pasted list into the grammar of host sets. */
 #include "bundle/hosts.h"
 
 #include <string.h>
@@ -7,19 +7,14 @@
 #include "common/str.h"
 
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-#define RANGES_MAX 4
 
 #define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 #define NO_BREAK_SPACE  "\xC2\xA0"
 
 struct expansion {
 	struct hostset *names;
-	size_t          count;
-	unsigned        depth;
 	struct fault   *f;
 };
-
-static int expand(const char *text, struct expansion *x);
 
 /* Leaves one comma between the items. NULL without memory. */
 static char *
@@ -51,14 +46,11 @@ normalize(const char *text)
 	return strbuf_take(&out);
 }
 
-// NOLINTBEGIN(misc-no-recursion): RANGES_MAX limits it
 static int
 add_name(const char *name, void *arg)
 {
 	struct expansion *x = arg;
 
-	if (strchr(name, '[') != NULL && x->depth < RANGES_MAX)
-		return expand(name, x);
 	if (strchr(name, ':') != NULL)
 		return fault_plain(x->f, -EINVAL,
 				   "\"%.200s\": give a host name or an IPv4 address; " MARK_FIX
@@ -71,9 +63,6 @@ add_name(const char *name, void *arg)
 		    "\"%.200s\" is no host name: it may have letters, digits and the "
 		    "characters . _ -",
 		    name);
-	if (++x->count > HOSTLIST_MAX_HOSTS)
-		return fault_plain(x->f, -ERANGE, "a host list may name at most %d hosts",
-				   HOSTLIST_MAX_HOSTS);
 	return hostset_insert(x->names, name, x->f);
 }
 
@@ -83,13 +72,10 @@ expand(const char *text, struct expansion *x)
 	struct hostset *set = NULL;
 	int             r   = hostset_parse(text, &set, x->f);
 
-	x->depth++;
 	r = r ?: hostset_each(set, add_name, x);
-	x->depth--;
 	(void)hostset_free(set);
 	return r;
 }
-// NOLINTEND(misc-no-recursion)
 
 static int
 append(const char *name, void *list)
@@ -105,7 +91,7 @@ bundle_hosts_parse(const char *text, struct cfg_list *names, char **ret_folded, 
 	int                    r     = plain != NULL ? hostset_new(&x.names) : -ENOMEM;
 
 	r = r ?: expand(plain, &x);
-	if (r == 0 && x.count == 0)
+	if (r == 0 && hostset_count(x.names) == 0)
 		r = fault_plain(f, -EINVAL, "the list is empty");
 	r = r ?: hostset_each(x.names, append, names);
 	if (r == 0 && ret_folded != NULL) {

@@ -10,7 +10,7 @@
 #include "common/hostlist.h"
 #include "common/hostlist_private.h"
 
-#define SEPARATORS "\t, "
+#define SEPARATORS "\t\n, "
 
 uint64_t
 host_range_count(const struct host_range *r)
@@ -257,40 +257,145 @@ parse_item(char *item, struct host_range *ret, struct fault *f)
 	return 0;
 }
 
-/* `prefix[ranges]suffix`; the token is cut up in place. */
-static int
-parse_bracketed(struct host_ranges *ranges, char *token, struct fault *f)
+/* A pair of brackets, and the text up to the next pair. The items have no prefix and no suffix. */
+struct bracket {
+	struct host_ranges items;
+	uint64_t           count;
+	uint32_t           longest; /* the digits of a number */
+	const char        *after;
+};
+
+/* `r[1-2]n[1-4].dom`: each combination of the numbers is a host. */
+struct pattern {
+	const char    *start;
+	struct bracket brackets[HOSTLIST_MAX_BRACKETS];
+	size_t         n;
+};
+
+static void
+pattern_fini(struct pattern *p)
 {
-	char *open  = strchr(token, '[');
-	char *close = strchr(token, ']');
-	char *item, *rest;
-	int   r;
-	size_t before = ranges->n;
+	for (size_t i = 0; i < p->n; i++)
+		host_ranges_fini(&p->brackets[i].items);
+}
 
-	if (close == NULL || close < open)
-		return fault_plain(f, -EINVAL, "unbalanced brackets in \"%.200s\"", token);
-	if (open == token)
-		return fault_plain(f, -EINVAL, "no host name before the bracket in \"%.200s\"",
-				   token);
-	*close = '\0';
-	for (item = open + 1; item != NULL; item = rest) {
-		struct host_range range = {.numbered = true, .next = HOST_RANGE_END};
+/* An item may end in a step, as in `1-9/2`. It then gives a range for each number. */
+static int
+add_item(struct bracket *b, char *item, struct fault *f)
+{
+	struct host_range range = {.numbered = true, .next = HOST_RANGE_END};
+	char             *slash = strchr(item, '/');
+	uint64_t          step  = 1, n_pieces;
+	int               r;
 
-		rest = strchr(item, ',');
-		if (rest != NULL)
-			*rest++ = '\0';
-		r = parse_item(item, &range, f);
-		if (r == 0 &&
-		    (size_t)(open - token) + range.width + strlen(close + 1) > HOSTLIST_MAX_NAME)
-			r = refuse_long_name(token, f);
-		if (r == 0 && ranges->n - before >= HOSTLIST_MAX_HOSTS)
-			r = hostlist_refuse_count(f);
-		if (r == 0)
-			r = add_range(ranges, range, token, (size_t)(open - token), close + 1);
-		if (r < 0)
-			return r;
+	if (slash != NULL) {
+		*slash = '\0';
+		if (strchr(item, '-') == NULL || str_to_u64(slash + 1, 10, &step) < 0 || step == 0)
+			return fault_plain(f, -EINVAL,
+					   "\"%.100s/%.100s\" is no range with a step, such as 1-9/2",
+					   item, slash + 1);
 	}
-	return 0;
+	r = parse_item(item, &range, f);
+	if (r < 0)
+		return r;
+	b->longest = MAX(b->longest, host_number_len(range.hi, range.width));
+	n_pieces   = step > 1 ? (range.hi - range.lo) / step + 1 : 1;
+	for (uint64_t i = 0; r == 0 && i < n_pieces; i++) {
+		struct host_range piece = range;
+
+		if (step > 1)
+			piece.lo = piece.hi = range.lo + i * step;
+		b->count += host_range_count(&piece);
+		r = b->count > HOSTLIST_MAX_HOSTS ? hostlist_refuse_count(f)
+						  : vec_push(&b->items, piece);
+	}
+	return r;
+}
+
+/* Cuts `copy`, a copy of the token, up in place. The pattern borrows its texts. */
+static int
+parse_pattern(struct pattern *p, char *copy, const char *token, struct fault *f)
+{
+	char *open = strchr(copy, '[');
+	int   r    = 0;
+
+	p->start = copy;
+	while (r == 0 && open != NULL) {
+		char           *close = strchr(copy, ']'), *items = open + 1;
+		struct bracket *b;
+
+		if (close == NULL || close < open)
+			return fault_plain(f, -EINVAL, "unbalanced brackets in \"%.200s\"", token);
+		if (open == p->start)
+			return fault_plain(f, -EINVAL,
+					   "no host name before the bracket in \"%.200s\"", token);
+		if (p->n == HOSTLIST_MAX_BRACKETS)
+			return fault_plain(f, -EINVAL, "\"%.200s\" has more than %d ranges", token,
+					   HOSTLIST_MAX_BRACKETS);
+		*open = *close = '\0';
+		b              = &p->brackets[p->n++];
+		b->after = copy = close + 1;
+		while (r == 0 && items != NULL)
+			r = add_item(b, strsep(&items, ","), f);
+		open = strchr(copy, '[');
+	}
+	return r;
+}
+
+/* Before anything is expanded. */
+static int
+check_size(const struct pattern *p, const char *token, struct fault *f)
+{
+	uint64_t hosts = 1;
+	size_t   len   = strlen(p->start);
+
+	for (size_t i = 0; i < p->n; i++) {
+		len += p->brackets[i].longest + strlen(p->brackets[i].after);
+		hosts *= p->brackets[i].count;
+		if (hosts > HOSTLIST_MAX_HOSTS)
+			return hostlist_refuse_count(f);
+	}
+	return len > HOSTLIST_MAX_NAME ? refuse_long_name(token, f) : 0;
+}
+
+/* Only the last bracket stays a range. The numbers of the others become a part of its prefix. */
+// NOLINTBEGIN(misc-no-recursion): HOSTLIST_MAX_BRACKETS limits it
+static int
+expand(struct host_ranges *ranges, const struct pattern *p, size_t at, const char *prefix)
+{
+	_cleanup_(strbuf_fini) struct strbuf longer = STRBUF_INIT;
+	const struct bracket                *b      = &p->brackets[at];
+	int                                  r      = 0;
+
+	for (size_t i = 0; r == 0 && i < b->items.n; i++) {
+		const struct host_range *item = &b->items.v[i];
+
+		if (at + 1 == p->n) {
+			r = add_range(ranges, *item, prefix, strlen(prefix), b->after);
+			continue;
+		}
+		for (uint64_t k = 0; r == 0 && k < host_range_count(item); k++) {
+			strbuf_reset(&longer);
+			strbuf_add(&longer, prefix);
+			add_number(item->lo + k, item->width, &longer);
+			strbuf_add(&longer, b->after);
+			r = strbuf_error(&longer) ?: expand(ranges, p, at + 1, strbuf_str(&longer));
+		}
+	}
+	return r;
+}
+// NOLINTEND(misc-no-recursion)
+
+static int
+parse_bracketed(struct host_ranges *ranges, const char *token, struct fault *f)
+{
+	_cleanup_(freep) char                 *copy = strdup(token);
+	_cleanup_(pattern_fini) struct pattern p    = {0};
+
+	if (copy == NULL)
+		return -ENOMEM;
+	return parse_pattern(&p, copy, token, f)
+		   ?: check_size(&p, token, f) ?: expand(ranges, &p, 0, p.start);
 }
 
 /* Length of the token at s: up to a separator that stands outside brackets. */

@@ -1,5 +1,6 @@
 /*
- * Host sets: `node[1-128].dom:10001,other` (text-formats.md §1).
+ * Host sets: `node[1-128].dom:10001,other` (text-formats.md §1). Beyond that grammar, they take what
+ * nodeset and Slurm print: several ranges in a name, a step as in `[1-9/2]`, and one host on each line.
  *
  * A set is sorted and unique. It keeps ranges, not names, so that thousands of hosts cost a few
  * ranges. Not thread-safe. Texts returned are fresh memory.
@@ -16,6 +17,7 @@
 #define HOSTLIST_MAX_TEXT  (1024U * 1024U) /* longest text that is parsed */
 #define HOSTLIST_MAX_HOSTS 131072          /* hosts that one text may name */
 #define HOSTLIST_MAX_NAME  1024            /* bytes of one host, with its port */
+#define HOSTLIST_MAX_BRACKETS 8            /* ranges in one name */
 
 struct hostset;
 

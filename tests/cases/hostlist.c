@@ -223,6 +223,9 @@ run_hostlist(const struct row *row, struct outcome *out)
 		if (mixes_bare_and_numbered(input))
 			(void)snprintf(out->skip, sizeof(out->skip),
 				       "upstream quirk: a set of d and d1 prints d[]");
+		else if (strstr(input, "]-x[") != NULL)
+			(void)snprintf(out->skip, sizeof(out->skip),
+				       "upstream quirk: only a name's first range is expanded");
 		else
 			run_set(input, arg, op, out);
 		return;

@@ -13,13 +13,23 @@
 #define SHORT_BYTES 4096
 #define SHORT_HOSTS 1024
 
+/* Several ranges in a name, or a step: then even the parsing of a short text can take long. */
+static bool
+multiplies(const char *text)
+{
+	for (const char *s = strchr(text, ']'); s != NULL; s = strchr(s + 1, ']'))
+		if (s[strcspn(s, "[, ")] == '[')
+			return true;
+	return strchr(text, '/') != NULL;
+}
+
 bool
 srv_host_list_is_long(const char *text)
 {
 	struct hostset *set = NULL;
 	bool            is_long;
 
-	if (strnlen(text, SHORT_BYTES + 1) > SHORT_BYTES)
+	if (strnlen(text, SHORT_BYTES + 1) > SHORT_BYTES || multiplies(text))
 		return true;
 	is_long = hostset_parse(text, &set, NULL) == 0 && hostset_count(set) > SHORT_HOSTS;
 	hostset_free(set);

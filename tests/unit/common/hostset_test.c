@@ -34,6 +34,13 @@ test_folding(void **state)
 	    {"b,a,b", "a,b", 2},
 	    {"n2:1,n1:1,n1", "n1,n[1-2]:1", 3},
 	    {"", "", 0},
+	    /* As nodeset and Slurm print them. */
+	    {"r[1-2]n[1-2]", "r1n[1-2],r2n[1-2]", 4},
+	    {"r[09-10]c[1,3]n[7].dom:5", "r09c1n7.dom:5,r09c3n7.dom:5,r10c1n7.dom:5,r10c3n7.dom:5", 4},
+	    {"10.0.[1-2].[8-9],10.0.1.8", "10.0.1.[8-9],10.0.2.[8-9]", 4},
+	    {"n[1-2][0-1]", "n1[0-1],n2[0-1]", 4},
+	    {"n[01-06/2,9]", "n[9,01,03,05]", 4},
+	    {"n1\nn2\n", "n[1-2]", 2},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -92,6 +99,12 @@ test_bad_input_is_named(void **state)
 	    {"n[a]", -EINVAL, "not a number"},
 	    {"n[]", -EINVAL, "not a number"},
 	    {"n[0-16385]", -ERANGE, "16385"},
+	    {"r[1-2]n[1-2", -EINVAL, "brackets"},
+	    {"r[1-2]n[2-1]", -EINVAL, "backwards"},
+	    {"r[1-9999]c[1-9999]n[1-9999]", -ERANGE, "at most 131072"},
+	    {"n[1][1][1][1][1][1][1][1][1]", -EINVAL, "more than 8 ranges"},
+	    {"n[1-9/0]", -EINVAL, "step"},
+	    {"n[1/2]", -EINVAL, "step"},
 	    {"_x", -EINVAL, "_x"},
 	    {"1node", -EINVAL, "1node"},
 	    {"n99999999999999999999999", -EINVAL, "too large"},

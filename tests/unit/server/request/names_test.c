@@ -76,6 +76,8 @@ test_a_long_list_is_compared_beside_the_loop(void **state)
 
 	assert_true(srv_host_list_is_long("h[1-2000]"));
 	assert_false(srv_host_list_is_long("h[1-1000]"));
+	assert_false(srv_host_list_is_long("g[1-2],h[1-2]"));
+	assert_true(srv_host_list_is_long("g[1-2]h[1-2]"));
 	assert_int_equal(loop_new(&fx.loop) ?: srv_long_lists_new(fx.loop, &lists), 0);
 	assert_int_equal(srv_long_lists_prepare(lists, text, &all, learned, &fx), 0);
 	assert_int_equal(srv_long_lists_find(lists, text, &match, NULL), 1);
