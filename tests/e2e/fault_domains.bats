@@ -26,6 +26,7 @@ restart_with() {
 	dmg pool create --scm-size 32M --ranks 0 grown
 	restart_with 2 1 /rack1
 	wait_until 20 has_event 1 'from /host2 to /rack1'
+	dmg_json system events --id fault_domain_changed | jq -e --arg a "$NET.2:$PORT" '.response.events[0].address == $a'
 	dmg pool create --scm-size 32M later
 	[ "$(warned_pools)" = tank ]
 	dmg pool extend grown --ranks 1

@@ -115,6 +115,7 @@ add_host(struct strbuf *out, const char *relation, const struct daosctl_event *e
 	if (str_empty(named))
 		return;
 	begin_part(out, relation);
+	/* The leader's events about a rank have only the address of its host. */
 	if (!str_empty(e->host) && str_eq(named, e->address) && !str_eq(named, e->host))
 		strbuf_addf(out, "%s at ", e->host);
 	strbuf_add(out, named);

@@ -35,6 +35,7 @@ void srv_eventlog_note(struct srv_eventlog *s, const char *id, enum srv_event_se
 /* By which `dmg system events` finds an event. Each may be NULL. */
 struct srv_event_subject {
 	const uint32_t *rank;
+	const char     *address; /* of the rank's host; without it, the event names this host */
 	const char     *pool_uuid, *pool_label;
 };
 /* The same for an event about a rank or a pool. */

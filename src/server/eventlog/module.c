@@ -33,6 +33,10 @@ srv_eventlog_note_about(struct srv_eventlog *s, const char *id, enum srv_event_s
 
 	if (subject.rank != NULL)
 		(void)snprintf(rank, sizeof(rank), "%u", *subject.rank);
+	if (subject.address != NULL) {
+		e.host    = srv_record_text(NULL);
+		e.address = srv_record_text(subject.address);
+	}
 	e.ranks      = rank;
 	e.pool_uuid  = srv_record_text(subject.pool_uuid);
 	e.pool_label = srv_record_text(subject.pool_label);

@@ -149,8 +149,9 @@ report_domain(const struct srv_join *j, const struct sys_join_outcome *o)
 				  o->former_domain, m->fault_domain);
 	if (text != NULL) {
 		log_notice("%s", text);
-		srv_eventlog_note_about(j->s->eventlog, "fault_domain_changed", SRV_SEV_WARNING,
-					(struct srv_event_subject){.rank = &o->rank}, text);
+		srv_eventlog_note_about(
+		    j->s->eventlog, "fault_domain_changed", SRV_SEV_WARNING,
+		    (struct srv_event_subject){.rank = &o->rank, .address = m->addr}, text);
 	} else if (domain_source_extract(&j->req->base) == SYS_DOMAIN_HOST_NAME &&
 		   !str_eq(m->fault_domain, j->req->srvfaultdomain)) {
 		log_notice("rank %u keeps the fault domain %s, although its host's name gives %s",
