@@ -45,11 +45,16 @@ write_result(struct cli_json *j, const void *data)
 int
 dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	struct daosctl_set_address_resp      resp;
-	struct daosctl_error                 error;
-	int r = daosctl_system_set_address(dmg_control(call), args, &resp, &error);
+	_cleanup_(strbuf_fini) struct strbuf  out = STRBUF_INIT;
+	struct daosctl_set_address_resp       resp;
+	struct daosctl_error                  error;
+	const struct daosctl_set_address_req *req = args;
+	int                                   r   = dmg_check_host_names(call, req->old_address, e)
+							?: dmg_check_host_names(call, req->new_address, e);
 
+	if (r != 0)
+		return r;
+	r = daosctl_system_set_address(dmg_control(call), req, &resp, &error);
 	if (r != 0) {
 		(void)dmg_error(e, r, &error);
 		cli_error_wrap(e, "system set-address failed");

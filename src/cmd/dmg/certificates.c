@@ -122,6 +122,7 @@ dmg_system_certificates(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error      error;
 	int                       r = cli_refuse_extra(call, e);
 
+	r = r ?: dmg_check_host_names(call, a->hosts, e);
 	if (r < 0)
 		return r;
 	r = daosctl_system_trust(dmg_control(call), &req, &resp, &error);

@@ -50,6 +50,8 @@ int dmg_parse_hosts(const char *value, void *target, struct strbuf *why);
 int dmg_parse_nonempty(const char *value, void *target, struct strbuf *why);
 int dmg_parse_nonempty_ranks(const char *value, void *target, struct strbuf *why);
 int dmg_parse_nonempty_hosts(const char *value, void *target, struct strbuf *why);
+/* For an addition that passes its list (may be NULL) on: refuses a name that could mean two hosts. */
+int dmg_check_host_names(const struct cli_call *call, const char *hosts, struct cli_error *e);
 
 /* ---- output ---- */
 /* Prints a table and what stands behind it; the error of one that ran out of memory, or NULL. */

@@ -380,6 +380,9 @@ dmg_system_events(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (a->follow && req.until_ms != 0)
 		return dmg_incompatible(e, "follow", "until");
+	r = dmg_check_host_names(call, req.hosts, e);
+	if (r != 0)
+		return r;
 	if (!a->has_count && req.since_ms == 0 && req.after == NULL)
 		req.count = a->follow ? FOLLOW_COUNT : DEFAULT_COUNT;
 	/* A progress line would mix with the events, and the stale notice is printed here. */

@@ -306,6 +306,7 @@ extend(struct cli_call *call, const struct dmg_extend_args *a, struct cli_error 
 	struct daosctl_error         error;
 	int                          r = dmg_check_filter(&a->selection, e);
 
+	r = r ?: dmg_check_host_names(call, req.filter.hosts, e);
 	if (r != 0)
 		return r;
 	if (!a->dry_run)

@@ -16,6 +16,7 @@
 #include "common/time_parse.h"
 #include "config/duration.h"
 #include "config_file.h"
+#include "control/health/host_selection.h"
 #include "control/hostlist_names.h"
 #include "dmg.h"
 #include "explain.h"
@@ -122,6 +123,15 @@ dmg_parse_hosts(const char *value, void *target, struct strbuf *why)
 	else
 		*(const char **)target = value;
 	return r;
+}
+
+int
+dmg_check_host_names(const struct cli_call *call, const char *hosts, struct cli_error *e)
+{
+	struct daosctl_error error;
+	int                  r = ctl_refuse_ambiguous_hosts(dmg_control(call), hosts, &error);
+
+	return r != 0 ? dmg_error(e, r, &error) : 0;
 }
 
 /* Go's durations, and the days and weeks that the other options of dmg take. */

@@ -165,6 +165,21 @@ struct outcome {
 	bool                         dry_run;
 };
 
+/* The hosts that the command has taken, for its last line. */
+static struct {
+	struct strbuf label, addresses;
+} taken;
+
+static void
+note_hosts(const char *label, const char *addresses, void *arg)
+{
+	strbuf_reset(&taken.label);
+	strbuf_reset(&taken.addresses);
+	escape_add(&taken.label, label);
+	if (addresses != NULL)
+		escape_addf(&taken.addresses, " (%s)", addresses);
+}
+
 static void
 write_outcome(struct cli_json *j, const void *data)
 {
@@ -223,7 +238,8 @@ finish(struct cli_call *call, int r, const struct daosctl_error *error, struct o
 		dmg_add_problems(
 		    &(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)},
 		    &o->reasons, true, false);
-		escape_addf(&out, "%s: %s\n", o->hosts, result);
+		strbuf_addf(&out, "%s: %s%s\n", strbuf_str(&taken.label), result,
+			    strbuf_str(&taken.addresses));
 		r = dmg_print_text(call, &out, e);
 	} else if (r == -EBUSY && o->reasons.n_problems > 0) {
 		r = refused(call, error, &o->reasons, e);
@@ -241,6 +257,7 @@ with_output(struct cli_call *call, struct daosctl_maintenance_req *req)
 	req->on_step = print_line;
 	req->arg     = call;
 	ctl_on_work_warning(dmg_control(call), print_warning, call);
+	ctl_on_work_hosts(dmg_control(call), note_hosts, NULL);
 	return req;
 }
 
@@ -581,6 +598,7 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r == 0 && a->degrade && a->drain)
 		r = dmg_incompatible(e, "degrade", "drain");
+	r = r ?: dmg_check_host_names(call, req->filter.hosts, e);
 	if (r != 0)
 		return r;
 	if (!req->dry_run && !req->abort)

@@ -146,26 +146,29 @@ finish(struct cli_call *call, int r, struct daosctl_replica_change_resp *resp,
 	return r;
 }
 
+typedef int (*change_fn)(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
+			 struct daosctl_error *e);
+
+static int
+change(struct cli_call *call, const struct dmg_replica_args *a, change_fn fn, struct cli_error *e)
+{
+	struct daosctl_replica_change_resp resp;
+	struct daosctl_error               error;
+	int                                r = dmg_check_host_names(call, a->host, e);
+
+	return r ?: finish(call, fn(dmg_control(call), a->host, &resp, &error), &resp, &error, e);
+}
+
 int
 dmg_system_replica_add(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_replica_args     *a = args;
-	struct daosctl_replica_change_resp resp;
-	struct daosctl_error               error;
-	int r = daosctl_replica_add(dmg_control(call), a->host, &resp, &error);
-
-	return finish(call, r, &resp, &error, e);
+	return change(call, args, daosctl_replica_add, e);
 }
 
 int
 dmg_system_replica_remove(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_replica_args     *a = args;
-	struct daosctl_replica_change_resp resp;
-	struct daosctl_error               error;
-	int r = daosctl_replica_remove(dmg_control(call), a->host, &resp, &error);
-
-	return finish(call, r, &resp, &error, e);
+	return change(call, args, daosctl_replica_remove, e);
 }
 
 static void
@@ -185,8 +188,11 @@ dmg_system_replica_choose(struct cli_call *call, void *args, struct cli_error *e
 	const struct dmg_replica_args       *a   = args;
 	struct daosctl_replica_change_resp   resp;
 	struct daosctl_error                 error;
-	int r = daosctl_replica_choose(dmg_control(call), a->host, &resp, &error);
+	int                                  r = dmg_check_host_names(call, a->host, e);
 
+	if (r != 0)
+		return r;
+	r = daosctl_replica_choose(dmg_control(call), a->host, &resp, &error);
 	if (r != 0)
 		return finish(call, r, NULL, &error, e);
 	escape_addf(&out, "The database of %s is kept\n", a->host);
@@ -216,6 +222,7 @@ dmg_system_replica_transfer(struct cli_call *call, void *args, struct cli_error 
 	const char                          *leader;
 	int                                  r = cli_refuse_extra(call, e);
 
+	r = r ?: dmg_check_host_names(call, a->host, e);
 	if (r != 0)
 		return r;
 	r = daosctl_replica_transfer(dmg_control(call), a->host, &resp, &error);

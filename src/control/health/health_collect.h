@@ -2,6 +2,7 @@
 #pragma once
 
 #include "control/control_private.h"
+#include "control/health/host_selection.h"
 #include "health/facts.pb-c.h"
 
 struct ctl_collection {
@@ -31,13 +32,6 @@ void *ctl_collection_copy(struct ctl_collection *x, const ProtobufCMessage *mess
 
 /* -EINVAL if a list with commas has a word that is not the id of a check. */
 int ctl_check_health_ids(const char *list, struct daosctl_error *e);
-/* Adds the hosts of the list to out, by the addresses of their ranks where ctl_select_hosts() has any. */
-int ctl_rank_addresses(struct daosctl *c, const char *hosts, struct hostset *out);
-/* Flags the hosts that a host list names, in an array like facts->hosts. -ENOENT: one is unknown. */
-int ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
-		     const Health__SystemFacts *facts, bool **ret, struct daosctl_error *e);
-
-/* ---- health_report.c ---- */
 
 struct daosctl_health_report;
 struct health_conditions;

@@ -1,20 +1,16 @@
 /* System health and ok-to-stop of the public API: collects the facts and evaluates them. */
 #include <daos_control/system_health.h>
 
-#include <arpa/inet.h>
 #include <daos_control/advice.h>
 
-#include "common/address.h"
 #include "config/config.h"
 #include "control/health/health_collect.h"
 #include "control/health/health_notes.h"
-#include "control/system/named_hosts.h"
 #include "health/conditions.h"
 #include "health/health.h"
 #include "health/upstream.h"
 #include "security/expiry.h"
 
-#define RESOLVE_MS 5000
 #define CONDITIONS HEALTH_STOP_CONTAINERS "," HEALTH_STOP_UNCHECKED
 
 const char *
@@ -320,253 +316,19 @@ daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 
 /* ---- ok-to-stop ---- */
 
-/* The hosts that the administrator named. All arrays have n entries. */
-struct selection {
-	struct ctl_arena *memory;
-	size_t            n;
-	const char      **names;
-	uint16_t         *ports; /* 0: every server of the host */
-	struct loop_ip   *ips;
-	const char      **members; /* the address under which a replica knows the name, or NULL */
-	bool              resolved;
-};
-
-static int
-add_name(const char *host, void *arg)
-{
-	struct selection *s = arg;
-
-	if (address_port_or(host, 0, &s->ports[s->n]) < 0)
-		return -EINVAL;
-	s->names[s->n++] = ctl_arena_take(s->memory, address_host_dup(host));
-	return 0;
-}
-
-static int
-parse_selection(const char *hosts, struct selection *s, struct daosctl_error *e)
-{
-	struct fault    f   = FAULT_INIT;
-	struct hostset *set = NULL;
-	int             r   = hostset_parse(hosts != NULL ? hosts : "", &set, &f);
-	size_t          n;
-
-	if (r < 0)
-		return ctl_error_set(e, r == -ENOMEM ? r : -EINVAL, "invalid host list: %s",
-				     f.description);
-	n          = hostset_count(set);
-	s->names   = ctl_arena_alloc(s->memory, n, sizeof(*s->names));
-	s->ports   = ctl_arena_alloc(s->memory, n, sizeof(*s->ports));
-	s->ips     = ctl_arena_alloc(s->memory, n, sizeof(*s->ips));
-	s->members = ctl_arena_alloc(s->memory, n, sizeof(*s->members));
-	r          = ctl_arena_error(s->memory);
-	if (r == 0)
-		r = hostset_each(set, add_name, s);
-	hostset_free(set);
-	if (r == -EINVAL)
-		return ctl_error_set(e, r, "invalid host list: a port must be between 1 and 65535");
-	if (r < 0)
-		return evaluation_error(e, r);
-	return n > 0 ? 0 : ctl_error_set(e, -EINVAL, "the host list is empty");
-}
-
-static void
-on_resolved(const struct loop_ip *ips, size_t n, void *arg)
-{
-	struct selection *s = arg;
-
-	memcpy(s->ips, ips, n * sizeof(*ips));
-	s->resolved = true;
-}
-
-/* Names that do not resolve can still match the names that servers report. */
-static int
-resolve_selection(struct daosctl *c, struct selection *s)
-{
-	struct loop_resolve *job = NULL;
-	int                  r = loop_resolve_start(c->loop, s->names, s->n, on_resolved, s, &job);
-
-	if (r == 0 && !ctl_run_for(c, RESOLVE_MS, &s->resolved))
-		loop_resolve_free(job);
-	return r;
-}
-
-static bool
-is_selected(const struct selection *s, size_t i, const Health__Host *host)
-{
-	uint16_t port = address_port(host->address);
-	char     ip[INET_ADDRSTRLEN];
-
-	if (port == 0 || (s->ports[i] != 0 && s->ports[i] != port))
-		return false;
-	if (s->members[i] != NULL)
-		return str_eq(s->members[i], host->address);
-	for (size_t k = 0; k < s->ips[i].n_all; k++)
-		if (inet_ntop(AF_INET, &s->ips[i].all[k], ip, sizeof(ip)) != NULL &&
-		    address_has_host(host->address, ip))
-			return true;
-	return host->facts != NULL && str_eq_nocase(host->facts->hostname, s->names[i]);
-}
-
-static bool
-is_known(const struct selection *s, size_t i, const Health__SystemFacts *facts)
-{
-	for (size_t k = 0; k < facts->n_hosts; k++)
-		if (is_selected(s, i, facts->hosts[k]))
-			return true;
-	return false;
-}
-
-/* As the administrator wrote it. NULL without memory. */
-static const char *
-name_with_port(const struct selection *s, size_t i)
-{
-	return ctl_arena_take(s->memory, str_format("%s%s%.0u", s->names[i],
-						    s->ports[i] != 0 ? ":" : "", s->ports[i]));
-}
-
-/* A replica may resolve a name that this host cannot, as for --rank-hosts. One unknown name ends it. */
-static void
-ask_replica(struct daosctl *c, const struct selection *s, const Health__SystemFacts *facts)
-{
-	for (size_t i = 0; facts->has_database && i < s->n; i++) {
-		if (is_known(s, i, facts))
-			continue;
-		s->members[i] = ctl_member_address(c, s->memory, name_with_port(s, i));
-		if (s->members[i] == NULL)
-			return;
-	}
-}
-
-/* A server is listed twice if the replica list and its ranks know it by different addresses. */
-static void
-select_aliases(const Health__SystemFacts *facts, bool *stop)
-{
-	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Health__Host *host = facts->hosts[i];
-
-		if (host->facts == NULL || str_eq(host->facts->control_address, host->address))
-			continue;
-		for (size_t k = 0; k < facts->n_hosts; k++)
-			if (str_eq(facts->hosts[k]->address, host->facts->control_address))
-				stop[i] = stop[k] = stop[i] || stop[k];
-	}
-}
-
-/* The host to stop may then be of that system, and the answer is no. */
-static bool
-lists_other_system(const Health__SystemFacts *facts)
-{
-	for (size_t i = 0; i < facts->n_unknown_hosts; i++) {
-		uint64_t identity = facts->unknown_hosts[i]->facts->system_id;
-
-		if (identity != 0 && identity != facts->system_id)
-			return true;
-	}
-	return false;
-}
-
-static int
-select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *stop,
-	     struct daosctl_error *e)
-{
-	for (size_t i = 0; i < s->n; i++) {
-		bool found = false;
-
-		for (size_t k = 0; k < facts->n_hosts; k++)
-			if (is_selected(s, i, facts->hosts[k]))
-				stop[k] = found = true;
-		/* Without the database the members are not known, and the answer is no anyway. */
-		if (!found && facts->has_database && !lists_other_system(facts))
-			return ctl_error_set(
-			    e, -ENOENT,
-			    "%s%s%.0u is neither a replica nor the host of a rank; " MARK_FIX
-			    "list the hosts: " CMD("dmg system query -v"),
-			    s->names[i], s->ports[i] != 0 ? ":" : "", s->ports[i]);
-	}
-	select_aliases(facts, stop);
-	return 0;
-}
-
-int
-ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
-		 const Health__SystemFacts *facts, bool **ret, struct daosctl_error *e)
-{
-	struct selection selection = {.memory = memory};
-	bool            *selected  = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*selected));
-	int              r         = parse_selection(hosts, &selection, e);
-
-	if (r < 0)
-		return r;
-	r = selected != NULL ? resolve_selection(c, &selection) : -ENOMEM;
-	if (r != 0)
-		return evaluation_error(e, r);
-	ask_replica(c, &selection, facts);
-	r = select_hosts(&selection, facts, selected, e);
-	if (r == 0)
-		*ret = selected;
-	return r;
-}
-
-/* Adds the addresses of the ranks that the name stands for, or else the name. */
-static int
-add_rank_addresses(const struct selection *s, size_t i, const Health__SystemFacts *facts,
-		   bool *selected, struct hostset *out)
-{
-	const char *name  = name_with_port(s, i);
-	bool        found = false;
-	int         r     = name != NULL ? 0 : -ENOMEM;
-
-	for (size_t k = 0; k < facts->n_hosts; k++)
-		selected[k] = is_selected(s, i, facts->hosts[k]);
-	select_aliases(facts, selected);
-	for (size_t k = 0; r == 0 && k < facts->n_ranks; k++) {
-		uint32_t host = facts->ranks[k]->host;
-
-		if (host >= facts->n_hosts || !selected[host])
-			continue;
-		found = true;
-		r     = hostset_insert(out, facts->hosts[host]->address, NULL);
-	}
-	return r < 0 || found ? r : hostset_insert(out, name, NULL);
-}
-
-int
-ctl_rank_addresses(struct daosctl *c, const char *hosts, struct hostset *out)
-{
-	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
-	struct ctl_collection x = {.context = c, .brief = true, .hosts_only = true};
-	struct selection      s = {0};
-	struct daosctl_error  ignored;
-	Health__SystemFacts  *facts;
-	bool                 *selected;
-	int                   r = ctl_arena_new(&memory);
-
-	x.memory = s.memory = memory;
-	r                   = r ?: parse_selection(hosts, &s, &ignored) ?: resolve_selection(c, &s);
-	r                   = r ?: ctl_collect_facts(&x, &facts);
-	if (r != 0)
-		return r;
-	selected = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*selected));
-	r        = ctl_arena_error(memory);
-	for (size_t i = 0; r == 0 && i < s.n; i++)
-		r = add_rank_addresses(&s, i, facts, selected, out);
-	return r;
-}
-
 /* Adds the ranks of the selected hosts. After any failure there are none, so all pools are asked. */
 static void
-find_selected_ranks(struct daosctl *c, const struct selection *s, struct rank_set *out)
+find_selected_ranks(struct daosctl *c, struct ctl_arena *memory, struct ctl_host_list *list,
+		    struct rank_set *out)
 {
 	struct ctl_collection x = {
-	    .context = c, .memory = s->memory, .brief = true, .hosts_only = true};
+	    .context = c, .memory = memory, .brief = true, .hosts_only = true};
 	Health__SystemFacts *facts;
 	struct daosctl_error ignored;
 	bool                *stop;
 
-	if (ctl_collect_facts(&x, &facts) != 0)
-		return;
-	stop = ctl_arena_alloc(s->memory, facts->n_hosts + 1, sizeof(*stop));
-	if (stop == NULL || select_hosts(s, facts, stop, &ignored) != 0)
+	if (ctl_collect_facts(&x, &facts) != 0 ||
+	    ctl_host_list_select(list, facts, false, &stop, &ignored) != 0)
 		return;
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (facts->ranks[i]->host < facts->n_hosts && stop[facts->ranks[i]->host] &&
@@ -576,6 +338,19 @@ find_selected_ranks(struct daosctl *c, const struct selection *s, struct rank_se
 		}
 }
 
+/* Without the database the members are not known, and a host may also be of another system. */
+static bool
+is_no_anyway(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_unknown_hosts; i++) {
+		uint64_t identity = facts->unknown_hosts[i]->facts->system_id;
+
+		if (identity != 0 && identity != facts->system_id)
+			return true;
+	}
+	return !facts->has_database;
+}
+
 int
 daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_health_report *ret,
 			  struct daosctl_error *e)
@@ -583,32 +358,23 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory = NULL;
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	_cleanup_(rank_set_fini) struct rank_set           ranks  = RANK_SET_INIT;
-	struct ctl_collection x         = {.context = c, .refresh = true, .ranks = &ranks};
-	struct selection      selection = {0};
-	Health__SystemFacts  *facts     = NULL;
+	struct ctl_collection x     = {.context = c, .refresh = true, .ranks = &ranks};
+	struct ctl_host_list *list  = NULL;
+	Health__SystemFacts  *facts = NULL;
 	bool                 *stop;
 	int                   r;
 
 	if (ctl_arena_new(&memory) < 0)
 		return evaluation_error(e, -ENOMEM);
-	x.memory = selection.memory = memory;
-	r                           = parse_selection(hosts, &selection, e);
-	if (r == 0)
-		r = daosctl_load_hosts(c, e);
+	x.memory = memory;
+	r        = ctl_host_list_new(c, memory, hosts, &list, e) ?: daosctl_load_hosts(c, e);
 	if (r < 0)
 		return r;
-	r = resolve_selection(c, &selection);
-	if (r == 0) {
-		find_selected_ranks(c, &selection, &ranks);
-		r = ctl_collect_facts(&x, &facts);
-	}
+	find_selected_ranks(c, memory, list, &ranks);
+	r = ctl_collect_facts(&x, &facts);
 	if (r != 0)
 		return evaluation_error(e, r);
-	stop = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*stop));
-	if (stop == NULL)
-		return evaluation_error(e, -ENOMEM);
-	ask_replica(c, &selection, facts);
-	r = select_hosts(&selection, facts, stop, e);
+	r = ctl_host_list_select(list, facts, is_no_anyway(facts), &stop, e);
 	if (r < 0)
 		return r;
 	r = ctl_settle_creations(c, memory, facts, stop) ?: health_ok_to_stop(facts, stop, &report);

@@ -53,6 +53,13 @@ ctl_on_work_warning(struct daosctl *c, daosctl_step_fn fn, void *arg)
 }
 
 void
+ctl_on_work_hosts(struct daosctl *c, ctl_work_hosts_fn fn, void *arg)
+{
+	c->work_hosts     = fn;
+	c->work_hosts_arg = arg;
+}
+
+void
 ctl_work_warn(struct ctl_work *w, const char *fmt, ...)
 {
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
@@ -168,10 +175,15 @@ static int
 choose_hosts(struct ctl_work *w, const char *hosts)
 {
 	const Health__SystemFacts *facts = w->facts;
-	int r = ctl_select_hosts(w->c, w->facts_memory, hosts, facts, &w->chosen, w->e);
+	struct ctl_host_list      *list  = NULL;
+	int                        r = ctl_host_list_new(w->c, w->facts_memory, hosts, &list, w->e);
 
+	r = r ?: ctl_host_list_select(list, facts, false, &w->chosen, w->e);
 	if (r != 0)
 		return r;
+	if (w->c->work_hosts != NULL)
+		w->c->work_hosts(ctl_host_list_label(list), ctl_host_list_addresses(list),
+				 w->c->work_hosts_arg);
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++)
 		if (w->chosen[facts->ranks[i]->host])
 			r = rank_set_add(&w->ranks, facts->ranks[i]->rank);
@@ -179,8 +191,6 @@ choose_hosts(struct ctl_work *w, const char *hosts)
 		if (w->chosen[i])
 			r = vec_push(&w->addresses, ctl_readonly(ctl_arena_text(
 							w->memory, facts->hosts[i]->address)));
-	if (r == 0 && w->addresses.n == 0)
-		return ctl_error_set(w->e, -ENOENT, "%s is not part of this system", hosts);
 	return ctl_work_errno(w, r ?: ctl_arena_error(w->memory));
 }
 

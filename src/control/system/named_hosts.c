@@ -4,17 +4,13 @@
  */
 #include "control/system/named_hosts.h"
 
-#include <daos_control/system.h>
 #include <string.h>
 
 #include "common/version.h"
 #include "control/health/health_collect.h"
 #include "control/hostlist_names.h"
-#include "mgmt/system.pb-c.h"
 #include "rpc/message.h"
 #include "transport/message.h"
-
-#define LOOKUP_MS 5000
 
 struct first_answer {
 	const struct ctl_sync_opts *opts;
@@ -100,43 +96,6 @@ ctl_ms_sync_named(struct daosctl *c, const struct ctl_sync_opts *opts, char **ho
 		r = ctl_error_set(e, -ENOMEM, "out of memory");
 	ctl_message_free(answer.incomplete);
 	return r;
-}
-
-struct lookup {
-	struct ctl_arena *memory;
-	const char       *address;
-};
-
-static int
-take_address(const ProtobufCMessage *message, void *arg)
-{
-	const Mgmt__SystemQueryResp *resp = (const Mgmt__SystemQueryResp *)message;
-	struct lookup               *x    = arg;
-
-	if (resp->n_members > 0 && str_empty(resp->absenthosts))
-		x->address = ctl_arena_text(x->memory, resp->members[0]->addr);
-	return 0;
-}
-
-const char *
-ctl_member_address(struct daosctl *c, struct ctl_arena *memory, const char *host)
-{
-	Mgmt__SystemQueryReq req = MGMT__SYSTEM_QUERY_REQ__INIT;
-	struct lookup        x   = {.memory = memory};
-	struct daosctl_error ignored;
-
-	if (str_empty(host))
-		return NULL;
-	req.hosts      = ctl_readonly(host);
-	req.state_mask = DAOSCTL_STATE_ALL;
-	(void)ctl_ms_sync(c,
-			  &(struct ctl_sync_opts){.method   = "SystemQuery",
-						  .req      = &req.base,
-						  .total_ms = LOOKUP_MS,
-						  .take     = take_address,
-						  .arg      = &x},
-			  &ignored); /* then there is no address */
-	return x.address;
 }
 
 /* The same for both entries of a server that the replica list and its ranks know by two addresses. */

@@ -12,8 +12,6 @@
  */
 int ctl_ms_sync_named(struct daosctl *c, const struct ctl_sync_opts *opts, char **hosts,
 		      struct daosctl_error *e);
-/* The control address of the member that a replica finds by this name, or NULL. */
-const char *ctl_member_address(struct daosctl *c, struct ctl_arena *memory, const char *host);
 /*
  * The address of the one server that this host finds by the name; of a replica, the address that it
  * has as one. NULL if there is no such server, or several.

@@ -2,23 +2,17 @@
 #include "control/system/reintegration.h"
 
 #include "control/health/health_collect.h"
+#include "control/system/exclude.h"
 #include "health/closed_containers.h"
 
 static int
-select_ranks(const struct ctl_collection *x, const Health__SystemFacts *facts,
-	     struct daosctl_rank_filter filter, struct rank_set *ret)
+select_ranks(struct daosctl *c, struct daosctl_rank_filter filter, struct rank_set *ret)
 {
 	struct daosctl_error unused;
-	bool                *hosts = NULL;
-	int                  r;
 
 	if (str_empty(filter.hosts))
 		return rank_set_parse(ret, filter.ranks != NULL ? filter.ranks : "", NULL);
-	r = ctl_select_hosts(x->context, x->memory, filter.hosts, facts, &hosts, &unused);
-	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++)
-		if (facts->ranks[i]->host < facts->n_hosts && hosts[facts->ranks[i]->host])
-			r = rank_set_add(ret, facts->ranks[i]->rank);
-	return r;
+	return ctl_select_ranks(c, filter, ret, &unused);
 }
 
 int
@@ -36,7 +30,7 @@ ctl_reintegration_warning(struct daosctl *c, const char *pool, struct daosctl_ra
 	if (r == 0)
 		r = ctl_collect_facts(&x, &facts);
 	if (r == 0)
-		r = select_ranks(&x, facts, filter, &ranks)
+		r = select_ranks(c, filter, &ranks)
 			?: health_reintegration_losses(facts, pool, &ranks, out);
 	return r;
 }
