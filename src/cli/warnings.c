@@ -47,7 +47,8 @@ add(const char *line, size_t len, bool is_error)
 	pthread_mutex_lock(&warnings.lock);
 	n = warnings.list.n;
 	if (copy == NULL || n == 0 || !str_eq(warnings.list.v[n - 1].text, copy)) {
-		if (copy != NULL && vec_push(&warnings.list, ((struct warning){copy, is_error})) == 0)
+		if (copy != NULL &&
+		    vec_push(&warnings.list, ((struct warning){copy, is_error})) == 0)
 			copy = NULL;
 		else
 			warnings.error = -ENOMEM;

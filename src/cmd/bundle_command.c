@@ -222,8 +222,9 @@ start_service(const char *unit, struct fault *f)
 	posix_spawn_file_actions_t actions;
 	pid_t                      pid    = 0;
 	int                        status = 0;
-	_cleanup_(closep) int held = cli_holds_stderr() ? memfd_create("systemctl", MFD_CLOEXEC) : -1;
-	int                        r      = -posix_spawn_file_actions_init(&actions);
+	_cleanup_(closep) int      held =
+            cli_holds_stderr() ? memfd_create("systemctl", MFD_CLOEXEC) : -1;
+	int r = -posix_spawn_file_actions_init(&actions);
 
 	if (r == 0) {
 		if (held >= 0)

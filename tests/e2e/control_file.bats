@@ -10,7 +10,8 @@ teardown() { end_host; }
 	start_server
 	sed -i "s/^port: .*/port: !!int \"$PORT\"/" "$H/conf/control.yml"
 	printf -- '---\nport: 1\n' >>"$H/conf/control.yml"
-	[ "$(dmg_json system leader-query 2>"$H/stderr" | jq .status)" = 0 ]
+	dmg_json system leader-query 2>&1 | jq -e '.status == 0 and (.response.warnings[0] | contains("a second document is ignored"))'
+	dmg system leader-query 2>"$H/stderr"
 	grep 'control.yml:9:1: notice: a second document is ignored' "$H/stderr"
 }
 

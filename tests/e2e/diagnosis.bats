@@ -82,7 +82,9 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	wait_until 20 query_is_flagged
 	dmg system leader-query 2>&1 >/dev/null | grep 'stale.*1 of 3 replicas answers'
 	on 3 damage_superblock
-	start_dmg -j system set-attr a:b
+	timeout 60 "$DMG" -o "$H/conf/control.yml" -j system set-attr e:f >"$H/merged" 2>&1 3>&- &
+	with_json=$!
+	start_dmg system set-attr a:b
 	wait_until 20 grep -q '^  Only if .*lost for good.*: daos_server ms recover$' "$H/stderr"
 	[ "$(grep -m1 '^    ' "$H/stderr")" = '    systemctl start daos_server' ]
 	grep -q '^NOTICE: still trying: .*1 of 3 replicas answers' "$H/stderr"
@@ -90,7 +92,8 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	on 2 start_server
 	wait "$DMG_PID"
 	DMG_PID=
-	jq -e '.status == 0' "$H/stdout"
+	wait "$with_json"
+	jq -e '.status == 0' "$H/merged"
 	# This host list names the broken replica only.
 	timeout 60 "$DMG" -o "$H/3/conf/control.yml" system set-attr c:d
 	fails_with 'superblock' system start --wait --rank-hosts "$NET.3:$PORT"

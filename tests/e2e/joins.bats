@@ -81,14 +81,16 @@ start_refused() {
 	[ "$(dmg_json system query --rank-hosts "several:$PORT" | jq '.response.members[0].rank')" = 0 ]
 }
 
-@test "a host that is listed by name has that name on a terminal, and counts once when it is down" {
+@test "a host that is listed by name has that name on a terminal in our commands, and counts once when it is down" {
 	new_hosts_system 2 1
 	private_hosts_file "$NET.1 host1" "$NET.2 host2"
 	write_control "'host[1-2]'"
 	named() { nsenter --target "$HOST_NS" --mount --root --wd script -qec "stty cols 60; $DMG -o $H/conf/control.yml system $*" /dev/null </dev/null; }
-	named query -v | grep -E "$NET.2:$PORT .* Joined +host2"
 	named replica list | grep -E "^$NET.1:$PORT .* host1"
-	named leader-query | grep -F "Current Leader: $NET.1:$PORT (host1)"
+	run -0 named query -v
+	[[ $output == *"$NET.2:$PORT "*Joined* && $output != *' host2'* ]] # as in DAOS 2.8
+	run -0 named leader-query
+	[[ $output == *"Current Leader: $NET.1:$PORT"* && $output != *host1* ]]
 	run -0 named events
 	[[ ${#lines[@]} -gt 1 && $(tr -d '\r' <<<"$output" | wc -L) -le 60 ]]
 	on 2 stop_server

@@ -375,8 +375,8 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 # on_terminal DMG ARGUMENT…: as through ssh -t.
 on_terminal() { script -qec "stty cols 80 rows 24; $(printf '%q ' "$1" -o "$H/conf/control.yml" "${@:2}")" /dev/null </dev/null; }
 
-@test "0.4.0: a terminal keeps a verdict whole, and a pipe gets the code and the reason" {
-	local program command
+@test "0.4.0: a terminal keeps a verdict whole, and gets the code and the reason as a pipe does" {
+	local program
 	use_release 0.4.0
 	new_host
 	start_server
@@ -394,17 +394,13 @@ on_terminal() { script -qec "stty cols 80 rows 24; $(printf '%q ' "$1" -o "$H/co
 		DMG=$program dmg pool destroy tank 2>/dev/null | grep '^Pool-destroy command failed: .*existing containers'
 	done
 	run -1 on_terminal "$DMG" pool destroy tank
-	[[ $output != *'code = '* && $output != *'existing containers'*'existing containers'* ]]
-	[[ $output == 'ERROR: dmg: Pool-destroy command failed: '* && $output != *failed*failed* ]]
-	for command in 'pool create --scm-size=32MB tank' 'system query -v --ranks 0,9'; do
-		# shellcheck disable=SC2086
-		run -1 on_terminal "$DMG" $command
-		[[ $output == *'ERROR: dmg: '* && $output != *ERROR*ERROR* && $output != *Creating* ]]
-	done
+	[[ $output == 'Pool-destroy command failed: '*'existing containers'*'ERROR: dmg: '* ]]
+	run -1 on_terminal "$DMG" pool create --scm-size=32MB tank
+	[[ $output == *'ERROR: dmg: pool create failed: server: code = 609 description = '* ]]
 	on_terminal "$DMG" pool create --scm-size=32MB vat | grep '^Creating DAOS pool with manual'
 	stop_server
 	run -1 on_terminal "$DMG" storage scan
-	[[ $output == *'ERROR: dmg: 1 host had errors'*'refused the connection'* && $output != *ERROR*ERROR* ]]
+	[[ $output == *'refused the connection'*'ERROR: dmg: 1 host had errors'* ]]
 }
 
 # ---- ways to start again: each runs with the releases in which it worked, and with these programs ----

@@ -125,9 +125,9 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	dmg system start --wait
 	wait_until 30 engines_ready 6
 	[ -z "$(dmg system stop --ranks "${ranks_by_engine[0]}" 2>&1 >/dev/null)" ]
-	dmg_json system stop >"$H/out" 2>"$H/err"
-	cat "$H/err"
-	grep "NOTICE: rank ${ranks_by_engine[1]} had uncommitted writes.*; rank ${ranks_by_engine[2]} had partial .*docs/engine-faults.md" "$H/err"
+	dmg_json system stop >"$H/out" 2>&1
+	cat "$H/out"
+	jq -r '.response.warnings[]' "$H/out" | grep "^rank ${ranks_by_engine[1]} had uncommitted writes.*; rank ${ranks_by_engine[2]} had partial .*docs/engine-faults.md"
 	[ "$(jq -c '[.status, .error]' "$H/out")" = '[0,null]' ]
 }
 

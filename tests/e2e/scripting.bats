@@ -115,17 +115,14 @@ cause_is() {
 	grep 'cannot be used: other$' <<<"$stderr"
 }
 
-# warns TEXT ARGUMENT...: with --json, a warning has the text, and standard error has each warning.
+# warns TEXT ARGUMENT...: with --json, a warning has the text, and standard error is empty.
 warns() {
-	local warning
 	dmg_json "${@:2}" >"$BATS_TEST_TMPDIR/out" 2>"$BATS_TEST_TMPDIR/err"
 	jq -e --arg text "$1" 'any(.response.warnings[]; contains($text))' "$BATS_TEST_TMPDIR/out"
-	while read -r warning; do
-		grep -F -- "$warning" "$BATS_TEST_TMPDIR/err"
-	done < <(jq -r '.response.warnings[]' "$BATS_TEST_TMPDIR/out")
+	diff /dev/null "$BATS_TEST_TMPDIR/err"
 }
 
-@test "with --json, warnings and overrides are in the response and on standard error, and progress is not" {
+@test "with --json, warnings and overrides are only in the response, and progress is nowhere" {
 	new_hosts_system 3
 	run -0 --separate-stderr dmg_json system maintenance enter "$NET.3"
 	jq -e '.response | has("warnings") | not' <<<"$output"
@@ -182,10 +179,11 @@ has_no_leader() { [ -z "$(leader)" ]; }
 	dmg pool destroy before
 	rank=$(dmg_json system query --rank-hosts "$NET.3:$PORT" | jq '.response.members[0].rank')
 	dmg system maintenance enter "$NET.3"
-	run -0 --separate-stderr dmg_json pool create --scm-size 32M tank
-	echo "$stderr"
-	[[ $stderr == *"left out of the pool: $NET.3:$PORT (ranks $rank)"* && $stderr != *rd_fac* ]]
-	extend=${stderr##*run: }
+	run -0 dmg_json pool create --scm-size 32M tank
+	echo "$output"
+	warnings=$(jq -r '.response.warnings[]' <<<"$output")
+	[[ $warnings == *"left out of the pool: $NET.3:$PORT (ranks $rank)"* && $warnings != *rd_fac* ]]
+	extend=${warnings##*run: }
 	for ranks in --nranks=1 --ranks=$(((rank + 1) % 3)); do
 		run -0 dmg pool create --size 64M "$ranks" "pool${ranks//[-=]/}"
 		[[ $output != *maintenance* ]]

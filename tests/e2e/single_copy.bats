@@ -53,7 +53,8 @@ refused() {
 
 @test "properties without effect are accepted with a warning" {
 	run -0 warnings dmg_json pool create --scm-size 17M -P rd_fac:2,space_rb:50,scrub:timed vat
-	[[ $output == *'rd_fac has no effect'*'scrub has no effect'*'space_rb has no effect'* ]]
+	[ -z "$output" ]
+	[[ $(jq -r '.response.warnings[]' "$H/stdout") == *'rd_fac has no effect'*'scrub has no effect'*'space_rb has no effect'* ]]
 	jq -e '.status == 0' "$H/stdout"
 	run -0 warnings dmg pool set-prop vat label:keg,reclaim:time
 	[[ $output == *'reclaim has no effect'* && $output != *label* ]]

@@ -53,9 +53,9 @@ format_fails() { # TEXT
 	start_server
 	run dmg storage format --dry-run
 	[[ $status = 0 && $output == *"warning: $notice"* ]]
-	dmg --json storage format --wait >"$H/out" 2>"$H/err"
-	grep "$notice" "$H/err"
-	jq -e '.status == 0 and (tostring | contains("erases") | not)' "$H/out"
+	dmg --json storage format --wait >"$H/out" 2>&1
+	jq -r '.response.warnings[]' "$H/out" | grep "$notice"
+	jq -e '.status == 0 and (del(.response.warnings) | tostring | contains("erases") | not)' "$H/out"
 }
 
 @test "ram: without root it is refused with what to do" {

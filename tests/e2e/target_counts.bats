@@ -73,8 +73,8 @@ scripted_hosts() {
 	on 2 start_server
 	on 2 wait_until 20 await_format
 	for option in --dry-run --wait; do
-		dmg_json storage format -l "$NET.2:$PORT" $option 2>"$H/err"
-		grep "NOTICE: targets is 1 on $NET.2:$PORT, and 2 on $NET.1:$PORT" "$H/err"
+		dmg_json storage format -l "$NET.2:$PORT" $option >"$H/out" 2>&1
+		jq -r '.response.warnings[]' "$H/out" | grep "^targets is 1 on $NET.2:$PORT, and 2 on $NET.1:$PORT"
 	done
 	new_pool --ranks 0 tank
 	on 1 answer PoolQuery '{"_same_uuid": 1, "total_targets": 2, "active_targets": 2, "total_engines": 1, "enabled_ranks": "0", "rebuild": {}}'

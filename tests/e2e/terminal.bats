@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What dmg shows on a terminal, and that a pipe, a log and JSON get none of it: see docs/scripting.md.
+# What dmg shows on a terminal, and that a pipe, a log and JSON get none of it: see docs/reference/commands.md.
 bats_require_minimum_version 1.5.0
 load lib
 
@@ -17,39 +17,54 @@ fits() { [ "$(plain | wc -L)" -le "$1" ]; }
 @test "states and severities have colour only on a terminal that allows it" {
 	new_system 2
 	dmg system stop --hosts 127.0.0.1
-	run -0 shell 80 'd system query'
-	[[ $output == *"${ESC}[33mStopped${ESC}[0m"* ]]
+	run -0 shell 80 "d --log-file $H/dmg.log system status"
+	[[ $output == *"${ESC}[33mstopped${ESC}[0m"* ]]
 	run -1 shell 80 'd system health'
 	[[ $output == "${ESC}[1;31mERROR${ESC}[0m"* && $output == *"m[ERROR] SYSTEM_STOPPED${ESC}[0m"* ]]
-	run -1 shell 80 "d --log-file $H/dmg.log system query --ranks 0,9"
-	[[ $output == *"${ESC}[1;31mERROR: dmg: system query failed: non-existent ranks 9${ESC}[0m"* ]]
-	grep Stopped "$H/dmg.log"
+	run -1 shell 160 "d --log-file $H/dmg.log system extend --ranks 9"
+	[[ $output == *"${ESC}[1;31mERROR: dmg: system extend failed: the system has no ranks 9"*"${ESC}[0m"* ]]
+	grep stopped "$H/dmg.log"
 	run ! env LC_ALL=C grep -P '[^ -~]' "$H/dmg.log"
-	for way in 'NO_COLOR=1 d %s' 'TERM=dumb d %s' 'unset TERM; d %s' 'd -j %s' 'd -J %s' 'd %s 2>&1 | cat'; do
-		run shell 80 "${way/\%s/system query --ranks 0,9}"
-		[[ ${output,,} == *stopped* && $output == *ERROR* && $output != *"$ESC"* ]]
+	both='{ d %s system status; d %s system extend --ranks 9; }'
+	for way in "NO_COLOR=1; ${both//%s/}" "TERM=dumb; ${both//%s/}" "unset TERM; ${both//%s/}" "${both//%s/-j}" \
+		"${both//%s/-J}" "${both//%s/} 2>&1 | cat"; do
+		run shell 80 "$way"
+		[[ ${output,,} == *stopped* && $output == *'ERROR'*'has no ranks'* && $output != *"$ESC"* ]]
 	done
-	run -1 shell 80 "d system query --ranks 0,9 2>$H/errors"
-	[[ $output == *"${ESC}[33mStopped"* && $(<"$H/errors") == *ERROR* && $(<"$H/errors") != *"$ESC"* ]]
-	run -0 shell 80 "d system query --ranks 0,9 >$H/table || true"
-	[[ $output == *"${ESC}[1;31mERROR"* && $(<"$H/table") == *Stopped* && $(<"$H/table") != *"$ESC"* ]]
+	run -1 shell 80 "${both//%s/} 2>$H/errors"
+	[[ $output == *"${ESC}[33mstopped"* && $(<"$H/errors") == *ERROR* && $(<"$H/errors") != *"$ESC"* ]]
+	run -1 shell 80 "${both//%s/} >$H/table"
+	[[ $output == *"${ESC}[1;31mERROR"* && $(<"$H/table") == *stopped* && $(<"$H/table") != *"$ESC"* ]]
 }
 
-@test "tables, errors and the progress bar fit the width, and keep what scripts match" {
+@test "our commands fit the width, unless the terminal is dumb" {
 	new_system 2
 	dmg pool create --scm-size 32M tank
-	for command in 'system query -v' 'system replica list' 'pool list -v' 'pool get-prop tank' 'system frobnicate' \
-		'system events'; do
-		run shell 80 "d $command"
-		fits 80
+	for command in 'system replica list' 'system hosts' 'system events' 'system maintenance frobnicate' \
+		'pool acknowledge a-pool-with-a-long-name'; do
+		run shell 60 "d $command"
+		fits 60
+		run shell 60 "TERM=dumb d $command"
+		run ! fits 60
 	done
-	run -0 shell 60 "d support collect-log -t $H/logs3"
-	[ "$(plain | grep '^\[' | wc -L)" -lt 60 ]
-	run -0 shell 160 'd system query -v'
-	[ "$(plain | grep .)" = "$(dmg system query -v | grep .)" ]
-	run -1 shell 50 'd pool query a-pool-with-a-long-name'
-	fits 50
-	[[ $output == *'ERROR: dmg: pool query failed: '*'unable to find pool service with label'* ]]
+	run -1 shell 50 'd pool acknowledge a-pool-with-a-long-name'
+	[[ $output == *'ERROR: dmg: pool acknowledge failed: '*'unable to find pool service with label'* ]]
+	run -0 shell 60 'TERM=dumb d system events'
+	[ "$(plain | grep .)" = "$(dmg system events | grep .)" ]
+}
+
+@test "a command of DAOS 2.8 prints the same on a terminal as in a pipe" {
+	new_system 2
+	dmg pool create --scm-size 32M tank
+	for command in 'system query -v' 'system query --ranks 0,9' 'system leader-query' 'pool list -v' 'pool get-prop tank' \
+		'system frobnicate' 'pool query a-pool-with-a-long-name' 'pool destroy nothing' 'pool create --scm-size 32M tank' \
+		'storage query usage' 'storage scan -l 127.0.0.1:1' "-j system query --ranks 0 --ranks 1"; do
+		run shell 50 "d $command 2>&1 | cat"
+		piped=$output
+		run shell 50 "d $command"
+		diff <(echo "$piped") <(echo "$output")
+	done
+	jq -e '.response.warnings[0] | contains("is ignored")' <<<"$output"
 	# As upstream's functional tests read the result.
 	run -0 shell 80 'd system stop'
 	[ "$(python3 -c 'import re, sys; print([m[:2] for m in re.findall(r"(?:\[*([0-9-,]+)\]*)\s+([A-Za-z]+)\s+(.*)", sys.argv[1])])' "$output")" = "[('0-1', 'stop')]" ]

@@ -44,10 +44,10 @@ return_drive() { dmg storage replace nvme -l 127.0.0.1 --old-uuid $DRIVE --new-u
 finding() { dmg_json system health 2>/dev/null | jq -r '.response.problems[] | select(.id == "DATA_UNCHECKED") | .summary, .fix'; }
 # warns TEXT ARGUMENT...: the command succeeds. Without a text it has no warning.
 warns() {
-	dmg_json "${@:2}" >"$H/out" 2>"$H/err"
-	cat "$H/err"
+	dmg_json "${@:2}" >"$H/out" 2>&1
 	jq -e '.status == 0' "$H/out"
-	if [ -n "$1" ]; then grep -q "$1" "$H/err"; else [[ $(<"$H/err") != *warning:* ]]; fi
+	jq -r '(.response.warnings // .warnings // [])[]' "$H/out" | tee "$H/warnings"
+	if [ -n "$1" ]; then grep -q "$1" "$H/warnings"; else ! grep -v "^still excluded from the pool" "$H/warnings"; fi
 }
 
 @test "the exclusion of a rank that is being drained succeeds only if the map shows it" {

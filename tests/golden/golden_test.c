@@ -1,7 +1,8 @@
 /*
  * Runs dmg against a scripted server and compares what it prints, byte by byte, and its exit code.
  *
- * golden_test DMG CASE...: one TAP line a case. A case file:
+ * golden_test [--terminal] DMG CASE...: one TAP line a case. With --terminal, each output stream is a
+ * pseudo-terminal, and the commands that DAOS 2.8 lacks are left out. A case file:
  *
  *	# comment
  *	tls [FAULT]                       both sides with certificates; FAULT as in golden_certs.h
@@ -26,6 +27,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <regex.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -39,6 +41,7 @@
 #include "config/transport.h"
 #include "golden_certs.h"
 #include "page_server.h"
+#include "pseudo_terminal.h"
 #include "scripted_server.h"
 
 #define DEADLINE_MS 20000
@@ -65,7 +68,11 @@ struct golden {
 	pid_t              pid;
 	bool               ended, late;
 	int                rc;
+
+	struct pseudo_terminal *out, *err; /* NULL: the stream is a file */
 };
+
+static bool on_terminal;
 
 /* ---- the file ---- */
 
@@ -258,7 +265,8 @@ spawn(struct golden *g, const char *dmg)
 	_cleanup_(freep) char *line    = replace_all(paged, "@DIR@", g->dir);
 	char                   config[96], out[96], err[96], home[96], cache[96], usual[96];
 	char                  *argv[WORDS_MAX + 1] = {0};
-	char  *envp[] = {home, (char *)"TZ=UTC", (char *)"PATH=/usr/bin:/bin", cache, NULL};
+	char *envp[] = {home,  (char *)"TZ=UTC",     (char *)"PATH=/usr/bin:/bin",
+			cache, (char *)"TERM=xterm", NULL};
 	size_t n      = 0;
 	posix_spawn_file_actions_t actions;
 	int                        r;
@@ -280,10 +288,19 @@ spawn(struct golden *g, const char *dmg)
 	program = program_of(argv[0], dmg);
 	if (program == NULL)
 		return -ENOMEM;
+	r = on_terminal ? pseudo_terminal_new(g->loop, out, &g->out)
+			      ?: pseudo_terminal_new(g->loop, err, &g->err)
+			: 0;
+	if (r != 0)
+		return r;
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
 	posix_spawn_file_actions_addopen(&actions, 1, out, O_WRONLY | O_CREAT | O_TRUNC, 0600);
 	posix_spawn_file_actions_addopen(&actions, 2, err, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+	if (on_terminal) {
+		posix_spawn_file_actions_adddup2(&actions, pseudo_terminal_fd(g->out), 1);
+		posix_spawn_file_actions_adddup2(&actions, pseudo_terminal_fd(g->err), 2);
+	}
 	r = -posix_spawn(&g->pid, program, &actions, NULL, argv, envp);
 	posix_spawn_file_actions_destroy(&actions);
 	return r;
@@ -311,6 +328,8 @@ run(struct golden *g, const char *dmg)
 		(void)loop_run_once(g->loop, true);
 	g->child_fd = loop_fd_free(g->child_fd);
 	g->timer    = loop_timer_free(g->timer);
+	g->out      = pseudo_terminal_free(g->out);
+	g->err      = pseudo_terminal_free(g->err);
 	return r;
 }
 
@@ -426,6 +445,11 @@ outcome_is_right(struct golden *g)
 		printf("# exit code %d, expected %d\n", g->rc, g->want_rc);
 	if (g->late)
 		printf("# no end within %d ms\n", DEADLINE_MS);
+	if (g->rc == 0 && g->want_err[0] != '\0' && g->want_out[0] == '{' &&
+	    strstr(g->want_out, "\"response\"") != NULL) {
+		printf("# standard error is not empty after a success with --json\n");
+		good = false;
+	}
 	good = script_is_met(g->script) && good;
 	return good && g->rc == g->want_rc && !g->late;
 }
@@ -524,19 +548,45 @@ check_case(const char *dmg, const char *path)
 	return good;
 }
 
+/* The commands that DAOS 2.8 lacks make use of a terminal. */
+static bool
+uses_terminal(const char *path)
+{
+	static const char pattern[] =
+	    "^\\$ .* (system (replica|status|hosts|health|mute|unmute|list-mutes|ok-to-stop|backup|"
+	    "events|maintenance|rolling-restart|remove|certificates|revoke|set-address|set-uuid|"
+	    "extend)|pool (import|acknowledge)|bundle|console|cert|config (check|sample))( |$)";
+	_cleanup_(freep) char *text = NULL;
+	regex_t                regex;
+	bool                   found;
+
+	if (fs_read_file(path, 1 << 20, &text, NULL) != 0 ||
+	    regcomp(&regex, pattern, REG_EXTENDED | REG_NEWLINE | REG_NOSUB) != 0)
+		return false;
+	found = regexec(&regex, text, 0, NULL, 0) == 0;
+	regfree(&regex);
+	return found;
+}
+
 int
 main(int argc, char **argv)
 {
-	int failed = 0;
+	int failed = 0, n = 0;
 
-	printf("1..%d\n", argc - 2);
+	on_terminal = argc > 1 && str_eq(argv[1], "--terminal");
+	argv += on_terminal;
+	argc -= on_terminal;
 	for (int i = 2; i < argc; i++) {
 		const char *slash = strrchr(argv[i], '/');
-		bool        good  = check_case(argv[1], argv[i]);
+		bool        good;
 
-		printf("%s %d - %s\n", good ? "ok" : "not ok", i - 1, slash ? slash + 1 : argv[i]);
+		if (on_terminal && uses_terminal(argv[i]))
+			continue;
+		good = check_case(argv[1], argv[i]);
+		printf("%s %d - %s\n", good ? "ok" : "not ok", ++n, slash ? slash + 1 : argv[i]);
 		(void)fflush(stdout);
 		failed += !good;
 	}
+	printf("1..%d\n", n);
 	return failed > 0;
 }

@@ -194,7 +194,7 @@ write_plan(struct cli_json *j, const void *message)
 }
 
 static void
-print_plan_json(struct cli_call *call, const struct upgrade *u, const struct cli_error *e)
+print_plan_json(struct cli_call *call, struct upgrade *u, const struct cli_error *e)
 {
 	Admin__UpgradeDryRun result = ADMIN__UPGRADE_DRY_RUN__INIT;
 

@@ -13,8 +13,10 @@
 
 #include <cmocka.h>
 
-#include "cli/json.h"
+#include "cli/progress.h"
+#include "cli/warnings.h"
 #include "common/fs.h"
+#include "common/log.h"
 
 struct globals {
 	bool json, fail_setup;
@@ -103,7 +105,30 @@ run_status(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
+static void
+write_object(struct cli_json *j, const void *data)
+{
+	cli_json_object(j);
+	cli_json_object_end(j);
+}
+
+/* Uses each way to standard error, also after the envelope. Fails if it gets a word. */
+static int
+run_noisy(struct cli_call *call, void *args, struct cli_error *e)
+{
+	int r = call->extra.n > 0 ? cli_error_set(e, -EIO, "no") : 0;
+
+	cli_notice("early");
+	cli_print_problem(CLI_STILL_TRYING "slow");
+	cli_progress_print("step");
+	cli_print_error("one host");
+	cli_print_envelope(call, write_object, NULL, e);
+	log_notice("late");
+	return r;
+}
+
 static const struct cli_command commands[] = {
+    {.path = "noisy", .run = run_noisy, .hidden = true},
     {.path = "status", .run = run_status, .hidden = true},
     {.path = "good", .run = run_good},
     {.path = "bad", .run = run_bad},
@@ -203,6 +228,16 @@ test_streams_and_exit_codes(void **state)
 	    {"silent", "", "", "ERROR: tool: No such file or directory\n", 1},
 	    {"-j json", "", ENVELOPE("42", "\"1 host had errors\""),
 	     "ERROR: tool: json failed: 1 host had errors\n", 1},
+	    {"-j noisy", "",
+	     "{\n  \"response\": {\n    \"warnings\": [\n      \"early\",\n      \"one host\",\n"
+	     "      \"late\"\n    ]\n  },\n  \"error\": null,\n  \"status\": 0\n}\n",
+	     "", 0},
+	    {"-j noisy x", "",
+	     ENVELOPE("{\n    \"warnings\": [\n      \"early\",\n      \"late\"\n    ]\n  }",
+		      "\"no\""),
+	     "NOTICE: early\nNOTICE: still trying: slow\nstep\nERROR: one host\nNOTICE: late\n"
+	     "ERROR: tool: no\n",
+	     1},
 	    {"-j -f good", "", ENVELOPE("null", "\"no setup\""), "ERROR: tool: no setup\n", 1},
 	    {"-j nope", "",
 	     ENVELOPE(
