@@ -261,21 +261,33 @@ on_extended(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 }
 
 static void
-extend_pool(void)
+request_extension(uint32_t *ranks, size_t n)
 {
-	Mgmt__PoolExtendReq  req  = MGMT__POOL_EXTEND_REQ__INIT;
-	uint32_t             rank = 2;
-	struct srv_pool_opts o    = {.method  = "PoolExtend",
-				     .req     = &req.base,
-				     .time_ms = srv_call_time_ms(&world.call),
-				     .caller  = &world.call,
-				     .cb      = on_extended};
+	Mgmt__PoolExtendReq  req = MGMT__POOL_EXTEND_REQ__INIT;
+	struct srv_pool_opts o   = {.method  = "PoolExtend",
+				    .req     = &req.base,
+				    .time_ms = srv_call_time_ms(&world.call),
+				    .caller  = &world.call,
+				    .cb      = on_extended};
 
 	cluster_begin();
 	req.id      = TEXT("tank");
-	req.ranks   = &rank;
-	req.n_ranks = 1;
+	req.ranks   = ranks;
+	req.n_ranks = n;
 	check(srv_pool_call(&cluster.pools, &o, &(struct rpc_status)RPC_STATUS_INIT) == 0);
+}
+
+static void
+extend_pool(void)
+{
+	request_extension((uint32_t[]){2}, 1);
+}
+
+/* The map has rank 2, as after a failed extension, and lacks rank 3. */
+static void
+extend_pool_again_and_further(void)
+{
+	request_extension((uint32_t[]){2, 3}, 2);
 }
 
 static void
@@ -448,6 +460,7 @@ static struct scenario scenarios[] = {
     {CASE(create_pool), .effects = "Creating create Ready"},
     {CASE(plan_pool), .effects = ""},
     {CASE(extend_pool), .effects = "history"},
+    {CASE(extend_pool_again_and_further), .effects = "history history"},
     {CASE(create_pool_with_a_prefix), .effects = "Creating create Ready"},
     {CASE(create_unlisted_pool_with_a_prefix), .effects = "", .error = "another pool has the UUID"},
     {CASE(create_renamed_pool_with_a_prefix), .effects = "", .error = "may not be changed"},
