@@ -244,6 +244,27 @@ health_name_pools(const Health__SystemFacts *facts, const struct rank_set *ranks
 	return names.n;
 }
 
+#define UNTIL_EXIT " until " CMD_NAME("dmg system maintenance exit " HOST_ARG)
+
+/* The effect depends on the engine. A system has one kind, so any pool that answers tells it. */
+static char *
+describe_hold(const struct request *x, const char *noun, const char *pools)
+{
+	const Health__PoolStatus *any = NULL;
+
+	for (size_t i = 0; any == NULL && i < x->facts->n_pools; i++)
+		any = x->facts->pools[i]->status;
+	if (any == NULL)
+		return str_format("Hold: %s %s will be unavailable" UNTIL_EXIT, noun, pools,
+				  x->asked->hosts);
+	if (any->single_copy)
+		return str_format("Hold: in %s %s, I/O that needs the ranks fails" UNTIL_EXIT, noun,
+				  pools, x->asked->hosts);
+	return str_format("Hold: %s %s will take no new client" UNTIL_EXIT ", and I/O that needs "
+			  "the ranks waits; --degrade or --drain keeps pools open",
+			  noun, pools, x->asked->hosts);
+}
+
 static void
 announce(struct request *x)
 {
@@ -262,11 +283,7 @@ announce(struct request *x)
 					 "that has less redundancy than its pool loses its data",
 					 noun, strbuf_str(&pools)));
 	else
-		add_note_take(
-		    x, str_format("Hold: %s %s will take no new client until " NAME_MAINTENANCE_EXIT
-				  ", and I/O that needs the ranks waits; --degrade or --drain "
-				  "keeps pools open",
-				  noun, strbuf_str(&pools)));
+		add_note_take(x, describe_hold(x, noun, strbuf_str(&pools)));
 	if (n > NAME_LIST_SHOWN)
 		add_note_take(x, str_format("During the maintenance, " CMD_NAME(
 				     "dmg pool list") " shows the state of each pool"));
@@ -464,6 +481,21 @@ list_disabled(struct request *x)
 	}
 }
 
+/* Whether an earlier request has stopped the ranks, and none has joined since. */
+static bool
+are_stopped_already(const struct request *x)
+{
+	for (size_t i = 0; i < x->facts->n_ranks; i++) {
+		const Health__Rank       *rank = x->facts->ranks[i];
+		const Admin__Reservation *r    = x->reserved[rank->host];
+
+		if (x->chosen[rank->host] &&
+		    (r == NULL || !r->stopped || str_eq(rank->state, "joined")))
+			return false;
+	}
+	return true;
+}
+
 static void
 grant(struct request *x)
 {
@@ -487,7 +519,7 @@ grant(struct request *x)
 	a->next_leader   = choose_leader(x);
 	if (a->next_leader != NULL)
 		add_note_take(x, str_format("Moving the leadership to %s", a->next_leader));
-	if (!rank_set_empty(&x->ranks) && !reservation_is_drain(&x->like))
+	if (!reservation_is_drain(&x->like) && !are_stopped_already(x))
 		add_note_take(x, str_format("Stopping ranks %s", ranks_text(x, &x->ranks)));
 }
 

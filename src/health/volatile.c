@@ -124,16 +124,35 @@ pools_may_use(struct health_run *run, const struct rank_set *ranks)
 	return false;
 }
 
-/* Only a host itself knows the class of its storage. */
+static bool
+any_host_has_ramdisk(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__HostFacts *host = health_host_facts(facts->hosts[i]);
+
+		if (host != NULL && host->n_volatile_ranks > 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Only a host itself knows the class of its storage. One in maintenance is expected to be off, and
+ * was judged when it entered, so a longer hold warns again only if other hosts have ramdisks.
+ */
 static void
-check_unreachable_hosts(struct health_run *run, const bool *hosts)
+check_unreachable_hosts(struct health_run *run, const struct health_stop *stop)
 {
 	_cleanup_(rank_set_fini) struct rank_set unknown = RANK_SET_INIT;
+	bool asks_again = stop->is_question || any_host_has_ramdisk(run->facts);
 
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
 		const Health__Rank *rank = run->facts->ranks[i];
 
-		if (hosts[rank->host] && health_host_facts(health_rank_host(run, rank)) == NULL)
+		if (!asks_again && rank_set_has(&run->maintained_ranks, rank->rank))
+			continue;
+		if (stop->hosts[rank->host] &&
+		    health_host_facts(health_rank_host(run, rank)) == NULL)
 			health_note_error(run, rank_set_add(&unknown, rank->rank));
 	}
 	if (pools_may_use(run, &unknown))
@@ -163,7 +182,7 @@ health_check_reboot(struct health_run *run, const struct health_stop *stop)
 				       "before a reboot, start the ranks (outside maintenance, "
 					   "with " NAME_START "): " RUN_MAINTENANCE_EXIT_RANK_HOSTS
 				       "; then drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)});
-	check_unreachable_hosts(run, stop->hosts);
+	check_unreachable_hosts(run, stop);
 }
 
 int

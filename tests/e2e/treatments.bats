@@ -31,7 +31,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	run dmg system maintenance enter "$NET.4" --allow-unavailable
 	echo "$output"
 	[ "$status" = 0 ]
-	[[ ${lines[0]} == 'Hold: pool tank will take no new client'*--degrade*--drain* ]]
+	[[ ${lines[0]} == "Hold: in pool tank, I/O that needs the ranks fails until dmg system maintenance exit $NET.4" ]]
 	[[ $output == *'Overridden by --allow-unavailable: STOP_POOL_REDUNDANCY of pool tank'* ]]
 	has_policy tank none
 	has_policy other 'exclude;rebuild'
