@@ -23,6 +23,12 @@
 #define REBUILD_RANK   "let the pools rebuild the rank, which loses the data that only it has: "
 #define WAIT_FOR_POOLS "wait until the pools no longer use the rank; " HEALTH_AGAIN
 
+/* What the servers cannot see. They recognize a drive of DAOS 2.6 only once it is unplugged. */
+#define UNLESS_FORMAT(cases)                                                                       \
+	"if " cases                                                                                \
+	"a pool was destroyed since the drive failed, or the host must be off for the "            \
+	"exchange, follow " BY_FORMAT ". Otherwise "
+
 #define TARGET_LIST_MAX 200
 
 struct drive_check {
@@ -100,6 +106,21 @@ step_if_pulled(const struct drive_check *c)
 						 "\"Return a drive\" in docs/repair.md");
 }
 
+/* A pulled drive becomes faulty only when I/O to it fails, and nobody reads an excluded target. */
+static struct health_step
+step_to_notice(const struct drive_check *c)
+{
+	if (c->device->unplugged)
+		return (struct health_step)STEP(
+		    WAIT,
+		    "a pool still uses the drive's targets, because the engine notices a pulled "
+		    "drive only when I/O to it fails. On a client, read enough redundant data "
+		    "to reach every target, and wait for the engine to exclude them");
+	return (struct health_step)STEP(WAIT,
+					"a pool still uses the drive's targets, and opens no "
+					"container meanwhile; wait for the engine to exclude them");
+}
+
 /*
  * The engine excludes a drive's targets once, when it fails. A crash can prevent that, and an earlier
  * release or upstream's server can have reintegrated them. Writes the fix for the first such pool.
@@ -124,15 +145,17 @@ find_pool_on_drive(struct drive_check *c, struct health_fix *ret)
 			strbuf_addf(&list, "%s%u", list.len > 0 ? "," : "", (unsigned)target);
 		if (list.len == 0)
 			continue;
-		health_format_fix(
-		    c->text, sizeof(c->text),
-		    "If it has not within two minutes, exclude them from pool %s: " CMD_HARM(
-			EXCLUDE_RANKS, "dmg pool exclude " ARG
-				       " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
-		    health_pool_name(pool), pool->uuid, strbuf_str(&list));
-		*ret = FIXES(STEP(WAIT, "a pool still uses the drive's targets, and opens no "
-					"container meanwhile; wait for the engine to exclude them"),
-			     STEP(EXCLUDE_RANKS, c->text), step_if_pulled(c));
+		health_format_fix(c->text, sizeof(c->text),
+				  "%s from pool %s: " CMD_HARM(
+				      EXCLUDE_RANKS,
+				      "dmg pool exclude " ARG
+				      " --ranks {ranks} --target-idx " OPT_ARG) "; " HEALTH_AGAIN,
+				  c->device->unplugged
+				      ? "Only if it has not excluded them two minutes after those "
+					"reads, which then leaves only a format, exclude them"
+				      : "If it has not within two minutes, exclude them",
+				  health_pool_name(pool), pool->uuid, strbuf_str(&list));
+		*ret = FIXES(step_to_notice(c), STEP(EXCLUDE_RANKS, c->text), step_if_pulled(c));
 		return true;
 	}
 	return false;
@@ -142,6 +165,8 @@ static struct health_step
 step_for_hotplug(struct drive_check *c)
 {
 	const Health__FaultyDevice *d = c->device;
+	const char                 *unless =
+            d->unplugged ? UNLESS_FORMAT("") : UNLESS_FORMAT("DAOS 2.6 has formatted the drive, ");
 
 	if (c->is_rebuilding)
 		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
@@ -151,16 +176,16 @@ step_for_hotplug(struct drive_check *c)
 	if (str_empty(d->spare_uuid))
 		health_format_fix(
 		    c->text, sizeof(c->text),
-		    "put a new drive in %s; then, unless it is behind a VMD: " RUN_REBIND
+		    "%sput a new drive in %s; then, unless it is behind a VMD: " RUN_REBIND
 		    "; a minute later, " NAME_HEALTH_REFRESH " names the next step",
-		    c->slot, str_empty(d->slot) ? "ADDRESS" : d->slot);
+		    unless, c->slot, str_empty(d->slot) ? "ADDRESS" : d->slot);
 	else
 		health_format_fix(c->text, sizeof(c->text),
-				  "use the new drive in %.32s, which erases it: " CMD_HARM(
+				  "%suse the new drive in %.32s, which erases it: " CMD_HARM(
 				      REPLACE_DEVICE,
 				      "dmg storage replace nvme -l {host} --old-uuid " OPT_ARG
 				      " --new-uuid " OPT_ARG) "%s",
-				  d->spare_slot, d->uuid, d->spare_uuid,
+				  unless, d->spare_slot, d->uuid, d->spare_uuid,
 				  str_eq(d->spare_slot, d->slot)
 				      ? ""
 				      : "; then correct the engine's addresses, as in " PROCEDURE);

@@ -258,6 +258,38 @@ an_nvme_drive_is_replaced_while_the_engine_runs(void **state)
 }
 
 static void
+a_hotplug_is_advised_only_after_the_cases_that_need_a_format(void **state)
+{
+	for (int has_spare = 0; has_spare <= 1; has_spare++) {
+		s.drive.spare_uuid = TEXT(has_spare ? "new" : "");
+		s.drive.unplugged  = false;
+		assert_true(
+		    str_starts(problem("DEVICE_FAULTY")->fix,
+			       "if DAOS 2.6 has formatted the drive, a pool was destroyed"));
+		assert_fix("DEVICE_FAULTY", "by a format\" in docs/repair.md. Otherwise ");
+		s.drive.unplugged = true; /* now the server would recognize a drive of 2.6 */
+		assert_true(str_starts(problem("DEVICE_FAULTY")->fix, "if a pool was destroyed"));
+	}
+}
+
+static void
+a_pulled_drive_is_read_before_its_targets_are_excluded(void **state)
+{
+	const char *read;
+
+	s.status.disabled_targets = 0;
+	s.status.enabled_ranks    = TEXT("0-3");
+	s.status.disabled_ranks = s.status.partial_ranks = TEXT("");
+	s.status.n_partial_targets                       = 0;
+	assert_null(strstr(problem("DEVICE_FAULTY")->fix, "read enough"));
+	s.drive.unplugged = true;
+	read              = strstr(problem("DEVICE_FAULTY")->fix, "read enough redundant data");
+	assert_non_null(read);
+	assert_non_null(strstr(read, "after those reads"));
+	assert_non_null(strstr(read, "--ranks 3 --target-idx 2,3"));
+}
+
+static void
 the_leader_of_a_pool_takes_no_drive_while_it_runs(void **state)
 {
 	s.drive.spare_uuid  = TEXT("new");
@@ -722,6 +754,8 @@ main(void)
 	    CASE(a_target_on_a_working_drive_is_reintegrated),
 	    CASE(a_drive_of_release_0_5_blocks_its_whole_rank),
 	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
+	    CASE(a_hotplug_is_advised_only_after_the_cases_that_need_a_format),
+	    CASE(a_pulled_drive_is_read_before_its_targets_are_excluded),
 	    CASE(the_leader_of_a_pool_takes_no_drive_while_it_runs),
 	    CASE(the_leader_of_a_pool_restarts_before_its_reintegration),
 	    CASE(a_refused_drain_is_not_reported_as_running),
