@@ -93,3 +93,29 @@ address_parse_ipv4(const char *address, struct sockaddr_in *ret)
 	*ret = parsed;
 	return 0;
 }
+
+char *
+address_list_without_ports(const char *hosts)
+{
+	struct strbuf out = STRBUF_INIT;
+
+	/* A port is what follows the only colon of an item; commas inside brackets do not matter to
+	 * that. */
+	while (*hosts != '\0') {
+		size_t      len   = strcspn(hosts, ",");
+		const char *colon = memchr(hosts, ':', len);
+
+		if (colon != NULL &&
+		    memchr(colon + 1, ':', len - (size_t)(colon + 1 - hosts)) == NULL)
+			strbuf_add_len(&out, hosts, (size_t)(colon - hosts));
+		else
+			strbuf_add_len(&out, hosts, len);
+		hosts += len;
+		if (*hosts == ',') {
+			strbuf_add_char(&out, ',');
+			hosts++;
+		}
+	}
+	strbuf_add(&out, "");
+	return strbuf_take(&out);
+}

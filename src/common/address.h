@@ -31,3 +31,5 @@ int address_port_or(const char *address, uint16_t fallback, uint16_t *ret);
 
 /* -EINVAL unless it is a numeric IPv4 address with a port. */
 int address_parse_ipv4(const char *address, struct sockaddr_in *ret);
+/* A copy of a host list such as "a[1-3]:10001,b:10001" without its ports. NULL without memory. */
+char *address_list_without_ports(const char *hosts);

@@ -109,6 +109,7 @@ int health_run_finish(struct health_run *run, struct health_report *ret);
 /* What the placeholders of a fix stand for. No text is NULL. */
 struct health_fix_values {
 	const char *hosts, *host, *rank_hosts, *ranks, *pool, *pool_uuid;
+	const char *ips; /* the hosts without their ports, for ssh; may be NULL */
 };
 
 /* Like snprintf(). It leaves marks and operands as they are, until the placeholders are replaced. */

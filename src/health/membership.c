@@ -5,10 +5,9 @@
 #include "common/foreign_phrases.h"
 #include "health/health_private.h"
 
-#define OTHER_SYSTEM_FIX                                                                           \
+#define OTHER_SYSTEM_FIX(more)                                                                     \
 	FIXES(STEP(EDIT_CONFIG, "check mgmt_svc_replicas on these hosts"),                         \
-	      STEP(EXCLUDE_RANKS, "If they have left this system: " HARM_EXCLUDE_RANK_HOSTS        \
-				  "; and for a replica: " HARM_REPLICA_REMOVE_ANY),                \
+	      STEP(EXCLUDE_RANKS, "If they have left this system: " HARM_EXCLUDE_RANK_HOSTS more), \
 	      STEP(FORGET_SYSTEM,                                                                  \
 		   "Only if their data is this system's, on them: " HARM_FORGET_SYSTEM))
 
@@ -55,16 +54,26 @@ count_taken_replicas(const struct health_run *run, const Health__Host *host)
 
 static struct health_fix
 fix_for_refused(const struct health_run *run, const Health__Host *host,
-		const Health__Engine *engine)
+		const Health__Engine *engine, char text[HEALTH_TEXT_SIZE])
 {
+	const Health__Rank *rank = health_find_rank(run, engine->rank);
+
 	if (is_member(run, host, engine))
 		return FIX(INSPECT, "remove the cause if it remains; then start the ranks as this "
 				    "says: " NAME_HEALTH_VERBOSE);
 	if (count_taken_replicas(run, host) > 0)
 		return FIX(INSPECT, "see HOST_OTHER_SYSTEM");
-	if (health_find_rank(run, engine->rank) != NULL &&
-	    host->facts->system_id == run->facts->system_id)
-		return FIX(SET_ADDRESS, "if the host has moved and is no clone: " RUN_SET_ADDRESS);
+	if (rank != NULL && host->facts->system_id == run->facts->system_id) {
+		health_format_fix(text, HEALTH_TEXT_SIZE,
+				  "if the host has moved and is no clone: " RUN_SET_ADDRESS,
+				  health_rank_host(run, rank)->address);
+		return FIX(SET_ADDRESS, text);
+	}
+	if (engine->rank == DAOS_RANK_NIL && health_refused_as_excluded(engine))
+		return FIXES(
+		    STEP(INSPECT, "clear the exclusion of the rank that the refusal names"),
+		    STEP(REPLACE_RANKS, "Then repeat the format, which erases that "
+					"engine: " HARM_STORAGE_FORMAT_REPLACE_HOST_WAIT));
 	return FIX(RESTART_SERVER, "remove the cause; then for these hosts " HEALTH_FIX_RESTART);
 }
 
@@ -72,7 +81,7 @@ void
 health_check_refused_engines(struct health_run *run, const Health__Host *host)
 {
 	const Health__HostFacts *facts = health_host_facts(host);
-	char                     summary[HEALTH_TEXT_SIZE], name[32];
+	char                     summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], name[32];
 
 	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++) {
 		const Health__Engine *engine = facts->engines[i];
@@ -86,7 +95,7 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 			   (struct health_finding){.summary = summary,
 						   .host    = host,
 						   .object  = name,
-						   .fix     = fix_for_refused(run, host, engine)});
+						   .fix = fix_for_refused(run, host, engine, fix)});
 	}
 }
 
@@ -365,7 +374,12 @@ health_check_membership(struct health_run *run, const Health__Host *host)
 
 	if (health_host_is_foreign(run, host)) {
 		if (!report_listed_by_mistake(run, host))
-			report_other_system(run, host, OTHER_SYSTEM_FIX);
+			report_other_system(
+			    run, host,
+			    host->role == HEALTH__HOST__ROLE__MEMBER
+				? OTHER_SYSTEM_FIX("")
+				: OTHER_SYSTEM_FIX("; and for one replica after the "
+						   "other: " HARM_REPLICA_REMOVE_ADDRESS));
 	} else if (health_host_follows_other(run, host)) {
 		health_check_followed_database(run, host);
 	} else if (!health_check_superseded_copy(run, host) && facts != NULL &&

@@ -1,6 +1,7 @@
 /* Merges findings into lines, folds their hosts and ranks, and links related lines. */
 #include <assert.h>
 
+#include "common/address.h"
 #include "common/hostlist.h"
 #include "health/health_private.h"
 #include "health/overlaps.h"
@@ -276,8 +277,9 @@ describe_fix(const struct health_run *run, const struct line *line, struct healt
 {
 	_cleanup_(strbuf_fini) struct strbuf list       = STRBUF_INIT;
 	_cleanup_(freep) char               *rank_hosts = NULL;
-	const struct health_item_step       *steps      = line->steps;
-	const Health__Host                  *host       = line->first->host;
+	_cleanup_(freep) char               *ips = address_list_without_ports(problem->hosts ?: "");
+	const struct health_item_step       *steps = line->steps;
+	const Health__Host                  *host  = line->first->host;
 
 	if (health_steps_name_rank_hosts(steps)) {
 		rank_hosts = hosts_of_ranks(run, &line->ranks);
@@ -287,6 +289,7 @@ describe_fix(const struct health_run *run, const struct line *line, struct healt
 	problem->fix = health_fix_text(
 	    steps, &(struct health_fix_values){.hosts      = problem->hosts,
 					       .host       = host != NULL ? host->address : "",
+					       .ips        = ips,
 					       .rank_hosts = rank_hosts ?: "",
 					       .ranks      = problem->ranks,
 					       .pool       = problem->pool,

@@ -5,32 +5,13 @@
 #include <string.h>
 
 #include "cli/table.h"
+#include "common/address.h"
 #include "show/show_private.h"
 
 char *
 show_without_ports(const char *hosts)
 {
-	struct strbuf out = STRBUF_INIT;
-
-	/* A port is what follows the only colon of an item; commas inside brackets do not matter to
-	 * that. */
-	while (*hosts != '\0') {
-		size_t      len   = strcspn(hosts, ",");
-		const char *colon = memchr(hosts, ':', len);
-
-		if (colon != NULL &&
-		    memchr(colon + 1, ':', len - (size_t)(colon + 1 - hosts)) == NULL)
-			strbuf_add_len(&out, hosts, (size_t)(colon - hosts));
-		else
-			strbuf_add_len(&out, hosts, len);
-		hosts += len;
-		if (*hosts == ',') {
-			strbuf_add_char(&out, ',');
-			hosts++;
-		}
-	}
-	strbuf_add(&out, "");
-	return strbuf_take(&out);
+	return address_list_without_ports(hosts);
 }
 
 void

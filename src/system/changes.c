@@ -133,11 +133,12 @@ was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sy
 	*out = (struct sys_join_outcome){
 	    .result = SYS_JOIN_REFUSED, .reason = SYS_JOIN_ADMIN_EXCLUDED, .rank = DAOS_RANK_NIL};
 	(void)fault_plain(&out->fault, -EINVAL, "rank %s was removed from the system", rank);
-	fault_advise(&out->fault, ADVICE(STOP_SERVER, .hosts = "?"),
+	fault_advise(&out->fault, ADVICE(STOP_SERVER, .hosts = req->addr),
 		     "disable daos_server on its host");
-	fault_advise(&out->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = "?"),
+	fault_advise(&out->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = req->addr),
 		     "if its data is not needed, add the host anew with " CMD_HARM(
-			 FORCE_FORMAT_HOSTS, "dmg storage format --force -l HOST"));
+			 FORCE_FORMAT_HOSTS, "dmg storage format --force -l " HOST_ARG),
+		     req->addr);
 	return true;
 }
 

@@ -587,10 +587,16 @@ replace(const struct sys_join_env *env, const struct parsed *p, struct sys_join_
 
 	if (cur == NULL)
 		return -EINVAL;
-	if (cur->state == SYS_MEMBER_ADMIN_EXCLUDED)
-		return refuse(out, SYS_JOIN_ADMIN_EXCLUDED,
-			      PREFIX "member %s (rank %" PRIu32 ") " FOREIGN_ADMIN_EXCLUDED,
-			      cur->uuid.s, cur->rank);
+	if (cur->state == SYS_MEMBER_ADMIN_EXCLUDED) {
+		r = refuse(out, SYS_JOIN_ADMIN_EXCLUDED,
+			   PREFIX "member %s (rank %" PRIu32 ") " FOREIGN_ADMIN_EXCLUDED,
+			   cur->uuid.s, cur->rank);
+		fault_resolve(&out->fault,
+			      "end the host's maintenance, if it has one, and clear the exclusion: " CMD(
+				  "dmg system clear-exclude --ranks %" PRIu32) "; then repeat the format",
+			      cur->rank);
+		return r;
+	}
 	if (sys_members_by_uuid(&env->members, &p->uuid) != NULL)
 		return refuse(out, SYS_JOIN_UUID_EXISTS,
 			      PREFIX "adding new member in replace-rank join request: member with "

@@ -135,6 +135,7 @@ teardown() { end_host; }
 @test "commits in batches are reported until the site sets the variable, to any value and anywhere" {
 	start
 	IDS=COMMITS reports ENGINE_ASYNC_COMMITS
+	dmg_json system health | jq -r '.response.problems[].fix' | grep -E 'clush .* -w 127[0-9.]+ daos_server reexec'
 	[[ $(IDS=COMMITS findings) == *DAOS_DTX_BATCHED_ULT_MAX=0*costs*'rolling-restart --drain'*'pause the writers'* ]]
 	run dmg system status
 	[[ $output == *DAOS_DTX_BATCHED_ULT_MAX=0* ]]

@@ -156,6 +156,7 @@ on_terminal() { script -qec "$(printf '%q ' "$DMG" -o "$H/conf/control.yml" "${@
 	on 2 config_set "s/^control_addr:.*/control_addr: $NET.9/; s|env_vars: \[|&'FAKE_ENGINE_URI=ofi+tcp://$NET.9:1', |"
 	on 2 start_server
 	wait_until 20 health_has ENGINE_REFUSED
+	dmg_json system health | jq -r '.response.problems[].fix' | grep -F "set-address $NET.2:$PORT $NET.9:$PORT"
 	on 1 dmg system set-address "$NET.2" "$NET.9"
 	rank_is "$rank" joined
 	wait_until 10 was_excluded

@@ -95,12 +95,15 @@ lose_engine_0_in_maintenance() {
 	run dmg system health
 	[[ $output == *"REPLICA_DOWN"*"engine 0 is not formatted"*"A lost superblock"* ]]
 	run replace 1
-	[ "$status" = 1 ]
+	[[ $status = 1 && $output == *"repeat the format"* ]]
 }
 
 @test "the only replica replaces its engine 0 after a maintenance" {
 	lose_engine_0_in_maintenance
 	dmg system maintenance exit "$NET.1"
+	names_the_exclusion() { [[ $(replace 1 2>&1) == *"dmg system clear-exclude --ranks 0"*"repeat the format"* ]]; }
+	wait_until 30 names_the_exclusion
+	dmg_json system health | jq -r '.response.problems[].fix' | grep -F "format --replace -l $NET.1:$PORT"
 	dmg system clear-exclude --ranks 0
 	replace 1
 	all_joined 3

@@ -123,6 +123,23 @@ is_configured(const struct ds_ms *ms, const char *address)
 	return list == NULL || item == NULL || strstr(list, item) != NULL;
 }
 
+/* The first configured replica that the database lacks, or NULL. */
+static char *
+find_new_replica(const struct ds_ms *ms, const struct sys_ms_status *st)
+{
+	_cleanup_(freep) char *list = str_format("%s,%s", ms->local, ms->peers ?: "");
+
+	for (char *rest = list, *address; (address = strsep(&rest, ",")) != NULL;) {
+		size_t i = 0;
+
+		while (i < st->n_servers && !str_eq(st->servers[i].address, address))
+			i++;
+		if (i == st->n_servers && !str_empty(address))
+			return strdup(address);
+	}
+	return NULL;
+}
+
 /*
  * The new group consists of the configured replicas. If the configuration has addresses that the
  * database lacks, hosts have moved or were replaced, and the old addresses are left out on purpose.
@@ -131,6 +148,7 @@ static void
 warn_of_dropped_replicas(const struct ds_ms *ms)
 {
 	_cleanup_(strbuf_fini) struct strbuf dropped      = STRBUF_INIT;
+	_cleanup_(freep) char               *moved        = NULL;
 	struct sys_ms_status                 st           = {0};
 	size_t                               n_kept       = 0;
 	size_t                               n_configured = str_empty(ms->peers) ? 1 : 2;
@@ -154,12 +172,15 @@ warn_of_dropped_replicas(const struct ds_ms *ms)
 		else
 			strbuf_addf(&dropped, "%s%s", dropped.len > 0 ? "," : "", address);
 	}
+	/* Of several new addresses, only the administrator knows whose each is. */
+	if (n_kept + 1 == n_configured && n_kept + 1 == st.n_servers)
+		moved = find_new_replica(ms, &st);
 	if (dropped.len > 0)
 		log_notice(
 		    "the replicas will be those in this host's mgmt_svc_replicas, in place of %s; "
 		    "when the servers run, give each host that has moved its new address: " CMD(
-			"dmg system set-address OLD NEW"),
-		    strbuf_str(&dropped));
+			"dmg system set-address " OPT_ARG " " OPT_ARG),
+		    strbuf_str(&dropped), moved != NULL ? strbuf_str(&dropped) : "OLD", moved ?: "NEW");
 	sys_ms_status_fini(&st);
 }
 

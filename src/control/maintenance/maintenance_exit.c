@@ -172,9 +172,9 @@ announce_start(struct exit_work *x)
 			     ctl_work_ranks_text(&x->w, &x->reserved_ranks));
 }
 
-/* Whether a host whose pools have excluded its ranks has an engine without storage. */
-static bool
-needs_replacement(const struct ctl_work *w)
+/* The first host whose pools have excluded its ranks, and that has an engine without storage. */
+static const char *
+host_to_replace(const struct ctl_work *w)
 {
 	for (size_t i = 0; i < w->facts->n_hosts; i++) {
 		const Health__HostFacts  *host = w->facts->hosts[i]->facts;
@@ -185,24 +185,28 @@ needs_replacement(const struct ctl_work *w)
 			continue;
 		for (size_t k = 0; k < host->n_engines; k++)
 			if (host->engines[k]->state == HEALTH__ENGINE__STATE__UNFORMATTED)
-				return true;
+				return w->facts->hosts[i]->address;
 	}
-	return false;
+	return NULL;
 }
 
 static void
 advise_on_failed_start(struct ctl_work *w)
 {
-	if (needs_replacement(w)) {
-		ctl_error_advise(w->e, ADVICE(MOUNT_STORAGE, .hosts = "?"));
-		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = "?"));
-		ctl_work_explain(
-		    w, "the hosts stay in maintenance",
-		    "check that their storage is mounted. " MARK_OR
+	const char *host = host_to_replace(w);
+
+	if (host != NULL) {
+		_cleanup_(freep) char *advice = str_format(
+		    "check that the storage of %s is mounted. " MARK_OR
 		    "If it is lost for good, as after the reboot of a host whose pools were only "
-		    "on a ramdisk: " CMD_HARM(
-			REPLACE_RANKS,
-			"dmg storage format --replace -l HOST --wait") ". Then repeat the command");
+		    "on a ramdisk: " CMD_HARM(REPLACE_RANKS,
+					      "dmg storage format --replace -l " HOST_ARG
+					      " --wait") ". Then repeat the command",
+		    host, host);
+
+		ctl_error_advise(w->e, ADVICE(MOUNT_STORAGE, .hosts = host));
+		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = host));
+		ctl_work_explain(w, "the hosts stay in maintenance", advice);
 	} else {
 		ctl_work_explain(
 		    w, "the hosts stay in maintenance",

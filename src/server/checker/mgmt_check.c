@@ -15,6 +15,18 @@
 #include "server/pools/pools.h"
 #include "shared/check_engine.pb-c.h"
 
+static void
+advise_on_late_ranks(const char *ranks, struct fault *f)
+{
+	fault_advise(
+	    f, ADVICE(WAIT),
+	    "wait until " CMD_NAME("dmg system query") " shows these ranks as checkerstarted");
+	fault_advise(f, ADVICE(EXCLUDE_RANKS, .ranks = ranks),
+		     "if they are lost for good, exclude them, which gives up the data that only "
+		     "they hold: " CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks " OPT_ARG),
+		     ranks);
+}
+
 /* Fault 1101 unless every member is in one of the states; `names` is how the error has them. */
 static int
 check_states(const struct srv_checker *s, uint32_t mask, const char *names, struct fault *f)
@@ -38,6 +50,8 @@ check_states(const struct srv_checker *s, uint32_t mask, const char *names, stru
 			    "stop the system, which ends all I/O: " CMD_HARM(
 				STOP_RANKS, "dmg system stop") "; exclude the members that cannot "
 							       "be reached, then repeat");
+		else
+			advise_on_late_ranks(text ?: "RANKS", f);
 	}
 	rank_set_fini(&wrong);
 	return r;
@@ -46,23 +60,11 @@ check_states(const struct srv_checker *s, uint32_t mask, const char *names, stru
 int
 srv_checker_ready(const struct srv_checker *s, struct fault *f)
 {
-	int r;
-
 	if (!srv_checker_is_enabled(s->database))
 		return fault_set(f, FAULT_SYSTEM_CHECKER_NOT_ENABLED,
 				 "system checker is not enabled");
-	r = check_states(s, SYS_MEMBER_ADMIN_EXCLUDED | SYS_MEMBER_CHECKER_STARTED,
-			 "AdminExcluded|CheckerStarted", f);
-	if (r < 0 && f->set) {
-		fault_advise(f, ADVICE(WAIT),
-			     "wait until " CMD_NAME(
-				 "dmg system query") " shows these ranks as checkerstarted");
-		fault_advise(
-		    f, ADVICE(EXCLUDE_RANKS, .ranks = "?"),
-		    "if they are lost for good, exclude them, which gives up the data that only "
-		    "they hold: " CMD_HARM(EXCLUDE_RANKS, "dmg system exclude --ranks RANKS"));
-	}
-	return r;
+	return check_states(s, SYS_MEMBER_ADMIN_EXCLUDED | SYS_MEMBER_CHECKER_STARTED,
+			    "AdminExcluded|CheckerStarted", f);
 }
 
 /* ---- answers that wait for the database ---- */

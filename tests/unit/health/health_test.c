@@ -1679,6 +1679,11 @@ a_host_of_another_system_does_not_have_our_ranks(void **state)
 	assert_string_equal(report.problems.v[0].hosts, "node20:10001");
 	assert_string_equal(report.problems.v[1].ranks, "40-41");
 	assert_null(strstr(report.problems.v[1].fix, "format"));
+	assert_null(strstr(report.problems.v[0].fix, "replica remove"));
+	s.host_facts[20].system_id = 1;
+	s.host_facts[2].system_id  = 2;
+	assert_non_null(strstr(problems(), "HOST_OTHER_SYSTEM"));
+	assert_non_null(strstr(report.problems.v[0].fix, "replica remove node2:10001"));
 }
 
 static void

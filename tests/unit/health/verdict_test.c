@@ -192,6 +192,65 @@ a_request_is_refused_with_its_reasons_or_granted_with_notes(void **state)
 	assert_int_equal(admit(req, 0), ENOENT);
 }
 
+static bool
+has_note(const char *part)
+{
+	vec_foreach (&s.admission.notes, note)
+		if (strstr(*note, part) != NULL)
+			return true;
+	return false;
+}
+
+static void
+a_hold_says_what_this_engine_does_and_how_to_end_it(void **state)
+{
+	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
+
+	req.hosts             = TEXT("node5");
+	req.allow_unavailable = true;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_true(has_note("no new client until dmg system maintenance exit node5, and"));
+	assert_true(has_note("--drain"));
+	s.status.single_copy = true;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_true(has_note("fails until dmg system maintenance exit node5"));
+	assert_false(has_note("--drain"));
+}
+
+static void
+a_longer_hold_stops_nothing_and_doubts_the_storage_only_among_ramdisks(void **state)
+{
+	Admin__ReserveReq   req  = ADMIN__RESERVE_REQ__INIT;
+	Admin__Reservation *r    = reserve(5);
+	uint32_t            rank = 1;
+
+	r->state   = ADMIN__RESERVATION__STATE__RESERVED;
+	r->stopped = true;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_true(has_note("Stopping ranks 5")); /* it has joined again */
+
+	s.ranks[5].state   = TEXT("stopped");
+	s.hosts[5].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	s.hosts[5].facts   = NULL;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_false(has_note("Stopping"));
+	assert_int_equal(s.admission.decision.n_reasons, 0);
+
+	s.host_facts[1].volatile_ranks   = &rank;
+	s.host_facts[1].n_volatile_ranks = 1;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_int_equal(s.admission.decision.n_reasons, 1);
+	assert_non_null(strstr(s.admission.decision.reasons[0]->summary, "ramdisk"));
+}
+
+static void
+a_refusal_names_the_ranks_to_drain(void **state)
+{
+	assert_int_equal(admit((Admin__ReserveReq)ADMIN__RESERVE_REQ__INIT, 3U << 4), EBUSY);
+	assert_non_null(
+	    strstr(s.admission.decision.reasons[0]->fix, "dmg pool drain tank --ranks 4-5"));
+}
+
 /* Of a granted request for host 5, while only the engine of host 2 has faults. */
 static const char *
 warning_for(Admin__ReserveReq req, uint32_t faults)
@@ -735,6 +794,9 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    CASE(a_request_is_refused_with_its_reasons_or_granted_with_notes),
+	    CASE(a_hold_says_what_this_engine_does_and_how_to_end_it),
+	    CASE(a_longer_hold_stops_nothing_and_doubts_the_storage_only_among_ramdisks),
+	    CASE(a_refusal_names_the_ranks_to_drain),
 	    CASE(a_treatment_warns_of_the_faults_that_it_provokes),
 	    CASE(a_degraded_stop_warns_of_reads_on_corrected_engines),
 	    CASE(a_rebuild_that_keeps_failing_is_no_progress),
