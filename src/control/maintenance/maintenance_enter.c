@@ -284,7 +284,12 @@ count_remaining_voters(const struct ctl_work *w)
 static void
 advise_on_replicas(struct ctl_work *w, size_t voters)
 {
-	if (voters % 2 != 0)
+	if (voters == 1)
+		ctl_work_warn(
+		    w, "One replica remains, and management stops with it: add two with " CMD_NAME(
+			   "dmg system replica add") ". mgmt_svc_replicas and access_points "
+						     "can stay as they are until then");
+	else if (voters % 2 != 0)
 		ctl_work_warn(
 		    w, "Update mgmt_svc_replicas on all servers, and access_points on all clients");
 	else if (voters > 0)
