@@ -113,6 +113,16 @@ sys.exit(subprocess.call(sys.argv[2:]))' "$(sed -n 's/.*fabric_iface_port: //p' 
 		"$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
 	[ "$status" = 0 ]
 	[[ $output == *"notice: "*"unable to listen on 127.0.0.1:"* ]]
+	# Upstream's server has the ports and its socket, but no lock.
+	run python3 -c 'import socket, subprocess, sys
+held = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+local = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+local.bind(sys.argv[2])
+local.listen()
+sys.exit(subprocess.call(sys.argv[3:]))' "$(sed -n 's/.*fabric_iface_port: //p' "$H/conf/server.yml")" \
+		"$(sed -n 's/^socket_dir: //p' "$H/conf/server.yml")/daos_server.sock" \
+		"$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	[[ $status = 0 && $output != *"unable to listen"* ]]
 	config_set 's/ofi+tcp/ofi+verbs/'
 	run check_host
 	[ "$status" = 1 ]

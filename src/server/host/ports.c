@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include "server/host/preflight.h"
 
@@ -126,6 +127,23 @@ describe_clash(const struct listener *l, const struct listener *earlier, struct 
 	return CFG_NOTICE;
 }
 
+/* Upstream's server takes no lock, but it has the same socket for its engines. */
+static bool
+server_runs(const char *socket_dir)
+{
+	_cleanup_(closep) int fd =
+	    socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	struct fault       running = FAULT_INIT;
+	int                len =
+	    snprintf(address.sun_path, sizeof(address.sun_path), "%s/" SRV_SOCKET_NAME, socket_dir);
+
+	if (srv_check_idle(socket_dir, &running) == -EADDRINUSE)
+		return true;
+	return fd >= 0 && (size_t)len < sizeof(address.sun_path) &&
+	       connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
+}
+
 /* A socket with SO_REUSEADDR that does not listen is in no server's way. */
 static int
 try_port(const struct cfg_server *cfg, const struct listener *l, struct fault *f)
@@ -133,16 +151,15 @@ try_port(const struct cfg_server *cfg, const struct listener *l, struct fault *f
 	_cleanup_(closep) int fd      = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct sockaddr_in    address = {
 	       .sin_family = AF_INET, .sin_port = htons((uint16_t)l->first), .sin_addr = l->ip};
-	struct fault running = FAULT_INIT;
-	char         text[INET_ADDRSTRLEN];
-	int          r;
+	char text[INET_ADDRSTRLEN];
+	int  r;
 
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) != 0 ||
 	    bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
 		return 0;
 	r = -errno;
-	if (r == -EADDRINUSE && srv_check_idle(cfg->socket_dir, &running) == -EADDRINUSE)
-		return 0; /* by this server */
+	if (r == -EADDRINUSE && server_runs(cfg->socket_dir))
+		return 0; /* by this server, or by the one that it is to take over from */
 	return fault_plain(f, r, "unable to listen on %s:%" PRId64 ": %s",
 			   inet_ntop(AF_INET, &l->ip, text, sizeof(text)), l->first, strerror(-r));
 }
@@ -163,7 +180,7 @@ check_listener(const struct cfg_server *cfg, const struct listeners *all, const 
 		return cfg_problems_add_at(problems, cfg->source, "control_addr", CFG_ERROR, &f);
 	if (r == 0 || r == -EADDRNOTAVAIL)
 		return 0;
-	/* Upstream's server may still have the port, and systemd may grant a low one. */
+	/* Another program may give the port up in time, and systemd may grant a low one. */
 	return cfg_problems_add_at(problems, cfg->source, l->key, CFG_NOTICE, &f);
 }
 
