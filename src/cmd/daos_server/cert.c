@@ -107,6 +107,7 @@ struct row {
 struct listing {
 	VEC(struct row) rows;
 	const char            *action; /* of the file being added; NULL for `cert show` */
+	const char            *dir;    /* of a renewal, as it was named */
 	struct cli_error      *error;
 	int                    status;
 	struct sec_revocations revoked; /* as this host or the directory knows them */
@@ -301,8 +302,6 @@ print_listing(struct cli_call *call, const struct listing *l)
 	return l->status;
 }
 
-typedef int (*change_fn)(const struct sec_authority_opts *opts, struct fault *f);
-
 static struct sec_authority_opts
 authority_opts(const struct ds_cert_args *a, struct listing *l)
 {
@@ -315,24 +314,17 @@ authority_opts(const struct ds_cert_args *a, struct listing *l)
 	};
 }
 
-static int
-run_change(change_fn change, struct cli_call *call, const struct ds_cert_args *a,
-	   struct cli_error *e)
+int
+ds_cert_create(struct cli_call *call, void *args, struct cli_error *e)
 {
 	_cleanup_(listing_fini) struct listing l    = {.error = e};
-	struct sec_authority_opts              opts = authority_opts(a, &l);
+	struct sec_authority_opts              opts = authority_opts(args, &l);
 	struct fault                           f    = FAULT_INIT;
-	int                                    r    = change(&opts, &f);
+	int                                    r    = sec_authority_create(&opts, &f);
 
 	if (r < 0)
 		fail(&l, r, &f);
 	return print_listing(call, &l);
-}
-
-int
-ds_cert_create(struct cli_call *call, void *args, struct cli_error *e)
-{
-	return run_change(sec_authority_create, call, args, e);
 }
 
 int
@@ -404,10 +396,71 @@ ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e)
 	return change_locally(call, args, true, e);
 }
 
+/* Only the administrator knows whether a holder is to keep the access, so the renewal only asks. */
+static void
+warn_if_issued(const char *path, const struct sec_cert_info *info, void *arg)
+{
+	const struct listing                *l       = arg;
+	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
+	const char                          *cn      = strstr(info->subject, "/CN=");
+	const char                          *role    = cn != NULL ? cn + strlen("/CN=") : "";
+	bool                                 limited = !str_empty(info->pool_prefix);
+
+	vec_foreach (&l->rows, row)
+		if (str_eq(row->path, path))
+			return;
+	if (info->is_ca || sec_revocations_cover(&l->revoked, info->serial, info->key_id))
+		return;
+	strbuf_addf(&text, "%s was not renewed, and %s %s", path,
+		    info->days_left < 0 ? "has expired at" : "is valid until", info->not_after);
+	if (!str_empty(info->name) && cn != NULL)
+		strbuf_addf(&text,
+			    "; " MARK_FIX
+			    "if its holder still needs it, move it and its key out of the "
+			    "directory, keep it for a revocation, and hand out a new one: " CMD(
+				"daos_server cert issue " ARG " --role %.*s%s%s --name " OPT_ARG),
+			    l->dir, (int)strspn(role, "abcdefghijklmnopqrstuvwxyz"), role,
+			    limited ? " --pool-prefix=" : "", info->pool_prefix, info->name);
+	cli_print_notice(strbuf_str(&text));
+}
+
+/* The other certificates beside the CA's, which is the first row. */
+static void
+warn_of_issued(struct listing *l)
+{
+	_cleanup_(freep) char           *dir     = strdup(l->rows.v[0].path);
+	_cleanup_(freep) struct dirent **entries = NULL;
+	struct fault                     f       = FAULT_INIT;
+	int                              n;
+
+	if (dir == NULL)
+		return;
+	*strrchr(dir, '/') = '\0';
+	(void)sec_revocations_of_directory(dir, &l->revoked, &f); /* the renewal has read them */
+	n = scandir(dir, &entries, is_certificate, alphasort);
+	for (int i = 0; i < n; i++) {
+		_cleanup_(freep) char *path = str_format("%s/%s", dir, entries[i]->d_name);
+
+		if (path != NULL && sec_inspect_file(path, warn_if_issued, l, &f) < 0)
+			cli_print_notice(f.description);
+		free(entries[i]);
+	}
+}
+
 int
 ds_cert_renew(struct cli_call *call, void *args, struct cli_error *e)
 {
-	return run_change(sec_authority_renew, call, args, e);
+	const struct ds_cert_args             *a    = args;
+	_cleanup_(listing_fini) struct listing l    = {.error = e, .dir = a->path};
+	struct sec_authority_opts              opts = authority_opts(a, &l);
+	struct fault                           f    = FAULT_INIT;
+	int                                    r    = sec_authority_renew(&opts, &f);
+
+	if (r < 0)
+		fail(&l, r, &f);
+	else if (l.rows.n > 0)
+		warn_of_issued(&l);
+	return print_listing(call, &l);
 }
 
 int
