@@ -50,6 +50,21 @@ list_matches(const char *patterns, const char *value)
 	return false;
 }
 
+/* The ids of a maintenance have the code's word for it. The manual's word selects them too. */
+static bool
+name_matches(const char *patterns, const char *id)
+{
+	static const char stored[] = "reservation_";
+	char              alias[ITEM_MAX];
+
+	if (list_matches(patterns, id))
+		return true;
+	if (!str_starts(id, stored))
+		return false;
+	(void)snprintf(alias, sizeof(alias), "maintenance_%s", id + strlen(stored));
+	return list_matches(patterns, alias);
+}
+
 /* Earlier releases record a deletion as system_set_attr, so either id selects it. */
 static bool
 id_matches(const char *patterns, const Admin__Event *e)
@@ -60,7 +75,7 @@ id_matches(const char *patterns, const Admin__Event *e)
 	     strstr(e->message, FOREIGN_ATTR_SET) == NULL);
 
 	if (!deletes)
-		return list_matches(patterns, e->id);
+		return name_matches(patterns, e->id);
 	return list_matches(patterns, "system_del_attr") ||
 	       list_matches(patterns, "system_set_attr");
 }
@@ -72,12 +87,12 @@ matches_known_id(const char *pattern)
 		if (list_matches(pattern, event_ras_ids[i]))
 			return true;
 	for (size_t i = 0; event_server_ids[i] != NULL; i++)
-		if (list_matches(pattern, event_server_ids[i]))
+		if (name_matches(pattern, event_server_ids[i]))
 			return true;
 	for (size_t i = 0; i < rpc_policy_count; i++) {
 		const struct rpc_audit *audit = &rpc_policies[i].audit;
 
-		if ((audit->id != NULL && list_matches(pattern, audit->id)) ||
+		if ((audit->id != NULL && name_matches(pattern, audit->id)) ||
 		    (audit->flag_id != NULL && list_matches(pattern, audit->flag_id)))
 			return true;
 	}

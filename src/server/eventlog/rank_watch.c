@@ -57,8 +57,18 @@ severity_of(const struct sys_db *db, const struct srv_seen_rank *seen)
 	return SRV_SEV_ERROR;
 }
 
+/* A member has upstream's reason for every stop, whoever has asked for it. */
+static const char *
+reason_of(const struct sys_db *db, const struct sys_member *m)
+{
+	if (m->state == SYS_MEMBER_STOPPED && str_eq(m->info, "system stop") &&
+	    is_in_planned_work(db, m->rank))
+		return "maintenance";
+	return srv_record_text(m->info);
+}
+
 static void
-record_group(struct srv_eventlog *s, const struct group *g)
+record_group(struct srv_eventlog *s, const struct sys_db *db, const struct group *g)
 {
 	const struct sys_member *m     = g->first;
 	const char              *state = sys_member_state_name(m->state) ?: "unknown";
@@ -71,7 +81,7 @@ record_group(struct srv_eventlog *s, const struct group *g)
 	(void)snprintf(id, sizeof(id), "rank_%s", state);
 	if (n == 1)
 		(void)snprintf(message, sizeof(message), "rank %u is %s%s%s", m->rank, state,
-			       str_empty(m->info) ? "" : ": ", srv_record_text(m->info));
+			       str_empty(m->info) ? "" : ": ", reason_of(db, m));
 	else
 		(void)snprintf(message, sizeof(message), "%zu ranks are %s", n, state);
 	e.message  = message;
@@ -133,7 +143,7 @@ compare(struct srv_eventlog *s, const struct sys_db *db, bool record)
 	w->active      = true;
 	for (size_t i = 0; i < GROUPS; i++) {
 		if (groups[i].first != NULL)
-			record_group(s, &groups[i]);
+			record_group(s, db, &groups[i]);
 		rank_set_fini(&groups[i].ranks);
 	}
 }
