@@ -37,6 +37,12 @@ summary_section() {
 		END { printf "%s", text }' "$2"
 }
 
+# failure_details LOG: its last lines, after the first of the earlier ones that name a failed seed or test.
+failure_details() {
+	head -n -15 "$1" | grep -a -E '^(# seed [0-9]+:|not ok )' | head -n 10 || true
+	tail -n 15 "$1"
+}
+
 # run_counted NAME COMMAND…: runs a test driver as one phase, and adds its summary to this one. A driver that fails without
 # counting a failure, or that ends without its counts, counts as one failure.
 run_counted() {
@@ -52,7 +58,7 @@ run_counted() {
 	add_failures <(summary_section failures "$log" | sed "/^FAILED/s|\$| [$1]|")
 	[ "$status:$f" = 0:0 ] || [ "${f:-0}" != 0 ] || f=1
 	[ "$f" = 0 ] || [ "$failures" != "$known" ] ||
-		add_failures <(echo "FAILED  $1: exit status $status" && tail -n 15 "$log" | sed 's/^/    /')
+		add_failures <(echo "FAILED  $1: exit status $status" && failure_details "$log" | sed 's/^/    /')
 	rm -f "$log"
 	passed=$((passed + ${p:-0})) failed=$((failed + f)) skipped=$((skipped + ${s:-0}))
 }

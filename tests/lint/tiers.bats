@@ -151,6 +151,14 @@ mock_seeded_programs() {
 	[[ $output == *"--seed takes a number"* ]]
 }
 
+@test "the summary names a failed seed that later lines of the simulator have pushed out" {
+	mock_seeded_programs
+	printf "test('%s', note, protocol: 'tap', args: 'random')\n" config/generate_property e2e/check_and_start >>tests/meson.build
+	install /dev/stdin build/tests/sim/db_sim <<<'echo "# seed 77: a foreign order"; seq -f "ok %g" 30; exit 1'
+	run -1 scripts/campaign seeds
+	[[ ${output##*== failures} == *db_sim*'# seed 77: a foreign order'*'ok 30'* ]]
+}
+
 @test "the fuzzers run beside the later parts, and their failure counts" {
 	mkfifo meeting
 	install /dev/stdin scripts/fuzz <<<'timeout 60 cat meeting && nice && echo 2 passed, 1 failed && exit 1'
