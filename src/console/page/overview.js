@@ -48,7 +48,7 @@ export function createCapacity(root) {
       Total: size(total),
       SCM: size(scm.total),
       NVMe: nvme.total > 0 && size(nvme.total),
-      Free: size(scm.free + nvme.free),
+      Free: `${size(scm.free + nvme.free)} for new pools`,
     }));
   };
 }

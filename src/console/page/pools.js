@@ -87,7 +87,7 @@ export function createPools(root) {
     /** Health decides which pools are full, and which are impaired by their ranks. */
     showHealth({ problems, pools, capacity }) {
       summaries = new Map(pools.map((pool) => [pool.uuid, pool]));
-      fill(root.querySelector('#pool-capacity'), capacity.length > 0 && facts({ Capacity: capacity.map((line) => el('p', line)) }));
+      fill(root.querySelector('#pool-capacity'), capacity.length > 0 && facts({ 'Within the pools': capacity.map((line) => el('p', line)) }));
       fullness = new Map(problems.filter(({ id }) => FULLNESS.has(id)).map(({ id, pool }) => [pool, FULLNESS.get(id)]));
       draw();
     },
