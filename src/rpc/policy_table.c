@@ -161,8 +161,12 @@ const struct rpc_policy rpc_policies[] = {
 	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
 	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_stop_ranks")),
 
+	PLAN(GetPoolHandles,            SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(PoolCreatePlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
+	PLAN(PoolDestroyPlan,           OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
+	PLAN(StopRanksPlan,             SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	PLAN(SystemStopPlan,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_CALLS_SERVERS, NO_AUDIT),
 
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("replica_add")),
 	/* The chosen replica may be one that accepts nothing else. */

@@ -95,15 +95,23 @@ say(struct stor_plan_text *t, char *line)
 	return r;
 }
 
+/* The pools come first. The names of an engine's own files mean nothing to an administrator. */
 static void
 add_names(struct strbuf *b, const char *dir, unsigned kinds)
 {
-	_cleanup_(stor_names_fini) struct stor_names names = {0};
+	_cleanup_(stor_names_fini) struct stor_names pools = {0}, own = {0}, rest = {0};
+	int r = stor_names_list(dir, kinds & STOR_NAME_POOL, &pools)
+		    ?: stor_names_list(dir, kinds & STOR_NAME_ENGINE, &own)
+		    ?: stor_names_list(dir, kinds & ~(unsigned)(STOR_NAME_POOL | STOR_NAME_ENGINE), &rest);
 
-	if (stor_names_list(dir, kinds, &names) < 0)
+	if (r < 0)
 		strbuf_addf(b, "%swhat is in %s", b->len > 0 ? ", " : "", dir);
-	vec_foreach (&names.list, name)
+	vec_foreach (&pools.list, name)
+		strbuf_addf(b, "%spool %s", b->len > 0 ? ", " : "", *name);
+	vec_foreach (&rest.list, name)
 		strbuf_addf(b, "%s%s", b->len > 0 ? ", " : "", *name);
+	if (own.list.n > 0)
+		strbuf_addf(b, "%sthe engine's own files", b->len > 0 ? ", " : "");
 }
 
 /* Without root, the server has the helper format devices that it cannot read itself. */

@@ -47,6 +47,7 @@ enum ctl_rank_op {
 	CTL_RANKS_STOP,
 	CTL_RANKS_START,
 	CTL_RANKS_RESET_FORMAT,
+	CTL_RANKS_STOP_PLAN, /* changes nothing */
 	_CTL_RANKS_OP_MAX
 };
 /* Method name, "StopRanks"; action text of results, "stop". */

@@ -10,6 +10,7 @@
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "ctl/ctl.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "transport/internal.h"
 #include "transport/unowned.h"
 
@@ -30,6 +31,7 @@ static const struct {
     [CTL_RANKS_STOP]          = {"StopRanks", "stop"},
     [CTL_RANKS_START]         = {"StartRanks", "start"},
     [CTL_RANKS_RESET_FORMAT]  = {"ResetFormatRanks", "reset format"},
+    [CTL_RANKS_STOP_PLAN]     = {"StopRanksPlan", "stop"},
 };
 
 /* A host with its ranks: targets first .. first + n. */
@@ -135,7 +137,7 @@ host_failed(struct ctl_ranks_call *call, const struct rank_host *h, const struct
 						 status->fault.resolution));
 	else
 		(void)rpc_status_format(status, text, sizeof(text));
-	if (may_be_pending(status))
+	if (may_be_pending(status) && call->opts.op != CTL_RANKS_STOP_PLAN)
 		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text),
 			       "; the host may still carry out the request");
 	msg = ctl_arena_text(call->arena, text);
@@ -213,6 +215,7 @@ static int
 start_round(struct ctl_ranks_call *call)
 {
 	struct ctl_fanout_opts opts = {
+	    .service    = call->opts.op == CTL_RANKS_STOP_PLAN ? &plan__plan_svc__descriptor : NULL,
 	    .method     = ctl_rank_op_method(call->opts.op),
 	    .reqs       = call->reqs,
 	    .hosts      = call->addresses,

@@ -24,6 +24,37 @@ bats_require_minimum_version 1.5.0
 	dmg pool set-prop during rd_fac:2
 }
 
+@test "the dry runs of a destruction and of a stop see a writer and a hold, and disturb neither" {
+	new_site_of 3
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /' # otherwise the writer prevents a hold
+	start_site ours
+	create_pool -P rd_fac:1 tank
+	dmg pool destroy --dry-run tank
+	start_agent
+	daos container create --properties rd_fac:1 tank box
+	run -1 dmg pool destroy --dry-run tank
+	[[ $output == *containers* ]]
+	start_load tank box
+	run -1 dmg pool destroy --dry-run --recursive tank
+	[[ $output == *DER_BUSY* ]]
+	run -1 dmg pool destroy --recursive tank
+	[[ $output == *DER_BUSY* ]]
+	dmg pool destroy --dry-run --recursive --force tank
+	dmg system stop --dry-run
+	stop_load
+	daos container query tank box
+	wait_until 60 dmg pool destroy --dry-run --recursive tank
+
+	wait_until 120 dmg system maintenance enter "$NET.3"
+	run -1 dmg pool destroy --dry-run --recursive tank
+	run -1 dmg pool list
+	echo "$output"
+	[[ $output == *Held*'expected while a pool is held'* ]]
+	dmg system maintenance exit "$NET.3"
+	dmg pool destroy --dry-run --recursive tank
+	dmg pool destroy --recursive tank
+}
+
 # A pool that the hold keeps from being destroyed is noted in $H/kept.
 job_loop() {
 	local n=0 answer

@@ -13,6 +13,7 @@
 #include "check_commands.h"
 #include "mutes.h"
 #include "pool_commands.h"
+#include "pool_hosts.h"
 #include "pool_import.h"
 #include "revoke.h"
 #include "status.h"
@@ -176,6 +177,8 @@ static const struct cli_option stop_options[] = {
 	"Accepted for compatibility; the engines are killed in any case"},
     {0, "full", CLI_BOOL, offsetof(struct dmg_system_args, full),
      .help = "Let all engines of the system shut down by themselves", .hidden = true},
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_system_args, dry_run),
+     .help = "Only show the ranks that would stop, and those that could not"},
     CLI_OPTIONS_END,
 };
 
@@ -573,7 +576,7 @@ const struct cli_command dmg_commands[] = {
 
     GROUP("pool", NULL, "Create, inspect and repair pools"),
     WORDS_COMMAND("pool create", NULL, "Create a pool", pool_create_options, pool_create_word,
-		  struct dmg_pool_create_args, dmg_pool_create),
+		  struct dmg_pool_create_args, dmg_hosts_create),
     WORDS_COMMAND("pool destroy", NULL, "Destroy a pool (destroys data)", pool_destroy_options,
 		  pool_word, struct dmg_pool_args, dmg_pool_destroy),
     WORDS_COMMAND("pool evict", NULL, "Close all connections to a pool", NULL, pool_word,
@@ -581,13 +584,13 @@ const struct cli_command dmg_commands[] = {
     COMMAND("pool list", "ls", "List pools", pool_list_options, struct dmg_pool_list_args,
 	    dmg_pool_list, NULL),
     WORDS_COMMAND("pool extend", NULL, "Extend a pool to further ranks", pool_extend_options,
-		  pool_word, struct dmg_pool_args, dmg_pool_extend),
+		  pool_word, struct dmg_pool_args, dmg_hosts_extend),
     WORDS_COMMAND("pool exclude", NULL, "Exclude targets from a pool (can lose data)",
-		  pool_exclude_options, pool_word, struct dmg_pool_args, dmg_pool_exclude),
+		  pool_exclude_options, pool_word, struct dmg_pool_args, dmg_hosts_exclude),
     WORDS_COMMAND("pool drain", NULL, "Move a pool's data off some targets", pool_targets_options,
-		  pool_word, struct dmg_pool_args, dmg_pool_drain),
+		  pool_word, struct dmg_pool_args, dmg_hosts_drain),
     WORDS_COMMAND("pool reintegrate", "reint", "Take targets back into a pool",
-		  pool_reintegrate_options, pool_word, struct dmg_pool_args, dmg_pool_reintegrate),
+		  pool_reintegrate_options, pool_word, struct dmg_pool_args, dmg_hosts_reintegrate),
     WORDS_COMMAND("pool query", NULL, "Show the state of a pool", pool_query_options,
 		  query_pool_word, struct dmg_pool_query_args, dmg_pool_query),
     WORDS_COMMAND("pool query-targets", NULL, "Show targets of a pool", query_targets_options,

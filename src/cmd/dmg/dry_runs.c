@@ -4,8 +4,10 @@
 #include "admin/reports.pb-c.h"
 #include "common/escape.h"
 #include "common/host_names.h"
+#include "control/pool/pool_plan.h"
 #include "control/request.h"
 #include "control/system/dry_runs.h"
+#include "plan/plan.pb-c.h"
 #include "show/message_json.h"
 
 static int
@@ -130,4 +132,26 @@ dmg_preview_erase(struct cli_call *call, struct cli_error *e)
 		(void)dmg_error(e, r, &error);
 	cli_print_envelope(call, show_message_json, plan, e);
 	return r;
+}
+
+/* ---- the destruction of a pool ---- */
+
+int
+dmg_preview_destruction(struct cli_call *call, const struct daosctl_pool_destroy_req *req,
+			struct cli_error *e)
+{
+	_cleanup_(ctl_reply_freep) ProtobufCMessage *reply = NULL;
+	_cleanup_(strbuf_fini) struct strbuf         out   = STRBUF_INIT;
+	const Plan__PoolDestruction                 *plan;
+	struct daosctl_error                         error;
+	int r = ctl_pool_destroy_plan(dmg_control(call), req, &reply, &error);
+
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	plan = (const Plan__PoolDestruction *)reply;
+	escape_addf(&out, "Would destroy pool %s (%s)%s; nothing was changed\n",
+		    str_empty(plan->label) ? "without a label" : plan->label, plan->uuid,
+		    req->recursive ? " with any containers and their data" : "");
+	cli_print_envelope(call, show_message_json, reply, NULL);
+	return dmg_print_text(call, &out, e);
 }

@@ -6,7 +6,9 @@
 #include "host_table.h"
 
 #include <string.h>
+#include <unistd.h>
 
+#include "common/escape.h"
 #include "common/fault_domain.h"
 #include "common/host_names.h"
 #include "common/hostlist.h"
@@ -269,47 +271,117 @@ set_pools(struct cli_table *t, size_t column, const struct row *row)
 	if (least == most)
 		cli_table_cell(t, column, "%u", least);
 	else
-		cli_table_cell(t, column, "%u-%u", least, most);
+		cli_table_cell(t, column, "%u to %u", least, most);
+}
+
+enum column { HOST, RANKS, STATE, DOMAIN, MAINTENANCE, RELEASE, SCM, NVME, POOLS, N_COLUMNS };
+
+struct layout {
+	enum column columns[N_COLUMNS];
+	size_t      n;
+};
+
+static void
+set_word(struct cli_table *t, size_t at, const struct strbuf *word)
+{
+	cli_table_cell(t, at, "%s", word->len > 0 ? word->s : "-");
 }
 
 static int
-add_row(struct cli_table *t, const struct row *row)
+add_row(struct cli_table *t, const struct layout *l, const struct row *row)
 {
-	_cleanup_(freep) char *hosts  = dmg_brief_hosts(row->hosts.v, row->hosts.n);
-	_cleanup_(freep) char *ranks  = ranks_text(row);
-	size_t                 column = 0;
+	_cleanup_(freep) char *hosts = dmg_brief_hosts(row->hosts.v, row->hosts.n);
+	_cleanup_(freep) char *ranks = ranks_text(row);
 
 	if (hosts == NULL || ranks == NULL)
 		return -ENOMEM;
-	cli_table_row(t);
-	cli_table_cell(t, column++, "%s", hosts);
-	cli_table_cell(t, column++, "%s", ranks);
-	for (size_t i = 0; i < WORD_MAX; i++) {
+	for (size_t i = 0; i < WORD_MAX; i++)
 		if (strbuf_error(&row->words[i]) != 0)
 			return -ENOMEM;
-		cli_table_cell(t, column++, "%s", row->words[i].len > 0 ? row->words[i].s : "-");
+	cli_table_row(t);
+	for (size_t at = 0; at < l->n; at++) {
+		enum column c = l->columns[at];
+
+		if (c == HOST || c == RANKS)
+			cli_table_cell(t, at, "%s", c == HOST ? hosts : ranks);
+		else if (c == SCM || c == NVME)
+			set_free_space(t, at, row, c == NVME);
+		else if (c == POOLS)
+			set_pools(t, at, row);
+		else
+			set_word(t, at, &row->words[WORD_STATE + c - STATE]);
 	}
-	set_free_space(t, column++, row, false);
-	set_free_space(t, column++, row, true);
-	set_pools(t, column, row);
 	return 0;
+}
+
+static int
+print_rows(const struct rows *rows, const struct layout *l, unsigned width, struct strbuf *out)
+{
+	static const char *const names[N_COLUMNS]      = {"Host",         "Ranks",       "State",
+							  "Fault Domain", "Maintenance", "Release",
+							  "SCM Free",     "NVMe Free",   "Pools"};
+	_cleanup_(cli_table_freep) struct cli_table *t = NULL;
+	const char                                  *titles[N_COLUMNS];
+	int                                          r = 0;
+
+	for (size_t at = 0; at < l->n; at++)
+		titles[at] = names[l->columns[at]];
+	t = cli_table_new(titles, l->n);
+	if (t == NULL)
+		return -ENOMEM;
+	vec_foreach (&rows->list, row)
+		r = r ?: add_row(t, l, row);
+	return r ?: cli_table_print_within(t, 0, width, out);
+}
+
+/* The release of all hosts that report one; NULL if they differ, or none does. */
+static const char *
+common_release(const struct rows *rows)
+{
+	const char *release = NULL;
+
+	vec_foreach (&rows->list, row) {
+		const struct strbuf *word = &row->words[WORD_RELEASE];
+
+		if (word->len > 0 && release != NULL && !str_eq(release, word->s))
+			return NULL;
+		release = word->len > 0 ? word->s : release;
+	}
+	return release;
+}
+
+/*
+ * A narrow terminal moves the last columns below their rows, except for empty cells. So a release
+ * that the hosts share is named once, and the maintenance, which few hosts have, comes last.
+ */
+static int
+print_table(const struct rows *rows, struct strbuf *out)
+{
+	static const struct layout full = {
+	    {HOST, RANKS, STATE, DOMAIN, MAINTENANCE, RELEASE, SCM, NVME, POOLS}, N_COLUMNS};
+	static const struct layout narrow = {
+	    {HOST, RANKS, STATE, DOMAIN, SCM, NVME, POOLS, MAINTENANCE}, N_COLUMNS - 1};
+	_cleanup_(strbuf_fini) struct strbuf whole   = STRBUF_INIT;
+	unsigned                             width   = cli_output_width(STDOUT_FILENO);
+	const char                          *release = common_release(rows);
+	int                                  r = width > 0 ? print_rows(rows, &full, 0, &whole) : 0;
+
+	if (r != 0 || release == NULL || strcspn(strbuf_str(&whole), "\n") <= width)
+		return r ?: print_rows(rows, &full, width, out);
+	r = print_rows(rows, &narrow, width, out);
+	escape_addf(out, "Release: %s\n", release);
+	return r;
 }
 
 void
 dmg_add_host_table(struct strbuf *out, const Admin__HostView *view, bool may_fold)
 {
-	static const char *const titles[]              = {"Host",         "Ranks",       "State",
-							  "Fault Domain", "Maintenance", "Release",
-							  "SCM Free",     "NVMe Free",   "Pools"};
-	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
-	_cleanup_(rows_fini) struct rows             rows = {0};
-	int r = t != NULL ? make_rows(view, &rows) : -ENOMEM;
+	_cleanup_(rows_fini) struct rows rows = {0};
+	int                              r    = make_rows(view, &rows);
 
 	if (r == 0 && may_fold && view->n_hosts > DMG_HOST_ROWS_MAX)
 		r = fold_rows(&rows);
-	for (size_t i = 0; r == 0 && i < rows.list.n; i++)
-		r = add_row(t, &rows.list.v[i]);
-	out->error = out->error ?: r ?: cli_table_print(t, 0, out);
+	out->error = out->error ?: r ?: print_table(&rows, out);
 	if (rows.list.n < view->n_hosts)
 		strbuf_addf(
 		    out,

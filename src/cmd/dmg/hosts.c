@@ -10,6 +10,7 @@
 #include "common/hostlist.h"
 #include "common/vec.h"
 #include "dmg.h"
+#include "format_plan.h"
 
 /* Errors that differ only in the address of the host they are about. */
 struct row {
@@ -86,12 +87,13 @@ add_error(struct cli_table *table, const struct row *row, const char *hosts, uns
 {
 	_cleanup_(strbuf_fini) struct strbuf fix   = STRBUF_INIT;
 	const char                          *brief = row->first->brief;
-	_cleanup_(freep) char               *text  = NULL;
+	_cleanup_(freep) char               *text  = NULL, *folded = NULL;
 	size_t                               len;
 
-	text = row->address == NULL ? strdup(brief)
-				    : str_format("%.*s%s%s", address_offset(row), brief,
-						 row->hosts_text, after_address(row));
+	folded = row->address == NULL ? strdup(brief)
+				      : str_format("%.*s%s%s", address_offset(row), brief,
+						   row->hosts_text, after_address(row));
+	text   = folded != NULL ? dmg_with_own_host(folded, row->hosts_text) : NULL;
 	if (text == NULL) {
 		fixes->error = -ENOMEM;
 		return;

@@ -31,7 +31,7 @@ struct dmg_texts {
 /* Commands that need little more than a pool. */
 struct dmg_pool_args {
 	struct dmg_id pool;
-	const char   *ranks, *targets;
+	const char   *ranks, *rank_hosts, *targets;
 	bool          recursive, force, dry_run;
 
 	struct dmg_wait rebuild;
@@ -55,7 +55,7 @@ struct dmg_pool_list_args {
 struct dmg_pool_create_args {
 	struct pool_size_options size;
 	uint32_t                 n_svc;
-	const char              *user, *group, *ranks, *acl_file, *label;
+	const char              *user, *group, *ranks, *rank_hosts, *acl_file, *label;
 	struct dmg_texts         properties;
 	bool                     dry_run;
 };

@@ -24,7 +24,17 @@
 	 .required = true,                                                                         \
 	 .kind     = "rank set",                                                                   \
 	 .parse    = dmg_parse_nonempty_ranks,                                                     \
-	 .help     = "Ranks to work on, as in 0-3,7"}
+	 .required_unless = "rank-hosts",                                                          \
+	 .help     = "Ranks to work on, as in 0-3,7"},                                             \
+	POOL_HOSTS(struct dmg_pool_args)
+#define POOL_HOSTS(type_)                                                                          \
+	{0,                                                                                        \
+	 "rank-hosts",                                                                             \
+	 CLI_CUSTOM,                                                                               \
+	 offsetof(type_, rank_hosts),                                                              \
+	 .kind  = "host set",                                                                      \
+	 .parse = dmg_parse_nonempty_hosts,                                                        \
+	 .help  = "Instead of --ranks: all ranks of these hosts"}
 #define POOL_TARGETS                                                                               \
 	{0,                                                                                        \
 	 "target-idx",                                                                             \
@@ -40,6 +50,7 @@ static const struct cli_word pool_word[] = {POOL_WORD(struct dmg_pool_args), {0}
 static const struct cli_option pool_destroy_options[] = {
     POOL_FLAG('r', "recursive", recursive, "Also destroy its containers, with all their data"),
     POOL_FLAG('f', "force", force, "Also if clients are connected; their I/O fails"),
+    POOL_FLAG(0, "dry-run", dry_run, "Only check whether the pool could be destroyed now"),
     CLI_OPTIONS_END,
 };
 
@@ -141,6 +152,7 @@ static const struct cli_option pool_create_options[] = {
      .help = "With --size: this many ranks, spread over the fault domains"},
     CREATE_TEXT('r', "ranks", ranks, "rank set", dmg_parse_nonempty_ranks,
 		"Ranks of the pool, as in 0-3,7"),
+    POOL_HOSTS(struct dmg_pool_create_args),
     CREATE_TEXT('s', "scm-size", size.scm_size, "size", dmg_parse_size, "SCM on each engine"),
     CREATE_TEXT('n', "nvme-size", size.nvme_size, "size", dmg_parse_size, "NVMe on each engine"),
     CREATE_TEXT(0, "meta-size", size.meta_size, "size", dmg_parse_size,

@@ -311,12 +311,26 @@ report_failures(const struct daosctl_pool_list *list, bool verbose, struct cli_e
 	return n > 0 ? -EREMOTEIO : 0;
 }
 
+/* The exit status is upstream's for a pool without an answer, also if a hold is the reason. */
+static void
+explain_holds(const struct daosctl_pool_list *list, const struct shown *s, struct cli_error *e)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (list->v[i].error != NULL && !str_eq(impairment(s, &list->v[i]) ?: "", "Held"))
+			return;
+	cli_error_add_reason(e, "This is expected while a pool is held, and ends with the hold.");
+	free(e->resolution);
+	e->resolution = str_format("to list the pools without asking them: " CMD("dmg pool list --no-query"));
+}
+
 static int
 print_list(struct cli_call *call, const struct daosctl_pool_list *list, const struct shown *s,
 	   bool verbose, struct cli_error *e)
 {
 	int failed = report_failures(list, verbose, e), r = 0;
 
+	if (failed == -EREMOTEIO)
+		explain_holds(list, s, e);
 	if (!s->any)
 		cli_print(call, "No pools in system\n");
 	else if (s->list.n > 0)

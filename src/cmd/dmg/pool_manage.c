@@ -9,6 +9,7 @@
 #include "common/escape.h"
 #include "common/ranks.h"
 #include "common/vec.h"
+#include "dry_runs.h"
 #include "pool.h"
 #include "pool_wait.h"
 
@@ -60,15 +61,15 @@ report_success(struct cli_call *call, const char *line, int r, const struct daos
 int
 dmg_pool_destroy(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_pool_args *a = args;
-	struct daosctl_error        error;
-	int                         r;
+	const struct dmg_pool_args           *a   = args;
+	const struct daosctl_pool_destroy_req req = {
+	    .pool = a->pool.s, .recursive = a->recursive, .force = a->force};
+	struct daosctl_error error;
+	int                  r;
 
-	r = daosctl_pool_destroy(dmg_control(call),
-				 &(struct daosctl_pool_destroy_req){.pool      = a->pool.s,
-								    .recursive = a->recursive,
-								    .force     = a->force},
-				 &error);
+	if (a->dry_run)
+		return dmg_preview_destruction(call, &req, e);
+	r = daosctl_pool_destroy(dmg_control(call), &req, &error);
 	return report(call, "Pool-destroy", "succeeded", "failed", r, &error, e);
 }
 

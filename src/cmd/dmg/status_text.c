@@ -7,6 +7,7 @@
 
 #include "common/escape.h"
 #include "common/host_names.h"
+#include "common/vec.h"
 #include "health.h"
 #include "maintenance.h"
 #include "status.h"
@@ -113,12 +114,25 @@ count_lines(const struct strbuf *text)
 	return n;
 }
 
+/* The problem below which health prints this one, or itself. */
+static size_t
+root_of(const struct daosctl_health_report *report, size_t i)
+{
+	size_t cause = daosctl_health_cause(report, i);
+
+	return cause != DAOSCTL_HEALTH_NONE && daosctl_health_muted_until(report, cause) == 0
+		   ? cause
+		   : i;
+}
+
 /* The problem stands for all of its check. */
 static void
 add_heading(struct screen *s, const struct daosctl_health_problem *p)
 {
-	size_t n = 0;
+	size_t n = 0, index = (size_t)(p - s->health->problems);
 
+	if (root_of(s->health, index) != index)
+		strbuf_add(&s->line, "As a result: ");
 	for (size_t i = 0; i < s->health->n_problems; i++)
 		n += str_eq(s->health->problems[i].id, p->id) &&
 		     daosctl_health_muted_until(s->health, i) == 0;
@@ -159,16 +173,51 @@ add_whole_finding(struct screen *s, const struct daosctl_health_problem *p)
 	strbuf_reset(&s->line);
 }
 
+struct findings {
+	VEC(const char *) ids; /* of the checks that are shown or counted */
+	size_t max_lines, n_hidden;
+	size_t gravest; /* SIZE_MAX until it is known */
+};
+
+static bool
+is_listed(const struct daosctl_health_report *report, size_t i)
+{
+	return daosctl_health_muted_until(report, i) == 0 &&
+	       (report->problems[i].severity != DAOSCTL_HEALTH_WARN ||
+		daosctl_health_cause(report, i) == DAOSCTL_HEALTH_NONE);
+}
+
+/* Returns whether the problem got lines. The gravest problem and its cause always do. */
+static bool
+offer_finding(struct screen *s, struct findings *f, size_t i, bool may_show)
+{
+	const struct daosctl_health_problem *p = &s->health->problems[i];
+
+	vec_foreach (&f->ids, id)
+		if (str_eq(*id, p->id))
+			return false;
+	s->out->error = s->out->error ?: vec_push(&f->ids, p->id);
+	if (i == f->gravest) {
+		add_whole_finding(s, p);
+	} else if (f->ids.n == 1 || (may_show && f->ids.n <= FINDINGS &&
+				     count_lines(s->out) + FINDING_LINES <= f->max_lines)) {
+		add_finding(s, p);
+	} else {
+		f->n_hidden++;
+		return false;
+	}
+	return true;
+}
+
 /*
- * Problems are sorted by severity. Each check is shown once, and no warning that has a cause. Those
- * after the first are shown only while the text has at most `max_lines`. Returns the number of
- * checks that had no room.
+ * In the order of health: by severity, and each cause before its errors. Each check is shown once,
+ * and no warning that has a cause. The text has at most `max_lines`, unless the gravest problem needs
+ * more. Returns the number of checks that had no room.
  */
 static size_t
 add_health(struct screen *s, const struct daosctl_health_report *report, size_t max_lines)
 {
-	const char *last = NULL;
-	size_t      n = 0, n_hidden = 0;
+	struct findings f = {.max_lines = max_lines, .gravest = SIZE_MAX};
 
 	s->label = "Health:";
 	strbuf_add(&s->line, daosctl_health_status_name(report->status));
@@ -176,22 +225,19 @@ add_health(struct screen *s, const struct daosctl_health_report *report, size_t 
 	dmg_add_problem_count(&s->line, report);
 	end_line_of_states(s);
 	for (size_t i = 0; i < report->n_problems; i++) {
-		const struct daosctl_health_problem *p = &report->problems[i];
-		bool is_result                         = p->severity == DAOSCTL_HEALTH_WARN &&
-				 daosctl_health_cause(report, i) != DAOSCTL_HEALTH_NONE;
+		size_t root = root_of(report, i);
+		bool   is_shown;
 
-		if (is_result || daosctl_health_muted_until(report, i) != 0 ||
-		    (last != NULL && str_eq(last, p->id)))
+		if (!is_listed(report, i))
 			continue;
-		if (n++ == 0)
-			add_whole_finding(s, p);
-		else if (n <= FINDINGS && count_lines(s->out) + FINDING_LINES <= max_lines)
-			add_finding(s, p);
-		else
-			n_hidden++;
-		last = p->id;
+		f.gravest = MIN(f.gravest, i);
+		is_shown  = offer_finding(s, &f, root, true);
+		for (size_t k = i; k < report->n_problems && (is_shown || k == i); k++)
+			if (k != root && root_of(report, k) == root && is_listed(report, k))
+				(void)offer_finding(s, &f, k, is_shown);
 	}
-	return n_hidden;
+	vec_fini(&f.ids);
+	return f.n_hidden;
 }
 
 static void

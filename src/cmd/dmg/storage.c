@@ -7,6 +7,7 @@
 #include "common/advice.h"
 #include "control/storage/format.h"
 #include "dmg.h"
+#include "format_plan.h"
 
 typedef void (*print_fn)(const struct daosctl_storage_resp *r, struct strbuf *out);
 
@@ -68,7 +69,7 @@ show_format_plan(struct cli_call *call, const struct daosctl_storage_format_req 
 		cli_print_envelope(call, show_plan_json, &resp, e);
 	} else {
 		dmg_print_host_errors(&resp.errors, e);
-		show_plan(&resp, &out);
+		dmg_add_format_plan(call, &resp, &out);
 		cli_print(call, strbuf_str(&out));
 		if (strbuf_error(&out) != 0)
 			r = cli_error_set(e, -ENOMEM, "out of memory");

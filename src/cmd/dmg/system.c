@@ -15,6 +15,7 @@
 #include "common/self_heal.h"
 #include "common/vec.h"
 #include "control/server_version.h"
+#include "control/system/stop_plan.h"
 #include "dmg.h"
 #include "members.h"
 
@@ -441,12 +442,12 @@ dmg_system_leader_query(struct cli_call *call, void *args, struct cli_error *e)
 
 /* ---- stop and start ---- */
 
-void
-dmg_json_rank_results(struct cli_json *j, const void *data)
+static void
+write_results(struct cli_json *j, const struct daosctl_rank_results *r, bool dry_run)
 {
-	const struct daosctl_rank_results *r = data;
-
 	cli_json_object(j);
+	if (dry_run)
+		cli_json_set_bool(j, "dry_run", true);
 	cli_json_key(j, "Results");
 	if (r->n == 0)
 		cli_json_null(j);
@@ -471,6 +472,18 @@ dmg_json_rank_results(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
+void
+dmg_json_rank_results(struct cli_json *j, const void *data)
+{
+	write_results(j, data, false);
+}
+
+static void
+write_planned_results(struct cli_json *j, const void *data)
+{
+	write_results(j, data, true);
+}
+
 static int
 print_results(const struct daosctl_rank_results *resp, struct strbuf *out)
 {
@@ -490,7 +503,8 @@ print_results(const struct daosctl_rank_results *resp, struct strbuf *out)
 }
 
 static int
-show_results(struct cli_call *call, const struct daosctl_rank_results *resp, struct cli_error *e)
+show_results(struct cli_call *call, const struct daosctl_rank_results *resp, bool dry_run,
+	     struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	int                                  r   = 0;
@@ -499,13 +513,15 @@ show_results(struct cli_call *call, const struct daosctl_rank_results *resp, str
 		r = results_error(e, resp->absent_hosts, resp->absent_ranks, resp->failed_ranks);
 		if (r != 0)
 			e->cause = dmg_cause_of_ranks(resp);
-		cli_print_envelope(call, dmg_json_rank_results, resp, e);
+		cli_print_envelope(call, dry_run ? write_planned_results : dmg_json_rank_results, resp, e);
 		return r;
 	}
 	if (resp->n == 0)
 		strbuf_add(&out, "No results returned\n");
 	else
 		r = print_results(resp, &out);
+	if (dry_run)
+		strbuf_add(&out, "These would be the results; nothing was changed\n");
 	if (r != 0 || strbuf_error(&out) != 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	cli_print(call, strbuf_str(&out));
@@ -536,7 +552,7 @@ dmg_system_stop(struct cli_call *call, void *args, struct cli_error *e)
 	int                           r = check_stop(a, e);
 
 	if (r == 0) {
-		r = daosctl_system_stop(dmg_control(call),
+		r = (a->dry_run ? ctl_system_stop_plan : daosctl_system_stop)(dmg_control(call),
 					&(struct daosctl_system_stop_req){
 					    .filter                = dmg_filter(a),
 					    .graceful              = a->full,
@@ -545,7 +561,7 @@ dmg_system_stop(struct cli_call *call, void *args, struct cli_error *e)
 		if (r != 0) {
 			(void)dmg_error(e, r, &error);
 		} else {
-			r = show_results(call, &resp, e);
+			r = show_results(call, &resp, a->dry_run, e);
 			daosctl_rank_results_fini(&resp);
 		}
 	}
@@ -613,7 +629,7 @@ dmg_system_start(struct cli_call *call, void *args, struct cli_error *e)
 								 &error);
 			if (late != 0)
 				(void)dmg_error(e, late, &error);
-			r = show_results(call, &resp, e);
+			r = show_results(call, &resp, false, e);
 			r = r != 0 ? r : late;
 			daosctl_rank_results_fini(&resp);
 		}

@@ -9,12 +9,16 @@
 #include "common/der.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "control/pool/pool_plan.h"
+#include "control/request.h"
 #include "embedded/pool_ext.h"
 #include "loop/loop.h"
 #include "mgmt/cont.pb-c.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "transport/message.h"
+#include "transport/unsupported.h"
 
 /* A request whose answer is a success and nothing else. */
 static int
@@ -55,6 +59,34 @@ daosctl_pool_destroy(struct daosctl *c, const struct daosctl_pool_destroy_req *r
 	if (was_repeated && status.detail == RPC_DETAIL_POOL_NOT_FOUND && status.pool_uuid != NULL)
 		r = 0;
 	rpc_status_fini(&status);
+	return r;
+}
+
+int
+ctl_pool_destroy_plan(struct daosctl *c, const struct daosctl_pool_destroy_req *req,
+		      ProtobufCMessage **ret, struct daosctl_error *e)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
+	Mgmt__PoolDestroyReq                         m      = MGMT__POOL_DESTROY_REQ__INIT;
+	struct ctl_sync_opts                         opts   = {.service       = &plan__plan_svc__descriptor,
+							       .method        = "PoolDestroyPlan",
+							       .req           = &m.base,
+							       .retry         = CTL_RETRY_POOL,
+							       .what          = "pool destroy",
+							       .plain_contact = true,
+							       .take          = ctl_take_reply,
+							       .arg           = ret,
+							       .ret_status    = &status};
+	int                                          r;
+
+	m.id        = ctl_readonly(req->pool);
+	m.recursive = req->recursive;
+	m.force     = req->force;
+	r           = ctl_ms_sync(c, &opts, e);
+	if (status.code == RPC_UNIMPLEMENTED)
+		return ctl_error_set(e, -EOPNOTSUPP,
+				     "no pool was destroyed: the server does not support a dry "
+				     "run: " CTL_FIX_UNSUPPORTED);
 	return r;
 }
 

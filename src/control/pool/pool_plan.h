@@ -1,4 +1,4 @@
-/* The dry run of dmg pool create. */
+/* The dry runs of dmg pool create and destroy. */
 #pragma once
 
 #include <daos_control/pool.h>
@@ -10,3 +10,6 @@
  */
 int ctl_pool_create_plan(struct daosctl *c, const struct daosctl_pool_create_req *req,
 			 ProtobufCMessage **ret, struct daosctl_error *e);
+/* The same for daosctl_pool_destroy(), with all its refusals. *ret is a Plan__PoolDestruction. */
+int ctl_pool_destroy_plan(struct daosctl *c, const struct daosctl_pool_destroy_req *req,
+			  ProtobufCMessage **ret, struct daosctl_error *e);

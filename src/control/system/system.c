@@ -9,7 +9,10 @@
 #include "control/control_private.h"
 #include "control/monitor.h"
 #include "control/system/named_hosts.h"
+#include "control/system/stop_plan.h"
 #include "mgmt/system.pb-c.h"
+#include "plan/plan.pb-c.h"
+#include "transport/unsupported.h"
 
 static const struct {
 	enum daosctl_member_state state;
@@ -265,9 +268,10 @@ take_start(const ProtobufCMessage *message, void *arg)
 	return ctl_take_rank_results(m->results, m->n_results, m->absentranks, m->absenthosts, arg);
 }
 
-int
-daosctl_system_stop(struct daosctl *c, const struct daosctl_system_stop_req *req,
-		    struct daosctl_rank_results *ret, struct daosctl_error *e)
+/* `opts` names the method. */
+static int
+request_stop(struct daosctl *c, const struct daosctl_system_stop_req *req, struct ctl_sync_opts opts,
+	     struct daosctl_rank_results *ret, struct daosctl_error *e)
 {
 	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
 	Mgmt__SystemStopReq                                    m      = MGMT__SYSTEM_STOP_REQ__INIT;
@@ -281,13 +285,35 @@ daosctl_system_stop(struct daosctl *c, const struct daosctl_system_stop_req *req
 	m.hosts                 = filter.hosts;
 	m.force                 = !req->graceful;
 	m.ignore_admin_excluded = req->ignore_admin_excluded;
-	r                       = ctl_ms_sync_named(
-				  c,
-				  &(struct ctl_sync_opts){
-				      .method = "SystemStop", .req = &m.base, .take = take_stop, .arg = &resp},
-				  &m.hosts, e);
+	opts.req                = &m.base;
+	opts.take               = take_stop;
+	opts.arg                = &resp;
+	r                       = ctl_ms_sync_named(c, &opts, &m.hosts, e);
 	if (r == 0)
 		*ret = resp;
+	return r;
+}
+
+int
+daosctl_system_stop(struct daosctl *c, const struct daosctl_system_stop_req *req,
+		    struct daosctl_rank_results *ret, struct daosctl_error *e)
+{
+	return request_stop(c, req, (struct ctl_sync_opts){.method = "SystemStop"}, ret, e);
+}
+
+int
+ctl_system_stop_plan(struct daosctl *c, const struct daosctl_system_stop_req *req,
+		     struct daosctl_rank_results *ret, struct daosctl_error *e)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
+	struct ctl_sync_opts opts = {
+	    .service = &plan__plan_svc__descriptor, .method = "SystemStopPlan", .ret_status = &status};
+	int r = request_stop(c, req, opts, ret, e);
+
+	if (status.code == RPC_UNIMPLEMENTED)
+		return ctl_error_set(e, -EOPNOTSUPP,
+				     "nothing was stopped: the server does not support a dry "
+				     "run: " CTL_FIX_UNSUPPORTED);
 	return r;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "embedded/pool_ext.h"
 #include "engine/elog.h"
 #include "engine/pool_call.h"
 #include "mgmt/acl.pb-c.h"
@@ -317,6 +318,13 @@ list_conts(struct eng_pool_call *c)
 		list[resp.n_containers++] = &conts[i];
 	}
 	resp.containers = list;
+	if (s->handles.n > 0) {
+		Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
+
+		ext.has_clients = true;
+		if (pool_ext_add(&resp.base, &ext) < 0)
+			resp.status = -DER_NOMEM;
+	}
 	eng_pool_reply(c, &resp.base);
 }
 

@@ -134,6 +134,7 @@ void srv_exclude_superseded(const struct sys_join_outcome *outcomes, size_t n, v
 void srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_start(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_stop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_system_stop_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* ---- driver.c ---- */
 

@@ -2,6 +2,7 @@
 #include "common/log.h"
 #include "harness/harness.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "server/availability/availability_private.h"
 #include "server/mgmt/mgmt.h"
 
@@ -24,6 +25,8 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemStart", srv_system_start},
     {"SystemStop", srv_system_stop},
 };
+
+static const struct rpc_method_handler stop_plan = {"SystemStopPlan", srv_system_stop_plan};
 
 struct sys_db *
 srv_availability_db(const struct srv_availability *s)
@@ -171,7 +174,8 @@ srv_availability_register(struct srv_availability *s, struct rpc_server *rpc)
 	return rpc_server_add_handlers(rpc, &admin__maintenance_svc__descriptor, handlers,
 				       ARRAY_SIZE(handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
-					      ARRAY_SIZE(mgmt_handlers), s);
+					      ARRAY_SIZE(mgmt_handlers), s)
+		   ?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, &stop_plan, 1, s);
 }
 
 void

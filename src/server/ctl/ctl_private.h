@@ -64,6 +64,7 @@ void srv_smd_manage(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 void srv_smd_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_stop_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_stop_ranks_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_storage_format(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_nvme_add_device(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_nvme_rebind(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

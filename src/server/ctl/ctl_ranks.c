@@ -414,6 +414,37 @@ srv_stop_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	ranks_run(arg, call, msg, &stop_type, &goal);
 }
 
+static int
+stop_assume(void *arg)
+{
+	struct ranks_op *op = arg;
+
+	for (size_t k = 0; k < op->n; k++)
+		row_set(&op->rows[k], false, SYS_MEMBER_STOPPED, "");
+	return SRV_STEP_NEXT;
+}
+
+static const struct srv_step stop_plan_steps[] = {
+    {"read the request", .start = ranks_parse},
+    {"find the engines", .start = ranks_find},
+    {"assume their stop", .start = stop_assume},
+    {"reply", .start = ranks_reply},
+};
+
+static const struct srv_op_type stop_plan_type = {
+    .name    = "plan of a rank stop",
+    .size    = sizeof(struct ranks_op),
+    .steps   = stop_plan_steps,
+    .n_steps = ARRAY_SIZE(stop_plan_steps),
+    .fini    = ranks_fini,
+};
+
+void
+srv_stop_ranks_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	ranks_run(arg, call, msg, &stop_plan_type, NULL);
+}
+
 /* ---- StartRanks ---- */
 
 static int

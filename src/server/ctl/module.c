@@ -29,6 +29,7 @@ static const struct rpc_method_handler health_handlers[] = {
 };
 
 static const struct rpc_method_handler plan_handlers[] = {
+    {"StopRanksPlan", srv_stop_ranks_plan},
     {"StorageFormatPlan", srv_storage_format_plan},
 };
 

@@ -1,5 +1,6 @@
 room_sources = files(
   'forward.c',
+  'handles.c',
   'known_pools.c',
   'module.c',
   'poller.c',

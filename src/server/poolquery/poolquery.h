@@ -126,3 +126,16 @@ struct srv_whole_map {
  */
 const struct srv_whole_map *srv_poolquery_whole_map(struct srv_poolquery *s,
 						    const struct uuid    *uuid);
+
+/* ---- connected clients, on upstream's engine ---- */
+
+struct rpc_call;
+struct sys_db;
+struct sys_pool;
+
+typedef void (*srv_clients_cb)(bool has_clients, void *arg);
+/* Asks the hosts of the pool's service. cb runs later, unless this fails. A silent host has none. */
+int srv_search_clients(struct ctl_client *client, const struct sys_db *db,
+		       const struct sys_pool *pool, srv_clients_cb cb, void *arg);
+/* PlanSvc.GetPoolHandles, which those hosts answer. `arg` is the struct har_harness. */
+void srv_get_pool_handles(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);

@@ -11,7 +11,10 @@
 #include "common/advice.h"
 #include "common/der.h"
 #include "common/log.h"
+#include "embedded/pool_ext.h"
 #include "harness/embedded.h"
+#include "plan/plan.pb-c.h"
+#include "server/poolquery/poolquery.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 #include "system/reservation.h"
@@ -32,6 +35,7 @@ struct destroy {
 	struct srv_pool_name    name; /* outlives the record */
 	enum record             record;
 	bool                    has_files;   /* without a record: a host has reported some */
+	bool                    has_clients; /* only a dry run asks */
 	struct rpc_status       evict_error; /* to report after the mark */
 	char                   *absent_ranks;
 };
@@ -146,7 +150,8 @@ destroy_list_containers(void *arg)
 	struct destroy   *d   = arg;
 	Mgmt__ListContReq req = MGMT__LIST_CONT_REQ__INIT;
 
-	if (d->o.recursive)
+	/* In a dry run, this request stands for the eviction, which also needs the service. */
+	if (d->o.recursive && (d->o.force || !d->o.dry_run))
 		return SRV_STEP_NEXT;
 	req.sys = d->sys;
 	req.id  = d->o.pool.s;
@@ -185,7 +190,7 @@ destroy_list_containers_done(void *arg, const struct srv_outcome *outcome)
 			"dmg system health") " reports POOL_MISSING, add --force --recursive");
 	if (failed != NULL)
 		return srv_op_fail(&d->op, failed);
-	if (resp->n_containers > 0)
+	if (resp->n_containers > 0 && !d->o.recursive)
 		return refuse_containers(d->op.db, &d->o.pool, &d->op.fault);
 	return SRV_STEP_NEXT;
 }
@@ -437,10 +442,109 @@ static const struct srv_op_type destroy_type = {
     .fini    = destroy_fini,
 };
 
+/* ---- the dry run: the same checks, and questions in place of the eviction ---- */
+
+static bool
+asks_for_clients(const void *arg)
+{
+	const struct destroy *d = arg;
+
+	return d->record == RECORD_LIVE && !d->o.force;
+}
+
+/* The embedded engine tells of its clients with its containers. */
+static int
+plan_list_containers_done(void *arg, const struct srv_outcome *outcome)
+{
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+	struct destroy                                    *d   = arg;
+	int r = destroy_list_containers_done(d, outcome);
+
+	if (r != SRV_STEP_NEXT)
+		return r;
+	r              = pool_ext_read(outcome->value, &ext);
+	d->has_clients = ext != NULL && ext->has_clients;
+	return r < 0 ? r : SRV_STEP_NEXT;
+}
+
+static void
+plan_on_clients(bool has_clients, void *arg)
+{
+	struct destroy *d = arg;
+
+	d->has_clients |= has_clients;
+	srv_op_on_done(d);
+}
+
+static int
+plan_search_clients(void *arg)
+{
+	struct destroy        *d = arg;
+	const struct sys_pool *p = sys_db_pool(d->op.db, &d->o.pool);
+
+	if (p == NULL)
+		return refuse_unknown_pool(d);
+	return srv_op_wait(srv_search_clients(d->s->client, d->op.db, p, plan_on_clients, d));
+}
+
+static int
+plan_reply(void *arg)
+{
+	struct destroy                          *d     = arg;
+	const struct sys_pool                   *p     = sys_db_pool(d->op.db, &d->o.pool);
+	_cleanup_(rank_set_fini) struct rank_set asked = RANK_SET_INIT;
+	Plan__PoolDestruction                    plan  = PLAN__POOL_DESTRUCTION__INIT;
+	int                                      r;
+
+	if (d->has_clients && !d->o.force)
+		return srv_op_fail_daos(&d->op, -DER_BUSY,
+					"clients are connected; --force disconnects them");
+	r = choose_ranks(d, &asked);
+	if (r < 0)
+		return r;
+	plan.dry_run = true;
+	plan.uuid    = d->o.pool.s;
+	plan.label   = TEXT(p != NULL && p->label != NULL ? p->label : "");
+	rpc_call_reply(d->o.arg, &plan.base);
+	return SRV_STEP_NEXT;
+}
+
+static const struct srv_step plan_steps[] = {
+    {"read the record", SRV_NEEDS_LEADER, .start = destroy_read_record},
+    {"locate the files", SRV_NEEDS_LEADER, .start = destroy_locate, .done = destroy_locate_done,
+     .only_if = is_unlisted},
+    {"check the files", SRV_NEEDS_LEADER, .start = destroy_check_files, .only_if = is_unlisted},
+    {"list the containers", SRV_NEEDS_LEADER, .start = destroy_list_containers,
+     .done = plan_list_containers_done, .only_if = is_live},
+    {"look for clients", SRV_NEEDS_LEADER, .start = plan_search_clients,
+     .only_if = asks_for_clients},
+    {"reply", SRV_NEEDS_LEADER, .start = plan_reply},
+};
+
+static void
+plan_finish(void *arg, struct rpc_status *failed)
+{
+	struct destroy *d = arg;
+
+	if (failed != NULL)
+		rpc_call_fail(d->o.arg, failed);
+}
+
+static const struct srv_op_type plan_type = {
+    .name    = "plan of a pool's destruction",
+    .size    = sizeof(struct destroy),
+    .steps   = plan_steps,
+    .n_steps = ARRAY_SIZE(plan_steps),
+    .finish  = plan_finish,
+    .fini    = destroy_fini,
+};
+
+/* ---- the start ---- */
+
 static int
 destroy_post(struct srv_pools *s, const struct srv_destroy_opts *o)
 {
-	struct destroy *d = srv_op_new(s->runner, &destroy_type, o->time_ms);
+	struct destroy *d = srv_op_new(s->runner, o->dry_run ? &plan_type : &destroy_type, o->time_ms);
 
 	if (d == NULL)
 		return -ENOMEM;
@@ -469,11 +573,10 @@ srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o, struct r
 		return r;
 	}
 	r = destroy_post(s, o);
-	if (r < 0) {
-		if (!o->locked)
-			srv_pool_unlock(s, &o->pool);
+	if ((r < 0 || o->dry_run) && !o->locked)
+		srv_pool_unlock(s, &o->pool);
+	if (r < 0)
 		srv_error_status(r, &f, ret);
-	}
 	return r;
 }
 
@@ -507,8 +610,8 @@ check_holds(const struct srv_pools *s, const struct uuid *pool, struct rpc_statu
 	return r;
 }
 
-void
-srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+static void
+handle_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg, bool dry_run)
 {
 	const Mgmt__PoolDestroyReq *req    = (const Mgmt__PoolDestroyReq *)msg;
 	struct srv_pools           *s      = arg;
@@ -519,6 +622,7 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 					      .recursive = req->recursive,
 					      .unlisted =
 						  req->force && req->recursive && srv_scope_of(call) == NULL,
+					      .dry_run = dry_run,
 					      .time_ms = srv_call_time_ms(call),
 					      .caller  = call,
 					      .cb      = reply,
@@ -528,4 +632,16 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 	    check_holds(s, &o.pool, &failed) < 0 || srv_pool_destroy(s, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);
+}
+
+void
+srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	handle_request(call, msg, arg, false);
+}
+
+void
+srv_pool_destroy_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	handle_request(call, msg, arg, true);
 }

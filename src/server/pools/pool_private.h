@@ -260,6 +260,7 @@ struct srv_destroy_opts {
 	bool        recursive;
 	bool        unlisted; /* also if it has no record, provided that a host has its files */
 	bool        locked;   /* the pool's lock is the caller's already */
+	bool        dry_run;  /* only the checks; it holds no lock */
 	uint64_t    time_ms;
 	/* The call that cb answers, or NULL. */
 	const struct rpc_call *caller;
@@ -270,6 +271,7 @@ struct srv_destroy_opts {
 /* Destroys a pool and then its record. If this fails *ret says why and cb never runs. */
 int srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o, struct rpc_status *ret);
 void srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_pool_destroy_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* ---- pool_import.c ---- */
 

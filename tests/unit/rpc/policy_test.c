@@ -104,7 +104,8 @@ require(const struct rpc_policy *p, bool condition, const char *rule)
 static bool
 is_withheld_from_viewers(const char *name)
 {
-	static const char *const words[] = {"Backup", "CollectLog", "FaultInject", "FormatPlan",
+	static const char *const words[] = {"Backup",       "CollectLog",  "FaultInject",
+					    "FormatPlan",   "DestroyPlan", "StopPlan",
 					    "SystemGetAttr"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
@@ -128,9 +129,9 @@ test_a_viewer_may_read_what_is_no_secret_and_nothing_else(void **state)
 static bool
 manages_one_pool(const char *name)
 {
-	static const char *const names[] = {"ContSetOwner", "PoolCreate",   "PoolDeleteACL",
-					    "PoolDestroy",  "PoolEvict",    "PoolOverwriteACL",
-					    "PoolSetProp",  "PoolUpdateACL"};
+	static const char *const names[] = {"ContSetOwner", "PoolCreate",    "PoolDeleteACL",
+					    "PoolDestroy",  "PoolEvict",     "PoolOverwriteACL",
+					    "PoolSetProp",  "PoolUpdateACL", "PoolDestroyPlan"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		if (str_eq(name, names[i]))
