@@ -396,15 +396,33 @@ ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e)
 	return change_locally(call, args, true, e);
 }
 
-/* Only the administrator knows whether a holder is to keep the access, so the renewal only asks. */
+/* The common name of an issued certificate is its role. */
+static void
+advise_issue(struct strbuf *text, const char *dir, const struct sec_cert_info *info)
+{
+	const char *cn = strstr(info->subject, "/CN=");
+
+	if (str_empty(info->name) || cn == NULL)
+		return;
+	strbuf_add(text, "; " MARK_FIX "if its holder still needs it, move it and its key out of "
+			 "the directory, keep it for a revocation, and hand out a new one: ");
+	if (str_empty(info->pool_prefix))
+		strbuf_addf(
+		    text, CMD("daos_server cert issue " ARG " --name " OPT_ARG " --role " OPT_ARG),
+		    dir, info->name, cn + strlen("/CN="));
+	else
+		strbuf_addf(text,
+			    CMD("daos_server cert issue " ARG " --name " OPT_ARG
+				" --role pools --pool-prefix " OPT_ARG),
+			    dir, info->name, info->pool_prefix);
+}
+
+/* Only the administrator knows whether a holder is to keep the access, so it is not prolonged. */
 static void
 warn_if_issued(const char *path, const struct sec_cert_info *info, void *arg)
 {
-	const struct listing                *l       = arg;
-	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
-	const char                          *cn      = strstr(info->subject, "/CN=");
-	const char                          *role    = cn != NULL ? cn + strlen("/CN=") : "";
-	bool                                 limited = !str_empty(info->pool_prefix);
+	const struct listing                *l    = arg;
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 
 	vec_foreach (&l->rows, row)
 		if (str_eq(row->path, path))
@@ -412,15 +430,9 @@ warn_if_issued(const char *path, const struct sec_cert_info *info, void *arg)
 	if (info->is_ca || sec_revocations_cover(&l->revoked, info->serial, info->key_id))
 		return;
 	strbuf_addf(&text, "%s was not renewed, and %s %s", path,
-		    info->days_left < 0 ? "has expired at" : "is valid until", info->not_after);
-	if (!str_empty(info->name) && cn != NULL)
-		strbuf_addf(&text,
-			    "; " MARK_FIX
-			    "if its holder still needs it, move it and its key out of the "
-			    "directory, keep it for a revocation, and hand out a new one: " CMD(
-				"daos_server cert issue " ARG " --role %.*s%s%s --name " OPT_ARG),
-			    l->dir, (int)strspn(role, "abcdefghijklmnopqrstuvwxyz"), role,
-			    limited ? " --pool-prefix=" : "", info->pool_prefix, info->name);
+		    info->validity == SEC_VALIDITY_EXPIRED ? "has expired at" : "is valid until",
+		    info->not_after);
+	advise_issue(&text, l->dir, info);
 	cli_print_notice(strbuf_str(&text));
 }
 
