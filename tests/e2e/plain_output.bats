@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What everyday commands say, in states that once made them say something untrue or unclear.
+# shellcheck disable=SC2030,SC2031 # each case has its own variables
 bats_require_minimum_version 1.5.0
 # shellcheck source=reservations.bash
 . "$BATS_TEST_DIRNAME/reservations.bash"

@@ -86,7 +86,7 @@ verdicts() { cut -d' ' -f1,2 "$@"; }
 
 	every_rpc slurm "$(uuid_of job-1)" >own
 	[ "$(diff <(verdicts viewer) <(verdicts own) | sed -n 's/^> //p' | xargs)" = "$(printf '%s admitted\n' \
-		ContSetOwner PoolCreate PoolDeleteACL PoolDestroy PoolEvict PoolOverwriteACL PoolSetProp PoolUpdateACL | xargs)" ]
+		ContSetOwner PoolCreate PoolDeleteACL PoolDestroy PoolEvict PoolOverwriteACL PoolSetProp PoolUpdateACL PoolDestroyPlan | xargs)" ]
 	[ "$(labels)" = tank ]
 }
 
