@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# An uncorrected engine's upgrade of a pool of DAOS 2.6 fails for lack of space, and the ways on of docs/pools.md reopen it.
+# An uncorrected engine's upgrade of a pool of DAOS 2.6 fails for lack of space or is interrupted, and the manual reopens the pool.
 # The pool `early` must get the first object layout; see README.md.
 # shellcheck disable=SC2154 # bats sets output
 bats_require_minimum_version 1.5.0
@@ -23,19 +23,23 @@ has_files() {
 	diff -r "$H/$1" "$H/read/$1"
 }
 
+# shellcheck disable=SC2046 # a list of numbers
+cut_all_power() { cut_power $(seq "$N_HOSTS"); }
+
+# populate LARGE_FILES
 populate() {
 	DMG=$OLD_BIN/dmg
 	with_2_6 start_servers upstream
 	dmg storage format
-	wait_until 90 all_joined 1
+	wait_until 90 all_joined "$N_HOSTS"
 	with_2_6 start_agent
 	dmg pool create --scm-size 300M --nvme-size 2200M early
 	head -c 32M /dev/urandom >"$H/value"
 	store_files small 2
-	store_files large 48
+	store_files large "$1"
 	dmg system stop
 	stop_agent
-	cut_power 1
+	cut_all_power
 }
 
 answers() { dmg_json pool query early | jq -e '.response.total_targets > 0' >/dev/null; }
@@ -44,18 +48,23 @@ is_closed() { [[ $(dmg system health) == *'[ERROR] POOL_UNAVAILABLE (pool early)
 has_removed_copies() { [[ $(dmg system events --pool early --id pool_rebuild_finished) == *'op: [Reclaim fail]'* ]]; }
 has_checked() { [[ $(dmg check query) == *'Current status: COMPLETED'* ]]; }
 
-fail_upgrade() {
-	new_site_2_6 1
+# move_from_2_6 HOSTS LARGE_FILES [VARIABLE=VALUE]: to an uncorrected engine.
+move_from_2_6() {
+	new_site_2_6 "$1"
 	export NO_FORMAT=1
-	populate
+	populate "$2"
 	install_upstream 2.8
+	[ -z "${3:-}" ] || each_host config_set "s|env_vars: \[|&$3, |"
 	DMG=$BUILD_DIR/bin/dmg
 	start_servers ours # once with corrections, for the headers of 2.6
 	wait_until 120 answers
 	restart_with_corrections no
 	wait_until 120 answers
 	start_agent
+}
 
+fail_upgrade() {
+	move_from_2_6 1 48
 	run -1 dmg pool upgrade early
 	[[ $output == *'would copy its data'*'lacks the space'* ]]
 	has_files small
@@ -66,7 +75,6 @@ fail_upgrade() {
 	await_garbage_collection
 }
 
-# The pool is still too full for a copy.
 upgrade_with_corrections() {
 	restart_with_corrections yes
 	wait_until 120 answers
@@ -101,4 +109,49 @@ upgrade_with_corrections() {
 	wait_until 120 answers
 	has_files large
 	upgrade_with_corrections
+}
+
+has_aborted() { grep -rq 'oi_rec_update() Assertion' "$H"/*/log; }
+has_resumed() { has_aborted || has_removed_copies; }
+# One try of the manual's second step.
+stops_copy() {
+	dmg pool rebuild stop early && return
+	dmg system start
+	return 1
+}
+
+# interrupt_copy HOSTS: cuts the power while long_rebuild.c holds the copy. Whether the engines then abort, or
+# the copy fails by itself, is a race with the start of the pool's service.
+interrupt_copy() {
+	local hold=$BATS_TEST_TMPDIR
+	"${CC:-cc}" -shared -fPIC -o "$hold/long_rebuild.so" "$BATS_TEST_DIRNAME/long_rebuild.c" -ldl
+	ENGINE_PRELOAD=${ENGINE_PRELOAD:+$ENGINE_PRELOAD:}$hold/long_rebuild.so
+	move_from_2_6 "$1" 8 "LONG_REBUILD=$hold"
+	touch "$hold/hold-0"
+	dmg pool upgrade early --force
+	wait_until 120 test -e "$hold/held"
+	cut_all_power
+	rm "$hold/hold-0"
+	start_servers ours
+	wait_until 180 has_resumed
+}
+
+end_interrupted_copy() {
+	if has_aborted; then
+		echo 'the engines have aborted' | note
+		cut_all_power
+		start_servers ours
+		wait_until 120 stops_copy
+		wait_until 180 has_removed_copies
+	fi
+	dmg pool get-prop early upgrade_status | tail -n 2 | note
+	await_garbage_collection
+	upgrade_with_corrections
+	daos container destroy early large
+	has_files small
+}
+
+@test "corrected engines complete an interrupted copy after its cleanup" {
+	interrupt_copy 3
+	end_interrupted_copy
 }

@@ -1,13 +1,14 @@
 #!/usr/bin/env bats
-# The upgrade of pools of DAOS 2.6 with and without corrections: wrong parity, and files that cannot be shortened.
+# The upgrade of pools of DAOS 2.6 with and without corrections: wrong parity, files that cannot be
+# shortened, and an unreadable container.
 # shellcheck disable=SC2034 # mount_box and the manual's block read variables
 bats_require_minimum_version 1.5.0
 # shellcheck source=from_2_6.bash
 . "$BATS_TEST_DIRNAME/from_2_6.bash"
 
-# The pools `old-*` have the first object layout. Each case sets POOLS.
+# The pools `old-*` have the first object layout, and so has the container new-plain/mixed. Each case sets POOLS.
 answers() { dmg_json pool list | jq -e "[.response.pools[] | select(.total_targets > 0)] | length == ${#POOLS[@]}" >/dev/null; }
-await_aggregation() { wait_until 300 has_passed "$1" "$(epoch)" $((2 * ${#POOLS[@]} * N_HOSTS)); }
+await_aggregation() { wait_until 300 has_passed "$1" "$(epoch)" $(((2 * ${#POOLS[@]} + 1) * N_HOSTS)); }
 
 populate() {
 	local pool is_old label
@@ -24,6 +25,7 @@ populate() {
 		EARLY_CLIENT=$is_old with_2_6 fill "$pool" box EC_2P1G1 --dir-oclass S1
 		EARLY_CLIENT=$is_old with_2_6 fill "$pool" wide SX --dir-oclass SX
 	done
+	EARLY_CLIENT=1 with_2_6 fill new-plain mixed SX
 	dmg system stop
 	cut_power 1 2 3
 }
@@ -116,9 +118,11 @@ upgrade_under_writer() {
 	POOLS=(old-plain new-plain)
 	move_from_2_6
 	await_aggregation ec
+	[[ $(dmg system health) == *'[NOTE] POOL_OLD_LAYOUT'*'need no upgrade'* ]]
 	for pool in "${POOLS[@]}"; do
 		upgrade_under_writer "$pool"
 	done
+	is_intact new-plain/mixed
 	daos container get-prop old-plain box | grep 'obj_version) *1'
 	daos container get-prop new-plain box | grep 'obj_version) *2'
 	overwrite "${POOLS[@]}"
@@ -131,6 +135,7 @@ upgrade_under_writer() {
 	for pool in "${POOLS[@]}"; do
 		is_intact "$pool/wide"
 	done
+	is_intact new-plain/mixed
 }
 
 @test "uncorrected engines get wrong parity unless they follow the precautions, and a copy undoes truncations" {
