@@ -154,7 +154,7 @@ generate_engines(struct installation *x, struct cli_error *e)
 			      "chose fabric_iface: %s and provider: %s for engine %zu",
 			      found->engines[i].fabric.fabric_iface, found->fabric.provider, i);
 	/* The host gets the text that config generate prints. */
-	r = bundle_server_default_to_sync_commits(found) ?: cfg_server_print(found, &text);
+	r = cfg_server_print(found, &text);
 	if (r < 0)
 		return cli_error_set(e, r, "out of memory");
 	bundle_server_freep(&x->engines);
