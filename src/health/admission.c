@@ -285,6 +285,19 @@ warn_of_engines(struct request *x)
 		add_note_take(x, strbuf_take(&overlaps));
 }
 
+static void
+warn_of_classes(struct request *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf note = STRBUF_INIT;
+
+	if (reservation_is_drain(&x->like))
+		check(x, health_note_drained_classes(x->facts, NULL, &x->ranks, 1, &note));
+	else if (x->like.degrade)
+		check(x, health_note_degraded_classes(x->facts, &x->ranks, &note));
+	if (note.len > 0)
+		add_note_take(x, str_format("Warning: %s", strbuf_str(&note)));
+}
+
 /* ---- the verdict ---- */
 
 /* Leaves out the reasons that the options of the request override. */
@@ -406,6 +419,7 @@ judge(struct request *x)
 		if (!health_reason_passes(&x->like, p))
 			return refuse_with_reasons(x, purpose);
 	announce(x);
+	warn_of_classes(x);
 	warn_of_engines(x);
 	for (size_t i = 0; i < report->problems.n; i++)
 		if (report->problems.v[i].similar_to == HEALTH_NO_PROBLEM)

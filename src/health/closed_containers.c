@@ -163,6 +163,19 @@ report_failure(struct health_run *run, const Health__Pool *pool, enum health_che
 				(struct health_finding){.summary = what, .fix = fix, .pool = pool});
 }
 
+/* Whether the domains were too few for the default class even with those that have failed. */
+static bool
+may_have_lost_shards(struct health_run *run, const Health__Pool *pool,
+		     const Health__PoolFailure *failure)
+{
+	_cleanup_(rank_set_fini) struct rank_set failed = RANK_SET_INIT;
+	struct health_class_shortage             s;
+
+	return rank_set_parse(&failed, failure->ranks, NULL) == 0 &&
+	       health_class_would_be_short(run, pool, &failed, &s) &&
+	       s.remaining + failure->domains < s.class.width;
+}
+
 void
 health_check_closed_containers(struct health_run *run, const Health__Pool *pool)
 {
@@ -184,9 +197,13 @@ health_check_closed_containers(struct health_run *run, const Health__Pool *pool)
 	if (history->tolerated != NULL) {
 		(void)snprintf(
 		    what, sizeof(what),
-		    "the pool tolerated the exclusion of these ranks, but a container with an "
-		    "rd_fac below %u, if there is one, was closed",
-		    history->tolerated->domains);
+		    "the exclusion of these ranks was within the pool's rd_fac, but a container "
+		    "with an rd_fac below %u, if there is one, was closed%s",
+		    history->tolerated->domains,
+		    may_have_lost_shards(run, pool, history->tolerated)
+			? "; files of the default class had too few fault domains, and may read "
+			  "wrong without an error"
+			: "");
 		report_failure(run, pool, HEALTH_CONTAINERS_UNCHECKED, history->tolerated, what);
 	}
 	if (history->unseen != NULL)

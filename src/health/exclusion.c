@@ -15,6 +15,8 @@ enum loss_kind {
 	LOSS_SERVICE,
 	LOSS_STUCK,
 	LOSS_OVERLAP,
+	LOSS_CLASS_DATA,
+	LOSS_CLASS_REDUNDANCY,
 	LOSS_UNKNOWN,
 	_LOSS_MAX
 };
@@ -30,6 +32,12 @@ static const char *const texts[_LOSS_MAX] = {
 			"of stuck drains, so they do not exclude the ranks and their clients block",
     [LOSS_OVERLAP]    = HEALTH_OVERLAP_RISK ", and these pools are rebuilding",
     [LOSS_UNKNOWN]    = "the exclusion may harm these pools, whose redundancy could not be checked",
+
+    [LOSS_CLASS_DATA] = "these pools have too few fault domains for their default class, so files "
+			"of that class lack redundancy and may not survive the exclusion",
+    [LOSS_CLASS_REDUNDANCY] =
+	"too few fault domains would remain for the default class of these pools, so files of "
+	"that class lack redundancy also after the rebuild, and may not survive another failure",
 };
 
 static bool
@@ -60,6 +68,20 @@ harm_to_data(struct health_run *run, const Health__Pool *pool, const struct heal
 	return health_exceeds_redundancy(pool, loss) ? LOSS_REDUNDANCY : _LOSS_MAX;
 }
 
+/* Likewise. */
+static enum loss_kind
+harm_to_class(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	struct health_class_shortage unused;
+
+	if (pool->status == NULL || !health_pool_uses(run, pool->status, ranks))
+		return _LOSS_MAX;
+	if (health_class_is_short(run, pool, &unused))
+		return LOSS_CLASS_DATA;
+	return health_class_would_be_short(run, pool, ranks, &unused) ? LOSS_CLASS_REDUNDANCY
+								      : _LOSS_MAX;
+}
+
 static void
 judge_pool(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
 	   struct name_list pools[_LOSS_MAX])
@@ -73,6 +95,8 @@ judge_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 		name_list_add(&pools[harm], health_pool_name(pool));
 	if (health_drain_blocks_exclusion(run, pool, ranks))
 		name_list_add(&pools[LOSS_STUCK], health_pool_name(pool));
+	if (harm != LOSS_REDUNDANCY && (harm = harm_to_class(run, pool, ranks)) != _LOSS_MAX)
+		name_list_add(&pools[harm], health_pool_name(pool));
 	if (health_change_overlaps(run, pool, ranks))
 		name_list_add(&pools[LOSS_OVERLAP], health_pool_name(pool));
 	if (has_service_on(pool, ranks) && !loss.service_has_quorum)

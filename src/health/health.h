@@ -86,6 +86,8 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_HELD, WARN)                                                                         \
 	X(POOL_DEGRADED, WARN)                                                                     \
 	X(POOL_REBUILDING, WARN)                                                                   \
+	X(POOL_TOO_FEW_DOMAINS, WARN)                                                              \
+	X(POOL_INCREMENTAL, WARN)                                                                  \
 	X(POOL_EXTENSION_FAILED, WARN)                                                             \
 	X(POOL_NEARLY_FULL, WARN)                                                                  \
 	X(POOL_NOT_READY, WARN)                                                                    \

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/str.h"
+#include "health/default_class.h"
 #include "health/fault_gate.h"
 #include "health/fix_commands.h"
 #include "health/health.h"
@@ -266,6 +267,16 @@ void health_check_corrections(struct health_run *run, const Health__Host *host,
 			      const Health__Engine *engine);
 void health_check_data_risks(struct health_run *run, const Health__Pool *pool);
 
+/* ---- default_class.c ---- */
+
+/* Whether too few fault domains remain for the pool's default class. *ret is then set. */
+bool health_class_is_short(struct health_run *run, const Health__Pool *pool,
+			   struct health_class_shortage *ret);
+/* The same once these ranks have left, and those being drained. False if it has none of these. */
+bool health_class_would_be_short(struct health_run *run, const Health__Pool *pool,
+				 const struct rank_set *leaving, struct health_class_shortage *ret);
+void health_check_default_class(struct health_run *run, const Health__Pool *pool);
+
 /* ---- drives.c ---- */
 
 /* The host must have facts. */
@@ -291,6 +302,8 @@ void health_check_extension(struct health_run *run, const Health__Pool *pool);
 
 void health_check_failed_drain(struct health_run *run, const Health__Pool *pool);
 bool health_pool_is_draining(struct health_run *run, const Health__Pool *pool);
+/* The ranks that a command has drained from the pool, or a maintenance that still lasts. */
+void health_find_drained(struct health_run *run, const Health__Pool *pool, struct rank_set *ret);
 /* Whether the pool is draining any of the ranks, with engines that then skip their exclusion. */
 bool health_drain_blocks_exclusion(struct health_run *run, const Health__Pool *pool,
 				   const struct rank_set *ranks);
@@ -407,6 +420,8 @@ bool health_check_eviction(struct health_run *run, const char *id, const Health_
 /* The same if the pool's property reintegration would lose data when the ranks leave or return. */
 bool health_check_data_movement(struct health_run *run, const char *id, const Health__Pool *pool,
 				const struct health_stop *stop);
+/* Reports a pool with reintegration:incremental. It must have a status. */
+void health_check_incremental(struct health_run *run, const Health__Pool *pool);
 
 /* ---- the checks ---- */
 

@@ -105,7 +105,7 @@ check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struc
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
 	if (health_pool_lacks_redundancy(status) && !resumes_degrade(pool, &loss, stop))
 		refuse_degrade(run, pool, &loss.unrebuilt, "the pool is degraded or rebuilding",
-			       FIX(WAIT, "wait until " NAME_HEALTH " shows it fully redundant"));
+			       FIX(WAIT, "wait until " NAME_HEALTH " shows that it is neither"));
 	else if (!health_ranks_within(&loss.down, &stop->ranks))
 		refuse_degrade(run, pool, &loss.down,
 			       "other ranks of the pool are down or in maintenance",

@@ -53,6 +53,20 @@ find_draining(struct health_run *run, const Health__Pool *pool, struct rank_set 
 					   ?: health_used_among(pool->status, &asked, ret));
 }
 
+void
+health_find_drained(struct health_run *run, const Health__Pool *pool, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
+
+	if (pool->history == NULL)
+		return;
+	if (rank_set_parse(&all, pool->history->drained_ranks, NULL) < 0)
+		health_note_error(run, -EBADMSG);
+	health_note_error(run, health_history_drained_by_command(pool->history, ret)
+				   ?: rank_set_intersect(&all, &run->maintained_ranks, ret)
+				   ?: rank_set_intersect(&all, &run->moving_ranks, ret));
+}
+
 bool
 health_pool_is_draining(struct health_run *run, const Health__Pool *pool)
 {
@@ -134,7 +148,7 @@ health_check_failed_drain(struct health_run *run, const Health__Pool *pool)
 		.effect  = HEALTH_EFFECT_WITHOUT_CAUSE,
 		.fix     = (faults & ENGINE_FAULT_STUCK_DRAINS) != 0
 			       ? fix_for_stuck(run, &failed)
-			       : FIXES(STEP(WAIT, "wait: a pool that tolerates their loss excludes "
+			       : FIXES(STEP(WAIT, "wait: a pool whose rd_fac allows it excludes "
 						      "them by itself"),
 				       STEP(INSPECT, "If it has not after five minutes, bring the "
 							 "ranks back; to see why they are "

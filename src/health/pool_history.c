@@ -137,15 +137,36 @@ health_history_observe(Health__PoolHistory *history, const struct health_observa
 		   ?: store(&history->drained_ranks, &drained);
 }
 
+static int
+set_rank(char **field, uint32_t rank, bool is_in)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	int                                      r     = parse(&ranks, *field);
+
+	if (r == 0)
+		r = is_in ? rank_set_add(&ranks, rank) : rank_set_del(&ranks, rank);
+	return r < 0 ? r : store(field, &ranks);
+}
+
 int
 health_history_set_drained(Health__PoolHistory *history, uint32_t rank, bool drained)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	int                                      r     = parse(&ranks, history->drained_ranks);
+	return set_rank(&history->drained_ranks, rank, drained);
+}
 
-	if (r == 0)
-		r = drained ? rank_set_add(&ranks, rank) : rank_set_del(&ranks, rank);
-	return r < 0 ? r : store(&history->drained_ranks, &ranks);
+int
+health_history_set_maintenance(Health__PoolHistory *history, uint32_t rank, bool maintenance)
+{
+	return set_rank(&history->maintenance_ranks, rank, maintenance);
+}
+
+int
+health_history_drained_by_command(const Health__PoolHistory *history, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set others = RANK_SET_INIT;
+
+	return parse(ret, history->drained_ranks)
+		   ?: parse(&others, history->maintenance_ranks) ?: health_ranks_remove(ret, &others);
 }
 
 int

@@ -25,6 +25,10 @@ struct health_observation {
 int health_history_observe(Health__PoolHistory *history, const struct health_observation *o);
 /* The pool has accepted a drain of the rank, or else its exclusion or reintegration. */
 int health_history_set_drained(Health__PoolHistory *history, uint32_t rank, bool drained);
+/* Whether the latest drain of the rank is part of a maintenance. */
+int health_history_set_maintenance(Health__PoolHistory *history, uint32_t rank, bool maintenance);
+/* The drained ranks that no maintenance was to take back. It reads any message, and replaces *ret. */
+int health_history_drained_by_command(const Health__PoolHistory *history, struct rank_set *ret);
 /* A command may have triggered wrong blocks, or skipped objects on these ranks. */
 int health_history_add_risk(Health__PoolHistory *history, enum engine_fault fault,
 			    const struct rank_set *ranks, uint64_t time_ms);

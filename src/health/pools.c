@@ -318,9 +318,7 @@ find_missed_ranks(const struct pool_check *c, struct rank_set *ret)
 {
 	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
 
-	if (c->pool->history != NULL &&
-	    rank_set_parse(&drained, c->pool->history->drained_ranks, NULL) < 0)
-		health_note_error(c->run, -EBADMSG);
+	health_find_drained(c->run, c->pool, &drained);
 	rank_set_foreach(&c->loss.disabled, number)
 	{
 		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
@@ -754,7 +752,9 @@ check_pool(struct pool_check *c)
 	health_check_extension(c->run, c->pool);
 	health_check_upgrade(c->run, c->pool);
 	health_check_rebuild(c->run, c->pool, &c->loss);
+	health_check_default_class(c->run, c->pool);
 	check_self_heal(c);
+	health_check_incremental(c->run, c->pool);
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
 	health_check_missing_answers(c->run, c->pool, &c->loss);

@@ -327,11 +327,11 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 {
 	static const struct health_step wait =
 	    STEP(WAIT, "Otherwise let the wait run out, because a pool may have its last copies on "
-		       "these ranks. The pools that tolerate their loss then exclude them");
+		       "these ranks. The pools whose rd_fac allows it then exclude them");
 	static const struct health_step exclude =
 	    STEP(EXCLUDE_RANKS,
-		 "When the wait ends, the pools that tolerate the loss of these ranks exclude "
-		 "them. Only if the rd_fac of every pool tolerates it, end the wait now, which "
+		 "When the wait ends, the pools whose rd_fac allows it exclude these "
+		 "ranks. Only if the rd_fac of every pool allows it, end the wait now, which "
 		 "loses any data that only they have: " HARM_EXCLUDE_RANKS);
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	char                                     summary[HEALTH_TEXT_SIZE];

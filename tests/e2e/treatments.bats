@@ -127,7 +127,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	new_pool_system 4
 	dmg system maintenance enter "$NET.4" --allow-unavailable
 	dmg system exclude --ranks "$(member 4 rank)"
-	fails 'the pools lack their full redundancy' maintenance exit "$NET.4"
+	fails 'the pools have not recovered' maintenance exit "$NET.4"
 	[[ $output == *clear-exclude* ]]
 }
 

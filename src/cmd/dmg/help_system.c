@@ -81,7 +81,7 @@ const struct cli_page dmg_system_help[] = {
 	 "(rd_fac:0, or the embedded engine) needs --allow-unavailable.\n"
 	 "A host with MD-on-SSD loses nothing in a reboot. Any other host with SCM of class "
 	 "ram loses its pools, and needs --drain and the steps in docs/ramdisks.md.\n"
-	 "When the maintenance expires, pools that can tolerate it exclude the ranks that are "
+	 "When the maintenance expires, pools whose rd_fac allows it exclude the ranks that are "
 	 "still down. Repeat the command with --duration to extend it.",
      .examples = "dmg system maintenance enter node3 --reason 'new kernel'\n"
 		 "# Move the data away first, so that jobs go on during a long repair\n"
@@ -89,7 +89,7 @@ const struct cli_page dmg_system_help[] = {
     {.path = "system maintenance exit",
      .description =
 	 "Starts the ranks of the hosts, ends their maintenance, and returns when their pools "
-	 "have full redundancy again. After --drain or --degrade, that includes copying the "
+	 "have recovered. After --drain or --degrade, that includes copying the "
 	 "data back. The work goes on if you interrupt the command.",
      .examples = "dmg system maintenance exit node3"},
     {.path        = "system maintenance list",
@@ -106,7 +106,7 @@ const struct cli_page dmg_system_help[] = {
     {.path = "system rolling-restart",
      .description =
 	 "Each step takes one fault domain, by default one host, and restarts its engines. The "
-	 "next begins when the pools have full redundancy. I/O that needs those ranks waits "
+	 "next begins when the pools have recovered. I/O that needs those ranks waits "
 	 "meanwhile, unless --drain moves their data away first. The servers keep running.\n"
 	 "With --max-hosts, the leader chooses the hosts of each step when it begins: as many as "
 	 "the pools and the management service can spare, preferably of one rack.\n"

@@ -288,30 +288,40 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 		      e);
 }
 
+static const char *
+describe_exit(const struct ctl_exit_result *result)
+{
+	if (!result->has_excluded)
+		return result->has_redundancy
+			   ? "back in service, and the pools have their full redundancy"
+			   : "back in service";
+	return result->has_redundancy
+		   ? "out of maintenance, and the pools have their full redundancy; the ranks that "
+		     "an administrator has excluded stay down"
+		   : "out of maintenance; the ranks that an administrator has excluded stay down";
+}
+
 int
 dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 {
 	struct daosctl_maintenance_req *req = with_output(call, args);
 	struct outcome                  o   = {.hosts = req->hosts};
 	struct daosctl_error            error;
-	bool                            excluded = false;
-	int                             r        = cli_refuse_extra(call, e);
+	struct ctl_exit_result          result = {0};
+	int                             r      = cli_refuse_extra(call, e);
 
 	if (r != 0)
 		return r;
 	dmg_say_at_interrupt(
 	    "if the hosts have begun to return, the leader finishes that; " MARK_FIX
 	    "repeat the command to be sure that it has, and to follow it");
-	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
+	r = ctl_maintenance_exit(dmg_control(call), req, &result, &error);
 	if (r == 0 && req->force)
 		cli_warn_if_json(call, "Overridden by --force: the pools were not checked");
-	return finish(
-	    call, r, &error, &o,
-	    req->force ? "out of maintenance; the pools were not checked"
-	    : excluded ? "out of maintenance, and the pools have their full redundancy; the ranks "
-			 "that an administrator has excluded stay down"
-		       : "back in service, and the pools have their full redundancy",
-	    e);
+	return finish(call, r, &error, &o,
+		      req->force ? "out of maintenance; the pools were not checked"
+				 : describe_exit(&result),
+		      e);
 }
 
 int

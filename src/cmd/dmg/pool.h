@@ -135,3 +135,9 @@ int dmg_pool_delete_acl(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_pool_get_prop(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_pool_set_prop(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_cont_set_owner(struct cli_call *call, void *args, struct cli_error *e);
+
+/* Before a drain that leaves too few fault domains for a default class. A NULL pool stands for all. */
+void dmg_warn_of_drained_classes(struct cli_call *call, const char *pool,
+				 struct daosctl_rank_filter filter);
+/* After a pool has got these properties, which were checked before. */
+void dmg_warn_of_settings(const char *list);

@@ -9,6 +9,7 @@
 #include "common/error_cause.h"
 #include "common/pool_prop.h"
 #include "control/pool/pool_plan.h"
+#include "control/pool/pool_redundancy.h"
 #include "control/request.h"
 #include "plan/plan.pb-c.h"
 #include "pool.h"
@@ -302,6 +303,24 @@ warn_of_unused_nsvc(const struct dmg_pool_create_args *a)
 			   2 * rf + 1, rf == 0 ? "" : "s");
 }
 
+static void
+warn_of_request(const struct dmg_pool_create_args *a)
+{
+	warn_of_unused_nsvc(a);
+	for (size_t i = 0; i < a->properties.n; i++)
+		dmg_warn_of_settings(a->properties.v[i]);
+}
+
+static void
+warn_of_drains(const Plan__PoolPlan *plan)
+{
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+
+	ctl_warn_of_planned_drains(plan, &warning);
+	if (warning.len > 0)
+		cli_notice("%s", strbuf_str(&warning));
+}
+
 static int
 explain_failure(struct cli_call *call, const struct dmg_pool_create_args *a,
 		const struct daosctl_pool_create_req *req, int r, const struct daosctl_error *error,
@@ -325,7 +344,8 @@ dry_run(struct cli_call *call, const struct dmg_pool_create_args *a,
 
 	if (r != 0)
 		return explain_failure(call, a, req, r, &error, e);
-	warn_of_unused_nsvc(a);
+	warn_of_request(a);
+	warn_of_drains((const Plan__PoolPlan *)plan);
 	cli_print_envelope(call, show_message_json, plan, NULL);
 	return call->json ? 0 : print_plan(call, (const Plan__PoolPlan *)plan, e);
 }
@@ -348,7 +368,7 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 		cli_print_notice(notice);
 	if (r != 0)
 		return explain_failure(call, a, req, r, &error, e);
-	warn_of_unused_nsvc(a);
+	warn_of_request(a);
 	dmg_note_left_out(call, req, &created, has_rd_fac);
 	r = call->json ? 0 : print_pool(call, &created, e);
 	cli_print_envelope(call, write_pool, &created, NULL);

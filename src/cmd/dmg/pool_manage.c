@@ -290,7 +290,12 @@ dmg_pool_exclude(struct cli_call *call, void *args, struct cli_error *e)
 int
 dmg_pool_drain(struct cli_call *call, void *args, struct cli_error *e)
 {
-	return change_ranks(call, args, DAOSCTL_POOL_DRAIN, e);
+	const struct dmg_pool_args *a = args;
+
+	if (str_empty(a->targets))
+		dmg_warn_of_drained_classes(call, a->pool.s,
+					    (struct daosctl_rank_filter){.ranks = a->ranks});
+	return change_ranks(call, a, DAOSCTL_POOL_DRAIN, e);
 }
 
 int

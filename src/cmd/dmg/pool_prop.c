@@ -60,6 +60,22 @@ check_settings(const char *list, struct cli_error *e)
 	return 0;
 }
 
+#define REINTEGRATION_INCREMENTAL 2
+
+void
+dmg_warn_of_settings(const char *list)
+{
+	_cleanup_(pool_settings_fini) struct pool_settings s = {0};
+	const struct pool_setting                         *mode;
+
+	(void)pool_settings_add(&s, list, NULL); /* only a warning depends on it */
+	mode = pool_settings_find(&s, "reintegration");
+	if (mode != NULL && mode->value.number == REINTEGRATION_INCREMENTAL)
+		cli_notice("with reintegration:incremental and upstream's engine, keys that are "
+			   "deleted while a rank is out return with it; see \"Reintegration "
+			   "modes\" in docs/engine-faults.md");
+}
+
 int
 dmg_pool_set_prop(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -76,6 +92,7 @@ dmg_pool_set_prop(struct cli_call *call, void *args, struct cli_error *e)
 			cli_error_wrap(e, "pool set-prop failed");
 		return r;
 	}
+	dmg_warn_of_settings(a->list);
 	cli_print(call, "pool set-prop succeeded\n");
 	return 0;
 }

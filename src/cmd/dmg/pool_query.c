@@ -8,6 +8,7 @@
 #include "common/escape.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
+#include "control/pool/pool_redundancy.h"
 #include "control/server_version.h"
 #include "pool.h"
 #include "pool_values.h"
@@ -182,8 +183,24 @@ paint_state(struct strbuf *out, const char *state)
 	terminal_paint_phrase(out, 0, phrase ?: state, terminal_tone(state));
 }
 
+/* The engine knows only whether a rebuild is due. */
 static void
-add_health(struct strbuf *out, const struct daosctl_pool *p)
+add_redundancy(struct daosctl *c, struct strbuf *out, const struct daosctl_pool *p)
+{
+	_cleanup_(strbuf_fini) struct strbuf lack  = STRBUF_INIT;
+	const char                          *state = p->rebuild->degraded ? "degraded" : "normal";
+	size_t                               from  = out->len;
+
+	if (!p->rebuild->degraded)
+		ctl_describe_redundancy(c, p, DMG_NOTICE_QUERY_MS, &lack);
+	if (lack.len > 0)
+		state = strbuf_str(&lack);
+	escape_addf(out, "- Data redundancy: %s\n", state);
+	paint_line(out, from, state);
+}
+
+static void
+add_health(struct daosctl *c, struct strbuf *out, const struct daosctl_pool *p)
 {
 	const struct daosctl_pool_rebuild *r = p->rebuild;
 	size_t                             from;
@@ -205,11 +222,8 @@ add_health(struct strbuf *out, const struct daosctl_pool *p)
 		escape_addf(out, "- Rebuild %s (state=%s, status=%d)\n", r->derived_state, r->state,
 			    r->status);
 	paint_line(out, from, r->status == 0 ? r->state : r->derived_state);
-	if (dmg_add_pool_values(out, p))
-		return;
-	from = out->len;
-	escape_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
-	paint_line(out, from, r->degraded ? "degraded" : "normal");
+	if (!dmg_add_pool_values(out, p))
+		add_redundancy(c, out, p);
 }
 
 static void
@@ -275,7 +289,7 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 				"dmg pool upgrade") "` for "
 						    "details.\n",
 			    p->layout, p->newest_layout);
-	add_health(&out, p);
+	add_health(dmg_control(call), &out, p);
 	add_space(&out, p);
 	add_self_heal(&out, ctl_daos26_reported(c, p->self_heal),
 		      ctl_daos26_reported(c, p->system_self_heal));

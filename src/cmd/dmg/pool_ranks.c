@@ -8,6 +8,7 @@
 #include "common/name_list.h"
 #include "common/ranks.h"
 #include "common/vec.h"
+#include "control/pool/pool_redundancy.h"
 #include "pool.h"
 
 /* The results of one pool: from index i up to the one returned. */
@@ -130,4 +131,15 @@ dmg_pool_ranks_error(const struct cli_call *call, struct cli_error *e, const str
 			    r->v[i].pool);
 	}
 	return dmg_pool_failures_error(e, &failures, r);
+}
+
+void
+dmg_warn_of_drained_classes(struct cli_call *call, const char *pool,
+			    struct daosctl_rank_filter filter)
+{
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+
+	ctl_warn_of_drained_classes(dmg_control(call), pool, filter, DMG_NOTICE_QUERY_MS, &warning);
+	if (warning.len > 0)
+		cli_notice("%s", strbuf_str(&warning));
 }

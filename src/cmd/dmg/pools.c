@@ -90,6 +90,8 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 
 	if (r == 0 && str_empty(a->ranks) && str_empty(a->rank_hosts))
 		r = cli_error_set(e, -EINVAL, "no ranks or hosts specified");
+	if (r == 0 && !reintegrate)
+		dmg_warn_of_drained_classes(call, NULL, filter);
 	if (r == 0 && reintegrate)
 		r = dmg_confirm_reintegration(call, NULL, filter, e);
 	if (r == 0 && a->dry_run)

@@ -256,8 +256,8 @@ take_support(const char *host, const struct rpc_status *status, const ProtobufCM
 }
 
 /* One request spares upstream's servers the search for a leader that has no facts anyway. */
-static bool
-may_have_facts(struct daosctl *c)
+bool
+ctl_server_may_have_facts(struct daosctl *c)
 {
 	Health__HostFactsReq   req     = HEALTH__HOST_FACTS_REQ__INIT;
 	_cleanup_(freep) char *host    = strdup(ctl_client_preferred(c->client) ?: "");
@@ -265,6 +265,8 @@ may_have_facts(struct daosctl *c)
 	bool                   may     = true;
 
 	req.routine = true;
+	if (str_empty(address) && ctl_client_host_count(c->client) > 0)
+		address = ctl_client_host(c->client, 0);
 	if (!str_empty(address))
 		(void)ctl_hosts_sync_within(c, SUPPORT_MS, "GetHostFacts",
 					    &health__facts_svc__descriptor, &req.base, &address, 1,
@@ -278,8 +280,8 @@ ctl_overview_read_brief(struct daosctl *c, bool ask_pools, struct ctl_overview *
 	struct ctl_collection x = {.context = c, .brief = true, .hosts_only = !ask_pools};
 	struct daosctl_error  unused;
 
-	return may_have_facts(c) && read_overview(x, ret, &unused) == 0 && ret->has_database &&
-	       ret->leader != NULL;
+	return ctl_server_may_have_facts(c) && read_overview(x, ret, &unused) == 0 &&
+	       ret->has_database && ret->leader != NULL;
 }
 
 void

@@ -102,6 +102,8 @@ void ctl_overview_fini(struct ctl_overview *o);
  * unlike ctl_overview_read(), it does not collect them itself under upstream's server.
  */
 bool ctl_overview_read_brief(struct daosctl *c, bool ask_pools, struct ctl_overview *ret);
+/* False if the server that has answered last, or else the first of the list, is upstream's. */
+bool ctl_server_may_have_facts(struct daosctl *c);
 
 /* "SCM" or "NVMe", and with MD-on-SSD "Meta" or "Data", as in the list of pools. */
 const char *ctl_overview_tier_name(const struct ctl_overview *o, size_t tier);

@@ -3,7 +3,9 @@
 
 #include "common/marks.h"
 #include "control/maintenance/planned_work.h"
+#include "health/default_class.h"
 #include "health/fault_gate.h"
+#include "health/pool_history.h"
 #include "health/pool_usage.h"
 
 #define BOOT_MS      60000 /* from a host that answers ssh to a server that listens */
@@ -234,8 +236,8 @@ note_awaited_ranks(struct exit_work *x)
 	}
 	if (r == 0 && !rank_set_empty(&down))
 		ctl_work_warn(&x->w,
-			      "The system was stopped: the pools of ranks %s lack their full "
-			      "redundancy until you run " CMD_NAME("dmg system start"),
+			      "The system was stopped: the pools of ranks %s lack them "
+			      "until you run " CMD_NAME("dmg system start"),
 			      ctl_work_ranks_text(&x->w, &down));
 	return ctl_work_errno(&x->w, r);
 }
@@ -292,7 +294,7 @@ check_unreserved_run(struct exit_work *x)
 	return 0;
 }
 
-/* Without a reservation, only a drain says that the pool lacks a rank on purpose. */
+/* Without a reservation, only a drain by command says that the pool lacks a rank on purpose. */
 static int
 add_lost_ranks(const struct exit_work *x, const Health__Pool *pool, struct rank_set *ret)
 {
@@ -300,7 +302,7 @@ add_lost_ranks(const struct exit_work *x, const Health__Pool *pool, struct rank_
 	int r = health_ranks_among(pool->status->disabled_ranks, &x->unreserved, &ranks);
 
 	if (r == 0 && pool->history != NULL)
-		r = health_ranks_among(pool->history->drained_ranks, &ranks, &drained);
+		r = health_history_drained_by_command(pool->history, &drained);
 	for (uint64_t rank = 0; r == 0 && rank_set_next(&ranks, &rank); rank++)
 		if (!rank_set_has(&drained, (uint32_t)rank))
 			r = rank_set_add(ret, (uint32_t)rank);
@@ -371,8 +373,16 @@ note_earlier_exclusions(struct exit_work *x)
 		if (pool->status != NULL)
 			r = health_ranks_among(pool->status->disabled_ranks, &x->ranks, &ranks);
 		if (r == 0 && pool->history != NULL)
-			r = health_ranks_among(pool->history->drained_ranks, &ranks, &drained);
-		if (r == 0 && !health_ranks_within(&ranks, &drained))
+			r = health_history_drained_by_command(pool->history, &drained);
+		if (r != 0 || rank_set_empty(&ranks))
+			continue;
+		if (health_ranks_within(&ranks, &drained))
+			ctl_work_warn(&x->w,
+				      "Ranks %s stay out of pool %s, because a command has drained "
+				      "them; " CMD_NAME("dmg pool reintegrate") " takes them back",
+				      ctl_work_ranks_text(&x->w, &ranks),
+				      str_empty(pool->label) ? pool->uuid : pool->label);
+		else
 			ctl_work_warn(&x->w,
 				      "Pool %s had excluded targets of ranks %s before the "
 				      "maintenance; " CMD_NAME(
@@ -400,7 +410,7 @@ warn_of_wrong_blocks(struct ctl_work *w)
 
 int
 ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
-		     bool *ret_excluded, struct daosctl_error *e)
+		     struct ctl_exit_result *ret, struct daosctl_error *e)
 {
 	_cleanup_(exit_work_fini) struct exit_work x = {
 	    .w = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg}};
@@ -411,7 +421,7 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 		r = find_reservations(&x) ?: note_awaited_ranks(&x);
 	if (r != 0)
 		return r;
-	*ret_excluded = !rank_set_empty(&x.admin_excluded);
+	*ret = (struct ctl_exit_result){.has_excluded = !rank_set_empty(&x.admin_excluded)};
 	announce_start(&x);
 	r = release(&x, req->force);
 	if (r == 0 && !req->force)
@@ -421,10 +431,10 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
 	if (r != 0)
 		ctl_work_explain(
-		    &x.w, "the maintenance has ended, but the pools lack their full redundancy",
-		    NULL);
+		    &x.w, "the maintenance has ended, but the pools have not recovered", NULL);
 	else
 		warn_of_wrong_blocks(&x.w);
+	ret->has_redundancy = r == 0 && health_pools_have_redundancy(x.w.facts);
 	return r ?: note_earlier_exclusions(&x);
 }
 
@@ -432,9 +442,9 @@ int
 daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			 struct daosctl_error *e)
 {
-	bool excluded;
+	struct ctl_exit_result unused;
 
-	return ctl_maintenance_exit(c, req, &excluded, e);
+	return ctl_maintenance_exit(c, req, &unused, e);
 }
 
 /* ---- list ---- */

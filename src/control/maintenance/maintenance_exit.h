@@ -3,6 +3,11 @@
 
 #include <daos_control/maintenance.h>
 
-/* daosctl_maintenance_exit(). *ret_excluded: an administrator has excluded ranks of these hosts. */
+struct ctl_exit_result {
+	bool has_excluded;   /* an administrator has excluded ranks of these hosts */
+	bool has_redundancy; /* all pools have it by default, and the fault domains for it */
+};
+
+/* daosctl_maintenance_exit() */
 int ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
-			 bool *ret_excluded, struct daosctl_error *e);
+			 struct ctl_exit_result *ret, struct daosctl_error *e);

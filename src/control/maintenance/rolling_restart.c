@@ -3,6 +3,7 @@
 
 #include "control/maintenance/planned_work.h"
 #include "control/maintenance/restart_skips.h"
+#include "health/default_class.h"
 #include "health/engine_notes.h"
 #include "health/rank_sets.h"
 #include "health/steps.h"
@@ -371,6 +372,24 @@ warn_of_engines(struct restart *x)
 		ctl_work_warn(&x->w, "%s", strbuf_str(&unseen));
 }
 
+static void
+warn_of_classes(struct restart *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf note = STRBUF_INIT;
+	struct rank_set *steps = ctl_arena_alloc(x->w.memory, x->n_steps + 1, sizeof(*steps));
+	size_t           n     = 0;
+
+	for (size_t i = 0; x->like.drain && steps != NULL && i < x->n_steps; i++)
+		if (!x->steps[i].done) /* a step that cannot be read stays empty */
+			(void)rank_set_parse(&steps[n++], x->steps[i].ranks, NULL);
+	(void)(x->like.degrade ? health_note_degraded_classes(x->w.facts, &x->w.ranks, &note)
+			       : health_note_drained_classes(x->w.facts, NULL, steps, n, &note));
+	if (note.len > 0)
+		ctl_work_warn(&x->w, "Warning: during a step, %s", strbuf_str(&note));
+	while (n > 0)
+		rank_set_fini(&steps[--n]);
+}
+
 /* ---- submitting ---- */
 
 /* The errors that health reports now do not stop the restart. */
@@ -591,8 +610,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 		follow_steps(x, list);
 	else if (follow_chosen_steps(x, list) < 0)
 		return ctl_work_errno(&x->w, -ENOMEM);
-	ctl_progress_step(x->w.c,
-			  "waiting until the ranks run and the pools have their full redundancy");
+	ctl_progress_step(x->w.c, "waiting until the ranks run and the pools have recovered");
 	for (size_t i = 0; i < list->n_reservations; i++) {
 		const Admin__Reservation *step = list->reservations[i];
 
@@ -689,6 +707,7 @@ run(struct restart *x)
 	if (r != 0)
 		return r;
 	announce(x);
+	warn_of_classes(x);
 	warn_of_engines(x);
 	if (x->req->dry_run)
 		return 0;

@@ -238,5 +238,5 @@ avail_in_overdue(struct avail_step *s, struct avail_item *x)
 	    avail_elapsed_ms(s, x) < s->in->times.converge_ms)
 		return;
 	avail_move_because(x, AVAIL_STATE(RESTORING),
-			   "all pools tolerate the loss of the missing ranks");
+			   "the missing ranks are within the rd_fac of all pools");
 }

@@ -179,8 +179,8 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 	if (msg->state == AVAIL_STATE(EXPIRED))
 		srv_eventlog_note(
 		    s->deps.eventlog, "reservation_expired", SRV_SEV_WARNING,
-		    "%s: the time is up, so its ranks (%.200s) are started; pools that "
-		    "tolerate it exclude those that do not run",
+		    "%s: the time is up, so its ranks (%.200s) are started; pools whose "
+		    "rd_fac allows it exclude those that do not run",
 		    msg->name, msg->ranks);
 }
 

@@ -1,6 +1,8 @@
 /* Records the drains and the risks of requests before the engine acts, and withdraws refused ones. */
+#include "admin/reservation.h"
 #include "server/poolhistory/poolhistory_private.h"
 #include "server/pools/pools.h"
+#include "system/reservation.h"
 
 static bool
 may_record(const struct srv_poolhistory *s, const struct uuid *pool)
@@ -26,6 +28,20 @@ add_intent(Health__PoolHistory *history, const struct srv_pool_intent *intent)
 	return r;
 }
 
+/* A maintenance should take its ranks back, so health reports them if they stay out after it. */
+static int
+note_maintenance(const struct srv_poolhistory *s, Health__PoolHistory *history, uint32_t rank)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table       = {0};
+	bool                                                     is_reserved = false;
+	int r = sys_reservations_read(srv_poolhistory_db(s), &table);
+
+	vec_foreach (&table.list, reservation)
+		is_reserved |= reservation_is_draining(reservation->msg) &&
+			       rank_set_has(&reservation->ranks, rank);
+	return r ?: health_history_set_maintenance(history, rank, is_reserved);
+}
+
 static int
 begin_intent(struct srv_pool_intent *intent, sys_done_cb cb, void *cb_arg, void *arg)
 {
@@ -42,6 +58,7 @@ begin_intent(struct srv_pool_intent *intent, sys_done_cb cb, void *cb_arg, void 
 	intent->was_drained = rank_set_parse(&drained, history->drained_ranks, NULL) == 0 &&
 			      rank_set_has(&drained, intent->rank);
 	return add_intent(history, intent)
+		   ?: (intent->is_drain ? note_maintenance(s, history, intent->rank) : 0)
 		   ?: srv_poolhistory_commit(s, &intent->pool, history, cb, cb_arg);
 }
 

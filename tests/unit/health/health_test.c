@@ -1127,7 +1127,7 @@ ranks_do_not_return_to_an_incremental_pool(void **state)
 	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
 	assert_string_equal(verdict(HOST(7), HEALTH_FOR_REMOVAL), "");
 	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
-	assert_string_equal(problems(), "");
+	assert_string_equal(problems(), "POOL_INCREMENTAL");
 }
 
 static void
