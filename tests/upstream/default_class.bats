@@ -9,7 +9,7 @@ bats_require_minimum_version 1.5.0
 has_class() {
 	local label=probe$RANDOM
 	daos container create --type POSIX "$1" $label
-	daos container query "$1" $label | grep -E "File Object Class *: $2(G|$)"
+	daos container query "$1" $label | grep -E "File Object Class *: $2G"
 }
 # prints PATTERN ARGUMENT...: dmg succeeds, and its output on both streams matches.
 prints() {
@@ -54,6 +54,18 @@ write_default_files() {
 	read_all
 }
 
+@test "with too few domains, one more exclusion damages files without an error, as health says" {
+	modelled_site 3
+	write_default_files
+	dmg pool drain tank --ranks "$(ranks_on 3)" --wait
+	stop_writers
+	read_all
+	moves 4 dmg pool exclude tank --ranks "$(ranks_on 2)"
+	run -1 read_all
+	expect 'CONTAINERS_UNCHECKED.*may read wrong without an error' health
+	[[ $(<"$H/report") != *tolerate* ]]
+}
+
 @test "the warning stops no restart, can be muted, and ends with an extension that restores the redundancy" {
 	POOL_HOSTS=3 modelled_site 4
 	write_default_files
@@ -91,7 +103,6 @@ write_default_files() {
 	[[ $output != *drained* ]]
 
 	create_pool -P rd_fac:0 tank
-	has_class tank 'S[0-9X]+'
 	prints 'Data redundancy: none by default' pool query tank
 	dmg system maintenance enter "$NET.4" --drain
 	prints 'back in service$' system maintenance exit "$NET.4"

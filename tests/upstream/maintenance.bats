@@ -186,7 +186,8 @@ new_site_with_data() {
 	stop_load
 	is_intact tank single
 	is_intact tank mirrored
-	wait_until 60 dmg system health --ignore REPLICAS_ONLY_TWO
+	[[ $(dmg system health) == *POOL_TOO_FEW_DOMAINS*EC_2P1* ]]
+	wait_until 60 dmg system health --ignore REPLICAS_ONLY_TWO,POOL_TOO_FEW_DOMAINS
 	run dmg system remove "$NET.2"
 	[[ $output == *'1 fault domain would remain, and its data needs 2'* ]]
 }
