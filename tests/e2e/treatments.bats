@@ -262,3 +262,19 @@ release_directly() {
 	dmg system maintenance exit "$NET.4"
 	[[ $(targets) == 'state up_in state down'* ]]
 }
+
+@test "health reports a drained rank that a forced exit has left out of its pool" {
+	new_hosts_system 2 1
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks "$(member 1 rank)" tank
+	dmg pool extend tank --ranks "$(member 2 rank)" --wait
+	dmg system maintenance enter "$NET.2" --drain
+	[ -z "$(problem POOL_DEGRADED pool)" ]
+	on 2 stop_server
+	dmg system maintenance exit "$NET.2" --force
+	on 2 start_server
+	wait_until 60 host_is 2 joined
+	[ "$(problem POOL_DEGRADED ranks)" = "$(member 2 rank)" ]
+	fails 'pool tank has excluded ranks' maintenance exit "$NET.2"
+	dmg pool reintegrate tank --ranks "$(member 2 rank)" --wait
+	[[ $(dmg system maintenance exit "$NET.2") == *'back in service' ]]
+}
