@@ -39,7 +39,7 @@ write_default_files() {
 
 	prints 'tank \(2 of the 3 for EC_2P1\).*may not survive another failure' system maintenance enter "$NET.3" --drain
 	expect POOL_TOO_FEW_DOMAINS health
-	prints 'Data redundancy: reduced \(2 of the 3' pool query tank
+	prints 'has only 2 of the 3 fault domains' pool query tank
 	prints 'may not survive the exclusion' system exclude --ranks "$(ranks_on 2)" --dry-run
 	has_class tank EC_2P1 # libdaos counts the drained host too
 
@@ -103,7 +103,7 @@ write_default_files() {
 	[[ $output != *drained* ]]
 
 	create_pool -P rd_fac:0 tank
-	prints 'Data redundancy: none by default' pool query tank
+	prints 'Data redundancy: normal' pool query tank # as scripts know it
 	dmg system maintenance enter "$NET.4" --drain
 	prints 'back in service$' system maintenance exit "$NET.4"
 

@@ -183,7 +183,7 @@ paint_state(struct strbuf *out, const char *state)
 	terminal_paint_phrase(out, 0, phrase ?: state, terminal_tone(state));
 }
 
-/* The engine knows only whether a rebuild is due. */
+/* The engine's word "normal", for which scripts wait, only means that no rebuild is due. */
 static void
 add_redundancy(struct daosctl *c, struct strbuf *out, const struct daosctl_pool *p)
 {
@@ -191,12 +191,12 @@ add_redundancy(struct daosctl *c, struct strbuf *out, const struct daosctl_pool 
 	const char                          *state = p->rebuild->degraded ? "degraded" : "normal";
 	size_t                               from  = out->len;
 
-	if (!p->rebuild->degraded)
-		ctl_describe_redundancy(c, p, DMG_NOTICE_QUERY_MS, &lack);
-	if (lack.len > 0)
-		state = strbuf_str(&lack);
 	escape_addf(out, "- Data redundancy: %s\n", state);
 	paint_line(out, from, state);
+	if (!p->rebuild->degraded && p->disabled_targets > 0)
+		ctl_warn_of_reduced_redundancy(c, p, DMG_NOTICE_QUERY_MS, &lack);
+	if (lack.len > 0)
+		cli_notice("%s", strbuf_str(&lack));
 }
 
 static void

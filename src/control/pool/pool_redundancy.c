@@ -64,22 +64,20 @@ describe(struct daosctl *c, const struct daosctl_pool *pool, struct strbuf *out)
 	struct health_class_shortage s;
 	uint32_t                     rd_fac;
 
-	if (!ctl_server_may_have_facts(c) || read_rd_fac(c, pool->uuid, &rd_fac) != 0)
-		return;
-	if (rd_fac == 0)
-		strbuf_add(out, "none by default (rd_fac:0)");
-	if (rd_fac == 0 || pool->disabled_targets == 0 ||
-	    daosctl_pool_query(c, &req, &with_ranks, NULL) != 0)
+	if (!ctl_server_may_have_facts(c) || read_rd_fac(c, pool->uuid, &rd_fac) != 0 ||
+	    rd_fac == 0 || daosctl_pool_query(c, &req, &with_ranks, NULL) != 0)
 		return;
 	if (judge(c, &with_ranks, rd_fac, &s) > 0)
-		strbuf_addf(out, "reduced (%zu of the %zu fault domains for the default class %s)",
+		strbuf_addf(out,
+			    "the pool has only %zu of the %zu fault domains that its default class "
+			    "%s needs; files of that class may not survive another failure",
 			    s.remaining, s.class.width, s.class.name);
 	daosctl_pool_fini(&with_ranks);
 }
 
 void
-ctl_describe_redundancy(struct daosctl *c, const struct daosctl_pool *pool, uint64_t limit_ms,
-			struct strbuf *out)
+ctl_warn_of_reduced_redundancy(struct daosctl *c, const struct daosctl_pool *pool,
+			       uint64_t limit_ms, struct strbuf *out)
 {
 	uint64_t timeout_ms = c->timeout_ms;
 

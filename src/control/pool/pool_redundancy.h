@@ -11,11 +11,11 @@
 #include "plan/plan.pb-c.h"
 
 /*
- * For a pool of upstream's engine that is not degraded: writes how its redundancy falls short, if it
- * does. It asks no other pool, and nothing if the server is upstream's.
+ * For a pool of upstream's engine that is not degraded: writes a warning if it has too few fault
+ * domains. It asks no other pool, and nothing if the server is upstream's.
  */
-void ctl_describe_redundancy(struct daosctl *c, const struct daosctl_pool *pool, uint64_t limit_ms,
-			     struct strbuf *out);
+void ctl_warn_of_reduced_redundancy(struct daosctl *c, const struct daosctl_pool *pool,
+				    uint64_t limit_ms, struct strbuf *out);
 /* Writes a warning if the drain leaves too few fault domains. A NULL pool stands for all. */
 void ctl_warn_of_drained_classes(struct daosctl *c, const char *pool,
 				 struct daosctl_rank_filter filter, uint64_t limit_ms,
