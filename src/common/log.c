@@ -17,6 +17,7 @@
 #include "common/diagnostic.h"
 #include "common/escape.h"
 #include "common/io_queue.h"
+#include "common/log_mute.h"
 #include "common/log_queue.h"
 #include "common/manual.h"
 #include "common/str.h"
@@ -433,12 +434,22 @@ log_result(const char *text)
 	return json;
 }
 
+static _Thread_local bool is_muted;
+
+void
+log_mute_thread(void)
+{
+	is_muted = true;
+}
+
 /* JSON lines get `exact`, which they escape in their own way; text lines get `shown`. */
 static void
 emit(enum log_level level, const char *file, int line, const char *exact, const char *shown)
 {
 	const char *text;
 
+	if (is_muted)
+		return;
 	pthread_mutex_lock(&sink.lock);
 	report_dropped(&terminal_output, to_terminal);
 	report_dropped(&file_output, to_file);

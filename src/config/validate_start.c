@@ -9,6 +9,7 @@
 
 #include "common/marks.h"
 #include "config/config_private.h"
+#include "config/start_rules.h"
 
 static void _printf_(3, 4) refuse(struct cfg_check *c, const char *key, const char *format, ...)
 {
@@ -98,4 +99,17 @@ cfg_check_start(struct cfg_check *c)
 	check_replicas(c);
 	if (cfg_server_tune_env(c->cfg, c->problems) == -ENOMEM)
 		c->error = -ENOMEM;
+}
+
+int
+cfg_server_validate_start(struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	struct cfg_check c      = {.cfg = cfg, .problems = problems};
+	size_t           before = problems->n_errors;
+	int              r      = cfg_server_validate(cfg, problems);
+
+	if (r < 0)
+		return r;
+	cfg_check_start(&c);
+	return c.error < 0 ? c.error : problems->n_errors > before ? -EINVAL : 0;
 }

@@ -64,20 +64,20 @@ har_embedded_owns_storage(const struct har_instance *i)
 }
 
 int
-har_embedded_check_program(const struct har_instance *i, struct fault *f)
+har_embedded_check_program(unsigned idx, const char *binary, struct fault *f)
 {
-	if (!har_embedded_owns_storage(i) || !har_launch_uses_spdk(i->binary))
+	if (!har_launch_uses_spdk(binary))
 		return 0;
-	if (file_starts_with(i->binary, "#!")) {
+	if (file_starts_with(binary, "#!")) {
 		log_notice("engine %u: the embedded engine wrote this storage; engine_path %s is a "
 			   "script and must start that engine",
-			   i->idx, i->binary);
+			   idx, binary);
 		return 0;
 	}
 	(void)fault_plain(
 	    f, -EINVAL,
 	    "the embedded engine wrote this storage, but engine_path selects another program: %s",
-	    i->binary);
+	    binary);
 	fault_resolve(f, "set engine_path to the embedded daos_engine or, if its pools are not "
 			 "needed, " ADVICE_FOLLOW_DISCARD);
 	return -EINVAL;

@@ -16,8 +16,8 @@ bool har_embedded_owns_storage(const struct har_instance *i);
 /* The same in two steps, so that a worker can read the file. The path is fresh memory, or NULL. */
 char *har_embedded_mark_path(const struct har_instance *i);
 bool  har_embedded_is_marked(const char *path);
-/* -EINVAL when the program about to start is another engine and the storage is the embedded one's. */
-int har_embedded_check_program(const struct har_instance *i, struct fault *f);
+/* For storage of the embedded engine: -EINVAL when the program about to start is another engine. */
+int har_embedded_check_program(unsigned idx, const char *binary, struct fault *f);
 /* On a full file system, frees enough of the engine's reserve for a start. */
 void har_embedded_make_room(const struct har_instance *i);
 /* The key that the engine had last. -ENOENT when it never had one. */

@@ -19,6 +19,7 @@
 #include "harness/engine_version.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
+#include "harness/launch_check.h"
 #include "storage/storage.h"
 
 extern char **environ;
@@ -298,9 +299,7 @@ launch(struct har_instance *i, struct fault *f)
 	i->binary = NULL;
 	r = har_launch_find_binary(cfg, e, i->h->server_path, getenv("PATH"), &i->binary, f);
 	if (r == 0)
-		r = har_embedded_check_program(i, f);
-	if (r == 0)
-		r = har_engine_version_refuse_old(i->binary, f);
+		r = har_launch_check_program(i->idx, i->binary, har_embedded_owns_storage(i), f);
 	if (r < 0)
 		return r;
 	har_corrections_prepare(i, &library, &report);

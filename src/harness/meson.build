@@ -14,6 +14,7 @@ room_sources = files(
   'instance_query.c',
   'instance_work.c',
   'launch.c',
+  'launch_check.c',
   'process.c',
   'set_up.c',
   'settings.c',

@@ -22,3 +22,6 @@ void health_note_config_edit(const Health__SystemFacts *facts, const struct rank
 /* Names the faults of health_unseen_faults() that this treatment of the ranks can trigger. */
 void health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reservation *like,
 			       const struct rank_set *ranks, struct strbuf *out);
+/* Adds those of the ranks whose engines run with older settings than their servers have loaded. */
+int health_outdated_ranks(const Health__SystemFacts *facts, const struct rank_set *ranks,
+			  struct rank_set *out);

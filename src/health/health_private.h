@@ -360,6 +360,8 @@ void health_stop_init(struct health_stop *stop, struct health_run *run, const bo
 void health_stop_fini(struct health_stop *stop);
 /* Adds a reason for each host or rank that is known to be unable to start again. */
 void health_check_next_start(struct health_run *run, const struct health_stop *stop);
+/* The same for a rolling restart, whose servers keep their loaded settings. */
+void health_check_launches(struct health_run *run, const struct health_stop *stop);
 /* Adds a reason and returns false if the states of ranks cannot be trusted. */
 bool health_check_known(struct health_run *run);
 /* Whether a voter counts for the quorum: it runs, does not lag, and is not reserved. */

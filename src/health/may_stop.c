@@ -154,6 +154,7 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 	if (stop->purpose == HEALTH_FOR_RESTART) {
 		check_no_maintenance(run);
 		check_can_start(run, stop);
+		health_check_launches(run, stop);
 		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
 		return;
 	}

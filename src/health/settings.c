@@ -36,6 +36,22 @@ health_check_settings(struct health_run *run, const Health__Host *host)
 	}
 }
 
+int
+health_outdated_ranks(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		      struct rank_set *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__HostFacts *host = health_host_facts(facts->hosts[i]);
+
+		for (size_t k = 0; r == 0 && host != NULL && k < host->n_outdated_engines; k++)
+			if (rank_set_has(ranks, host->outdated_engines[k]->rank))
+				r = rank_set_add(out, host->outdated_engines[k]->rank);
+	}
+	return r;
+}
+
 /* NULL if the host has no edit, or none of the ranks. */
 static const Health__ConfigEdit *
 edit_of(const Health__Host *host, const struct rank_set *ranks)
@@ -76,9 +92,12 @@ describe_edit(const Health__ConfigEdit *edit, const char *hosts, struct strbuf *
 {
 	if (!str_empty(edit->error)) {
 		strbuf_addf(out,
-			    "Warning: this restart will not apply any edit of %s on %s, and that "
-			    "file cannot be compared: %s. Check it there: " RUN_CONFIG_CHECK,
-			    edit->path, hosts, edit->error);
+			    "Warning: this restart will not apply any edit of %s on %s, and %s: "
+			    "%s. Check it there: " RUN_CONFIG_CHECK,
+			    edit->path, hosts,
+			    edit->prevents_start ? "the server could not start again with that file"
+						 : "that file cannot be compared",
+			    edit->error);
 		return;
 	}
 	strbuf_addf(out, "Warning: this restart will not apply the edit of %s on %s: ", edit->path,

@@ -1,7 +1,8 @@
 /* What is known to keep a running host from starting again: the check, and the reasons against a stop. */
 #include "health/health_private.h"
+#include "health/verdict.h"
 
-#define REASON "STOP_CANNOT_START"
+#define REASON HEALTH_STOP_START
 
 /* NULL if the file is not known to prevent a start. */
 static const Health__ConfigEdit *
@@ -25,8 +26,10 @@ describe_config(const Health__Host *host, const Health__ConfigEdit *edit,
 	return (struct health_finding){
 	    .summary = summary,
 	    .host    = host,
-	    .fix = FIX(EDIT_CONFIG, "correct that file on these hosts, before they are stopped or "
-				    "rebooted. To see its errors there: " RUN_CONFIG_CHECK)};
+	    .fix     = FIX(EDIT_CONFIG,
+			   "correct that file on these hosts, or what it names, before they are "
+			       "stopped or rebooted. To see the errors there: " CMD(
+                           "daos_server config check --with-hardware"))};
 }
 
 void
@@ -85,6 +88,39 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 	}
 }
 
+static void
+check_engines(struct health_run *run, const Health__Host *host, bool only_joined)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+	char                     summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; facts != NULL && i < facts->n_launch_errors; i++) {
+		const Health__EngineError *e    = facts->launch_errors[i];
+		const Health__Rank        *rank = health_find_rank(run, e->rank);
+
+		if (rank == NULL || (only_joined && !str_eq(rank->state, "joined")))
+			continue;
+		(void)marks_snprintf(summary, sizeof(summary), "rank %u could not start again: %s",
+				     e->rank, e->cause);
+		health_add_reason(
+		    run, REASON,
+		    (struct health_finding){
+			.summary = summary,
+			.host    = host,
+			.rank    = &e->rank,
+			.fix = FIX(EDIT_CONFIG, "correct that on the rank's host. After an edit of "
+						"its file, run there: " RUN_REEXEC)});
+	}
+}
+
+void
+health_check_launches(struct health_run *run, const struct health_stop *stop)
+{
+	for (size_t i = 0; i < run->facts->n_hosts; i++)
+		if (stop->hosts[i])
+			check_engines(run, run->facts->hosts[i], false);
+}
+
 /* Whether the stop ends anything. A host that serves nothing needs its maintenance for the repair. */
 static bool
 is_in_service(const struct health_run *run, size_t index)
@@ -109,6 +145,9 @@ health_check_next_start(struct health_run *run, const struct health_stop *stop)
 			continue;
 		if (stop->is_question || is_in_service(run, i))
 			check_server(run, host, facts);
+		/* The server may also stay up, and then starts the engines with what it has loaded. */
+		if (invalid_config(facts) == NULL)
+			check_engines(run, host, true);
 		/* A drain is the remedy for failing storage: no pool waits for the ranks. */
 		if (stop->purpose != HEALTH_FOR_DRAIN)
 			check_storage(run, host, facts);

@@ -31,11 +31,18 @@ concerns_ranks(const Admin__Reservation *r, const struct health_problem *reason)
 }
 
 bool
+health_prevents_start(const struct health_problem *reason)
+{
+	return str_eq(reason->id, HEALTH_STOP_STORAGE) || str_eq(reason->id, HEALTH_STOP_START);
+}
+
+bool
 health_reason_passes(const Admin__Reservation *r, const struct health_problem *reason)
 {
 	enum health_override override = health_reason_override(health_purpose_of(r), reason);
 
-	if (str_eq(reason->id, HEALTH_STOP_STORAGE) && !concerns_ranks(r, reason))
+	if (health_purpose_of(r) == HEALTH_FOR_RESTART && health_prevents_start(reason) &&
+	    !concerns_ranks(r, reason))
 		return true; /* the other engines of a host keep running */
 	if (override == HEALTH_OVERRIDE_NEVER)
 		return false;
@@ -68,10 +75,10 @@ health_describe_reason(struct strbuf *why, const struct health_problem *p)
 		    p->summary);
 }
 
-/* `only` is the id of the reasons that count, or NULL for all. */
+/* With only_start, the only reasons are ranks that could not start again. */
 static int
 check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, const bool *hosts,
-	      const char *only, struct strbuf *why)
+	      bool only_start, struct strbuf *why)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	const struct health_problem                       *found  = NULL;
@@ -80,7 +87,7 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 									: health_may_stop_now(facts, hosts, health_purpose_of(r), &report);
 
 	vec_foreach (&report.problems, p)
-		if ((only == NULL || str_eq(p->id, only)) && !health_reason_passes(r, p) &&
+		if ((!only_start || health_prevents_start(p)) && !health_reason_passes(r, p) &&
 		    (found == NULL || str_eq(p->id, "STOP_UNKNOWN")))
 			found = p;
 	if (found == NULL)
@@ -220,8 +227,8 @@ judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 	/* The other treatments have the rules of maintenance, whose ranks need not start again. */
 	hold.degrade = hold.drain = false;
 	if (r == 0 && (plan->degrade || plan->drain))
-		r = check_reasons(facts, &hold, hosts, HEALTH_STOP_STORAGE, why);
-	return r ?: check_reasons(facts, plan, hosts, NULL, why);
+		r = check_reasons(facts, &hold, hosts, true, why);
+	return r ?: check_reasons(facts, plan, hosts, false, why);
 }
 
 static const Admin__Reservation *
@@ -271,5 +278,5 @@ health_judge_stop(const Health__SystemFacts *facts, const char *name, const stru
 		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
 			   reservation_is_requested(other);
 	}
-	return check_reasons(facts, r, hosts, NULL, why);
+	return check_reasons(facts, r, hosts, false, why);
 }

@@ -5,9 +5,12 @@
 
 /* The reason against the restart of a rank whose storage has failed. */
 #define HEALTH_STOP_STORAGE "STOP_STORAGE_FAILED"
+#define HEALTH_STOP_START   "STOP_CANNOT_START"
 
 /* Why the hosts of a reservation stop. */
 enum health_purpose health_purpose_of(const Admin__Reservation *r);
+/* Whether the reason is that something could not start again. */
+bool health_prevents_start(const struct health_problem *reason);
 /* Whether the options that a reservation records pass a reason of health_may_stop(). */
 bool health_reason_passes(const Admin__Reservation *r, const struct health_problem *reason);
 /* Adds its id, pool and summary. */

@@ -93,7 +93,6 @@ override_storage(struct cfg_server *cfg, const char *path, struct cli_error *e)
 {
 	if (path == NULL)
 		return 0;
-	log_notice("option --storage is deprecated: set scm_mount in the configuration");
 	if (cfg->n_engines == 0)
 		return cli_error_set(e, -EINVAL, "--storage needs a configured engine");
 	if (cfg->engines[0].n_storage == 0 || !cfg_class_is_scm(cfg->engines[0].storage[0].class))
@@ -132,6 +131,16 @@ override(struct cfg_server *cfg, const struct ds_start_args *a, struct cli_error
 			g->first_core = (struct cfg_opt_int){true, a->first_core.value};
 		r = replace(&g->modules, a->modules == NULL ? "" : a->modules);
 	}
+	return r;
+}
+
+static int
+apply_options(struct cfg_server *cfg, const void *args)
+{
+	struct cli_error e = {0};
+	int              r = override(cfg, args, &e);
+
+	cli_error_fini(&e);
 	return r;
 }
 
@@ -241,6 +250,8 @@ load_config(const struct ds_start_args *a, const struct srv_resume *resume,
 {
 	int r;
 
+	if (a->storage != NULL)
+		log_notice("option --storage is deprecated: set scm_mount in the configuration");
 	if (resume != NULL && srv_resume_is_same_program(resume))
 		return load_previous(a, resume, ret, e);
 	r = ds_load_config(&a->config, ret, e);
@@ -302,6 +313,8 @@ run(const struct ds_start_args *a, const struct ds_globals *g, struct srv_opts *
 		return r;
 	opts->config_path =
 	    cfg_server_find(a->config.config, &config_path, NULL) == 0 ? config_path : opts->cfg->path;
+	opts->apply_options = apply_options;
+	opts->options       = a;
 	r = srv_run(opts, &again, &f);
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);

@@ -15,6 +15,9 @@ struct srv_opts {
 	const char        *executable; /* this program's file, absolute */
 	bool               auto_format;
 	char *const       *argv_to_wait; /* argv without --auto-format; borrowed */
+	/* As in struct srv_invocation. */
+	int (*apply_options)(struct cfg_server *cfg, const void *arg);
+	const void *options;
 
 	/* For daos_server reexec. All borrowed. */
 	const char              *program;     /* the path to execute */

@@ -1,15 +1,18 @@
-/* Compares the server's configuration file with the text that it has loaded. */
+/* Compares the server's configuration file with the text that it has loaded, and rehearses a start. */
 #include <sys/stat.h>
 
 #include "common/fs.h"
 #include "config/changed_keys.h"
 #include "config/compare.h"
+#include "harness/embedded.h"
 #include "server/health/health_private.h"
+#include "server/host/failures.h"
 
 struct comparison {
-	struct srv_health       *owner;
-	const struct cfg_server *cfg; /* its path and text never change */
-	struct srv_config_edit   found;
+	struct srv_health        *owner;
+	const struct cfg_server  *cfg; /* its path and text never change */
+	struct srv_start_question question;
+	struct srv_config_edit    found;
 };
 
 void
@@ -50,15 +53,38 @@ compare_file(void *arg)
 	_cleanup_(freep) char *text = NULL;
 	size_t                 len  = 0;
 	struct stat            st;
-	int                    r;
+	int                    r = 0;
 
-	if (stat(c->cfg->path, &st) == 0 && !S_ISREG(st.st_mode))
-		return; /* a pipe cannot be read twice */
-	r                       = fs_read_file(c->cfg->path, (size_t)CFG_MAX_BYTES, &text, &len);
-	c->found.prevents_start = r == -ENOENT || r == -EACCES;
-	r                       = r ?: compare_texts(c, text, len);
-	if (r < 0)
-		strbuf_add(&c->found.error, r == -EINVAL ? "it has errors" : strerror(-r));
+	/* A pipe cannot be read twice. */
+	if (stat(c->cfg->path, &st) < 0 || S_ISREG(st.st_mode)) {
+		r = fs_read_file(c->cfg->path, (size_t)CFG_MAX_BYTES, &text, &len);
+		c->found.prevents_start = r == -ENOENT || r == -EACCES;
+		r                       = r ?: compare_texts(c, text, len);
+	}
+	srv_next_start_check(c->owner->next_start, c->owner->deps.host, r == 0 ? text : NULL, len,
+			     &c->question, &c->found.start);
+	if (r < 0) {
+		strbuf_add(&c->found.error, r == -EINVAL ? SRV_CONFIG_HAS_ERRORS : strerror(-r));
+	} else if (!str_empty(c->found.start.server)) {
+		strbuf_add(&c->found.error, c->found.start.server);
+		c->found.prevents_start = true;
+	}
+}
+
+static void
+describe_present(const struct srv_health *s, struct srv_start_question *ret)
+{
+	ret->skips_certificates = !str_empty(srv_failure_text(SRV_FAILURE_CERTIFICATES));
+	ret->n_engines          = har_harness_count(s->deps.harness);
+	for (unsigned i = 0; i < ret->n_engines; i++) {
+		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
+
+		ret->engines[i].idx = i;
+		if (har_instance_state(engine) != HAR_STATE_READY)
+			continue;
+		ret->engines[i].pid                 = har_instance_pid(engine);
+		ret->engines[i].is_embedded_storage = har_embedded_owns_storage(engine);
+	}
 }
 
 static void
@@ -84,6 +110,7 @@ srv_config_edit_find(struct srv_health *s)
 	c = calloc(1, sizeof(*c));
 	if (c == NULL)
 		return;
+	describe_present(s, &c->question);
 	c->owner        = s;
 	c->cfg          = s->deps.host->cfg;
 	s->reads_config = loop_work_submit(s->loop, compare_file, compared, c) == 0;

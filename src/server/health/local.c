@@ -74,6 +74,7 @@ struct host_message {
 	uint32_t              memory_ranks[HAR_INSTANCES_MAX];
 	Health__OutdatedEngine outdated[HAR_INSTANCES_MAX], *outdated_list[HAR_INSTANCES_MAX];
 	Health__ConfigEdit     config_edit;
+	Health__EngineError    launch[HAR_INSTANCES_MAX], *launch_list[HAR_INSTANCES_MAX];
 };
 
 static void
@@ -372,6 +373,7 @@ add_settings(const struct srv_health *s, struct host_message *m)
 {
 	m->facts.config_edit      = srv_config_edit_describe(s, &m->config_edit);
 	m->facts.outdated_engines = m->outdated_list;
+	m->facts.launch_errors    = m->launch_list;
 	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
 		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
 		Health__OutdatedEngine    *row    = &m->outdated[i];
@@ -381,6 +383,11 @@ add_settings(const struct srv_health *s, struct host_message *m)
 		row->keys = TEXT(har_instance_outdated_keys(engine));
 		if (!str_empty(row->keys))
 			m->outdated_list[m->facts.n_outdated_engines++] = row;
+		health__engine_error__init(&m->launch[i]);
+		m->launch[i].rank  = row->rank;
+		m->launch[i].cause = TEXT(s->config_edit.start.engines[i]);
+		if (row->rank != DAOS_RANK_NIL && !str_empty(m->launch[i].cause))
+			m->launch_list[m->facts.n_launch_errors++] = &m->launch[i];
 	}
 }
 

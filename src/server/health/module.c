@@ -79,6 +79,8 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	if (r == 0)
 		r = srv_storage_watch_new(deps->host->cfg, deps->storage, &s->storage_watch);
 	if (r == 0)
+		r = srv_next_start_new(&s->next_start);
+	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_LEADING, on_changed, s);
@@ -125,6 +127,7 @@ srv_health_free(struct srv_health *s)
 	(void)srv_storage_watch_free(s->storage_watch);
 	srv_client_certs_fini(&s->client_certs);
 	srv_config_edit_fini(&s->config_edit);
+	(void)srv_next_start_free(s->next_start);
 	vec_fini(&s->accounted);
 	srv_failed_pools_fini(s);
 	free(s);

@@ -32,6 +32,14 @@ struct srv_net {
 	VEC(struct srv_alias) aliases;
 };
 
+/* How this server was started. Its next start is expected to be the same. */
+struct srv_invocation {
+	const char *executable; /* this program's file, absolute */
+	/* Applies the command line to a configuration as loaded. Any thread; NULL: there is none. */
+	int (*apply_options)(struct cfg_server *cfg, const void *arg);
+	const void *arg;
+};
+
 struct srv_host {
 	struct loop       *loop;
 	struct cfg_server *cfg;
@@ -40,6 +48,8 @@ struct srv_host {
 	struct hw_netifs   ifs; /* as of the start */
 	struct srv_net     net;
 	bool               stopping;
+
+	struct srv_invocation invocation;
 };
 
 /* Whether fault_path or fault_cb gives the fault domain. Otherwise the host's name does. */
