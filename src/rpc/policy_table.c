@@ -163,6 +163,14 @@ const struct rpc_policy rpc_policies[] = {
 
 	PLAN(PoolCreatePlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	/* Dry runs. Each is admitted like the method without "Plan". */
+	PLAN(EnterMaintenancePlan,      READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
+	PLAN(PoolExtendPlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
+	PLAN(PoolUpgradePlan,           READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
+	PLAN(ReservePlan,               READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
+	PLAN(SystemDrainPlan,           READER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
+	PLAN(SystemErasePlan,           READER,         REPLICA, REFUSED, SERIAL,   RPC_POLICY_NO_BARRIER, NO_AUDIT),
+	PLAN(SystemExcludePlan,         READER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
 
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("replica_add")),
 	/* The chosen replica may be one that accepts nothing else. */

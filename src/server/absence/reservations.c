@@ -382,19 +382,50 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 }
 
 /*
- * The restarted ranks of a plan that is continued. The failure of such a rank stops the plan once, and
- * whoever continues it accepts the ranks that are excluded by then. NULL without memory.
+ * A rank also counts as restarted by its incarnation. So the plan begins anew from the present
+ * incarnations, and lists the ranks that stay done.
  */
-static char *
-restarted_without_excluded(const struct editor *e, const Admin__Reservation *plan)
+static int
+reopen_outdated(const struct editor *e, const Admin__ReserveReq *req,
+		const struct sys_reservation *plan, struct rank_set *restarted,
+		uint64_t *incarnation)
+{
+	AVAIL_RANKS(outdated);
+	int r = rank_set_parse(&outdated, req->outdated_ranks, e->fault);
+
+	if (r < 0 || rank_set_empty(&outdated))
+		return r;
+	for (size_t i = 0; r == 0 && i < e->in->members.n; i++) {
+		const struct sys_member *m = e->in->members.v[i];
+
+		if (rank_set_has(&outdated, m->rank))
+			r = rank_set_del(restarted, m->rank);
+		else if (rank_set_has(&plan->ranks, m->rank) && m->incarnation > *incarnation)
+			r = rank_set_add(restarted, m->rank);
+	}
+	*incarnation = MAX(*incarnation, e->last_incarnation);
+	return r;
+}
+
+/*
+ * Sets the restarted ranks of a plan that is continued, in fresh memory. The failure of such a rank
+ * stops the plan once, and whoever continues it accepts the ranks that are excluded by then.
+ */
+static int
+continue_plan(const struct editor *e, const Admin__ReserveReq *req,
+	      const struct sys_reservation *plan, Admin__Reservation *msg)
 {
 	AVAIL_RANKS(ranks);
-	int r = rank_set_parse(&ranks, plan->restarted, NULL) == -ENOMEM ? -ENOMEM : 0;
+	int r = rank_set_parse(&ranks, plan->msg->restarted, NULL) == -ENOMEM ? -ENOMEM : 0;
 
+	r = r ?: reopen_outdated(e, req, plan, &ranks, &msg->incarnation);
 	for (size_t i = 0; r == 0 && i < e->in->members.n; i++)
 		if (e->in->members.v[i]->state == SYS_MEMBER_EXCLUDED)
 			r = rank_set_del(&ranks, e->in->members.v[i]->rank);
-	return r == 0 ? rank_set_wire_text(&ranks) : NULL;
+	if (r < 0)
+		return r;
+	msg->restarted = rank_set_wire_text(&ranks);
+	return msg->restarted != NULL ? 0 : -ENOMEM;
 }
 
 static int
@@ -420,11 +451,11 @@ reserve_one(struct editor *e, const Admin__ReserveReq *req, const struct named_h
 	if (!renews || host->address != NULL) {
 		msg.ranks = ranks;
 	} else {
-		restarted     = restarted_without_excluded(e, old);
-		msg.restarted = restarted;
+		r = continue_plan(e, req, stored, &msg);
+		if (r < 0)
+			return r;
+		restarted = msg.restarted;
 	}
-	if (msg.restarted == NULL)
-		return -ENOMEM;
 	msg.name  = TEXT(name);
 	msg.owner = TEXT(e->in->owner);
 	set_treatment(&msg, req, old);

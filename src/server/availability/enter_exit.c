@@ -89,7 +89,8 @@ on_reserved(int err, const struct fault *f, void *arg)
 {
 	struct op *op = arg;
 
-	if (err < 0 || op->next_leader[0] == '\0' || srv_availability_db(op->s) == NULL) {
+	if (err < 0 || op->next_leader[0] == '\0' || srv_availability_db(op->s) == NULL ||
+	    srv_call_is_dry_run(op->call)) {
 		op_finish(err, f, op);
 		return;
 	}
@@ -127,7 +128,7 @@ on_facts(const Health__SystemFacts *facts, void *arg)
 		on_reserved(0, NULL, op);
 }
 
-/* Before any other stop the leader judges the pools again. A drain begins on this verdict alone. */
+/* Before any other stop the leader judges the pools again. A drain or a dry run has this verdict alone. */
 static int
 collect_facts(struct op *op)
 {
@@ -138,7 +139,8 @@ collect_facts(struct op *op)
 	struct srv_health_scope scope = {
 	    .ranks          = &ranks,
 	    .is_preliminary = req->kind == ADMIN__RESERVATION__KIND__MAINTENANCE && !req->force &&
-			      req->phase == ADMIN__RESERVATION__PHASE__DOWN};
+			      req->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+			      !srv_call_is_dry_run(op->call)};
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < ms.n; i++)

@@ -39,7 +39,7 @@ stored(int err, const struct fault *f, void *arg)
 	Shared__RankResult    **list = NULL;
 	int                     r    = err;
 
-	if (err == 0)
+	if (err == 0 && !srv_call_is_dry_run(op->call))
 		srv_group_update(op->s->deps.group, false);
 	if (r == 0)
 		r = srv_rank_results_pack(&op->results, &list);
@@ -75,6 +75,10 @@ change(struct exclude_op *op, const struct srv_selection *sel,
 			.state  = sys_member_state_name(acts ? actions->stores : m->state),
 			.msg    = acts ? "" : FOREIGN_RANK_UNCHANGED,
 			.addr   = m->addr});
+	}
+	if (r == 0 && srv_call_is_dry_run(op->call)) {
+		stored(0, NULL, op);
+		return 0;
 	}
 	return r
 		   ?: sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, n, clear,

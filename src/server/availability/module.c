@@ -2,6 +2,7 @@
 #include "common/log.h"
 #include "harness/harness.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "server/availability/availability_private.h"
 #include "server/mgmt/mgmt.h"
 
@@ -23,6 +24,12 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemExclude", srv_system_exclude},
     {"SystemStart", srv_system_start},
     {"SystemStop", srv_system_stop},
+};
+
+static const struct rpc_method_handler plan_handlers[] = {
+    {"EnterMaintenancePlan", srv_enter_maintenance},
+    {"ReservePlan", srv_reserve},
+    {"SystemExcludePlan", srv_system_exclude},
 };
 
 struct sys_db *
@@ -171,7 +178,9 @@ srv_availability_register(struct srv_availability *s, struct rpc_server *rpc)
 	return rpc_server_add_handlers(rpc, &admin__maintenance_svc__descriptor, handlers,
 				       ARRAY_SIZE(handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
-					      ARRAY_SIZE(mgmt_handlers), s);
+					      ARRAY_SIZE(mgmt_handlers), s)
+		   ?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, plan_handlers,
+					      ARRAY_SIZE(plan_handlers), s);
 }
 
 void

@@ -155,7 +155,11 @@ srv_store_reservation(struct srv_availability *s, struct rpc_call *call,
 {
 	struct change *c = change_new(s, call, cb, arg);
 
-	if (c != NULL)
+	if (c == NULL)
+		return;
+	if (srv_call_is_dry_run(call))
+		on_reserved(decide_reserve(c, req), &c->fault, c);
+	else
 		change_submit(c, decide_reserve(c, req), on_reserved);
 }
 

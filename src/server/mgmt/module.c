@@ -3,6 +3,7 @@
 
 #include "admin/address.pb-c.h"
 #include "admin/liveness.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/reply_cache.h"
 
@@ -19,6 +20,8 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemSetAttr", srv_system_set_attr},
     {"SystemSetProp", srv_system_set_prop},
 };
+
+static const struct rpc_method_handler plan_handler = {"SystemErasePlan", srv_system_erase};
 
 static const struct rpc_method_handler address_handlers[] = {
     {"CheckReplacement", srv_confirm_replacement},
@@ -92,6 +95,8 @@ srv_mgmt_register(struct srv_mgmt *s, struct rpc_server *rpc)
 	if (r == 0)
 		r = rpc_server_add_handlers(rpc, &admin__liveness_svc__descriptor,
 					    liveness_handlers, ARRAY_SIZE(liveness_handlers), s);
+	if (r == 0)
+		r = rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, &plan_handler, 1, s);
 	if (r < 0)
 		return r;
 	return rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,

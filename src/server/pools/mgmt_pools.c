@@ -66,7 +66,7 @@ struct all_op {
 	struct srv_pools *s;
 	const void       *req;  /* borrowed until the first wait */
 	struct srv_walk  *walk; /* until it is started */
-	bool              reint;
+	bool              reint, is_dry_run;
 	uint32_t          op_code;
 	char             *machine;
 	VEC(struct result) results; /* in the order of the steps */
@@ -81,12 +81,13 @@ start(struct srv_pools *s, const struct srv_op_type *type, struct rpc_call *call
 
 	if (x == NULL)
 		return;
-	x->s   = s;
-	x->req = req;
+	x->s          = s;
+	x->req        = req;
+	x->is_dry_run = srv_call_is_dry_run(call);
 	srv_op_start(&x->op);
 }
 
-/* Of o, only `relayed` and `each` count. */
+/* Of o, only `relayed`, `only_checks` and `each` count. */
 static int
 make_walk(struct all_op *x, struct srv_walk_opts o)
 {
@@ -181,7 +182,7 @@ drain_on_pool(const struct srv_walk_step *step, const struct rpc_status *failed,
 
 	if (failed != NULL)
 		(void)rpc_status_format(failed, text, sizeof(text));
-	else if (pool_ext_copy(&((struct all_op *)arg)->warnings, resp) < 0)
+	else if (resp != NULL && pool_ext_copy(&((struct all_op *)arg)->warnings, resp) < 0)
 		return -ENOMEM;
 	return add_result(arg, step, &r, text);
 }
@@ -238,7 +239,9 @@ drain_find_pools_done(void *arg, const struct srv_outcome *outcome)
 				   x->reint ? "no pool has excluded or drained these ranks"
 					    : "no pool uses these ranks");
 
-	r = make_walk(x, (struct srv_walk_opts){.relayed = true, .each = drain_on_pool});
+	r = make_walk(x, (struct srv_walk_opts){.relayed     = true,
+						.only_checks = x->is_dry_run,
+						.each        = drain_on_pool});
 	if (r < 0)
 		return r;
 	vec_foreach (&found->list, p) {

@@ -169,6 +169,9 @@ struct srv_pool_opts {
  * *ret says why and cb never runs.
  */
 int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
+/* The checks of srv_pool_call() alone. The pool is neither locked nor asked. */
+int srv_pool_check_call(struct srv_pools *s, const char *method, const ProtobufCMessage *req,
+			struct rpc_status *ret);
 /*
  * For a copy of a request that has to wait, as its label may name another pool afterwards. An unknown
  * label stays. 0 or -ENOMEM.

@@ -3,7 +3,14 @@
 
 #include <string.h>
 
+#include "common/str.h"
 #include "server/request/gate.h"
+
+bool
+srv_call_is_dry_run(const struct rpc_call *call)
+{
+	return call != NULL && str_starts(rpc_call_path(call), "/plan.PlanSvc/");
+}
 
 uint64_t
 srv_call_time_ms(const struct rpc_call *call)

@@ -11,6 +11,11 @@ uint64_t srv_call_time_ms(const struct rpc_call *call);
 /* Whether nobody waits for the answer any more: work for it would be in vain. */
 bool srv_call_is_abandoned(const struct rpc_call *call);
 /*
+ * Whether the call is of PlanSvc. A handler that serves both a change and its dry run then ends
+ * before the first step that changes something.
+ */
+bool srv_call_is_dry_run(const struct rpc_call *call);
+/*
  * Ends a call with a fault; one that was not raised becomes the text of err. -EBUSY, too much is waiting
  * already, becomes a text on which clients try again after a pause; so does what srv_gate_is_repeated() names.
  */

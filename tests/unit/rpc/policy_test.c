@@ -208,6 +208,26 @@ test_a_change_is_disruptive_unless_it_is_known_to_be_harmless(void **state)
 	}
 }
 
+static void
+test_a_dry_run_is_admitted_like_its_change(void **state)
+{
+	size_t n = 0;
+
+	for (const struct rpc_policy *p = rpc_policies; p < rpc_policies + rpc_policy_count; p++) {
+		_cleanup_(freep) char   *name = str_format("%sPlan", p->name);
+		const struct rpc_policy *plan = rpc_policy_by_name(name);
+
+		if (plan == NULL)
+			continue;
+		require(plan, str_starts(plan->path, "/plan.PlanSvc/"),
+			"its handler knows a dry run by the service");
+		require(plan, plan->admission == p->admission && plan->checker == p->checker,
+			"it must be refused in the same states");
+		n++;
+	}
+	assert_true(n > 0);
+}
+
 int
 main(void)
 {
@@ -219,6 +239,7 @@ main(void)
 	    cmocka_unit_test(test_the_role_pools_is_a_viewer_that_manages_its_pools),
 	    cmocka_unit_test(test_the_columns_of_a_row_agree),
 	    cmocka_unit_test(test_a_change_is_disruptive_unless_it_is_known_to_be_harmless),
+	    cmocka_unit_test(test_a_dry_run_is_admitted_like_its_change),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
