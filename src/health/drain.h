@@ -10,3 +10,8 @@
  */
 int health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks,
 		       struct health_report *ret);
+/*
+ * Why the pool's engine is known to refuse the request, or NULL. Upstream's engine also accepts a drain
+ * that does harm.
+ */
+const char *health_drain_refusal(const Health__Pool *pool, const struct rank_set *ranks);

@@ -9,7 +9,8 @@
 #include "health/pool_space.h"
 #include "health/steps.h"
 
-#define REFUSED "STOP_POOL_DRAIN"
+#define CANNOT_MOVE "the embedded engine cannot move the values of these ranks"
+#define REFUSED     "STOP_POOL_DRAIN"
 /* For the fullest target. It is below POOL_FULL, because the data that moves spreads unevenly too. */
 #define DRAINED_PERCENT_MAX 90
 
@@ -232,7 +233,7 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	if (status->single_copy && (health_ranks_overlap(run, status->used_ranks, ranks) ||
 				    health_ranks_overlap(run, status->unavailable_ranks, ranks))) {
 		refuse(
-		    run, pool, ranks, "the embedded engine cannot move the values of these ranks",
+		    run, pool, ranks, CANNOT_MOVE,
 		    FIX(INSPECT,
 			"copy the containers to a pool on other ranks, and destroy the originals"));
 		return;
@@ -338,6 +339,26 @@ health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *rank
 			check_pool_drain(&run, facts->pools[i], &stop);
 	health_check_unlisted(&run, REFUSED, ranks);
 	return health_run_finish(&run, ret);
+}
+
+const char *
+health_drain_refusal(const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT, leaving = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
+	const Health__PoolStatus                *status  = pool->status;
+
+	if (status == NULL || !status->single_copy || str_eq(pool->state, "Destroying"))
+		return NULL;
+	if (health_used_ranks(status, &used) < 0 ||
+	    health_used_among(status, ranks, &leaving) < 0 || rank_set_empty(&leaving))
+		return NULL;
+	if (health_ranks_among(status->used_ranks, &leaving, &holders) == 0 &&
+	    !rank_set_empty(&holders))
+		return CANNOT_MOVE;
+	return health_ranks_within(&used, &leaving)
+		   ? "these ranks have the pool's last targets in use"
+		   : NULL;
 }
 
 /* ---- progress ---- */

@@ -26,11 +26,12 @@ state() {
 	dmg pool create --scm-size 32M --ranks "$rank" narrow
 	before=$(state)
 
-	run -0 dmg system drain --rank-hosts "$NET.3:$PORT" --dry-run
-	[[ $output == *'pool narrow'*'would remain'*narrow*wide*"Would drain rank $rank from 2 pools; nothing was changed" ]]
-	[[ $output != *other* ]]
-	dmg_json system drain --ranks "$rank" --dry-run --wait | jq -e ".response | .dry_run and .ranks == [$rank] and
-		.pools == [{id: \"narrow\", ranks: [$rank]}, {id: \"wide\", ranks: [$rank]}] and [.problems[].pool] == [\"narrow\"]"
+	run -1 dmg system drain --rank-hosts "$NET.3:$PORT" --dry-run
+	[[ $output == *'pool narrow'*'would remain'*narrow*wide*'pool narrow would not be drained'* ]]
+	[[ $output != *other* && $output != *'Would drain'* ]]
+	run -1 --separate-stderr dmg_json system drain --ranks "$rank" --dry-run --wait
+	jq -e ".response | .dry_run and .ranks == [$rank] and
+		.pools == [{id: \"narrow\", ranks: [$rank]}, {id: \"wide\", ranks: [$rank]}] and [.problems[].pool] == [\"narrow\"]" <<<"$output"
 	run -1 dmg system drain --ranks 7 --dry-run
 	[[ $output == *'invalid rank(s): 7'* ]]
 	run -1 dmg system remove "$NET.3" --dry-run
@@ -39,6 +40,8 @@ state() {
 
 	dmg pool destroy narrow
 	before=$(state)
+	run -0 dmg system drain --ranks "$rank" --dry-run
+	[[ $output == *wide*"Would drain rank $rank from 1 pool; nothing was changed" ]]
 	run -0 dmg system remove "$NET.3" --dry-run
 	[[ $output == *'Would drain pool wide'*"remove ranks $rank"*"replica $NET.3"*'2 replicas would remain'*'nothing was changed' ]]
 	dmg_json system remove "$NET.3" --dry-run | jq -e '.response | .dry_run and .reasons == [] and (.warnings | length) == 1'

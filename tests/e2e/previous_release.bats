@@ -602,3 +602,36 @@ format_unused_host_while_stopped() {
 	dmg_json pool list | jq -e '[.response.pools[] | [.label, .disabled_targets]] == [["tank", 0]]'
 	all_joined 3
 }
+
+@test "0.10.0: a leader without the dry runs changes nothing, and a continued restart names the ranks that it leaves" {
+	local before last
+	use_release 0.10.0
+	new_previous_system 3 3
+	dmg pool create --scm-size 32M -P svc_rf:1 --ranks 0-2 tank
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 small
+	before=$(members)
+	dmg system drain --ranks 2 --dry-run
+	dmg system exclude --ranks 2 --dry-run
+	dmg system extend --ranks 1 --dry-run
+	dmg system maintenance enter "$NET.$(leader_host)" --allow-unavailable --dry-run
+	dmg system rolling-restart --dry-run
+	dmg pool upgrade tank --dry-run
+	[ "$(members)" = "$before" ]
+	is_reserved ''
+	dmg_json pool list | jq -e '[.response.pools[] | [.total_targets, .disabled_targets]] | sort == [[1, 0], [3, 0]]'
+
+	last=$(dmg_json system query -r 2 | jq -r '.response.members[].addr | split(":")[0] | split(".")[3]')
+	on "$last" config_set 's/^  log_mask: INFO/&\n  env_vars: [D_LOG_SIZE=huge]/'
+	on "$last" reexec
+	run -1 dmg system rolling-restart
+	each_host config_set '/D_LOG_SIZE/d; s/log_mask: INFO/log_mask: ERR/'
+	each_host reexec
+	wait_until 60 all_joined 3
+	run -0 dmg system rolling-restart
+	[[ $output == *'ranks 0-1 keep their older settings'* ]]
+
+	dmg system stop
+	dmg system erase --dry-run
+	dmg system start --wait
+	dmg pool query tank
+}

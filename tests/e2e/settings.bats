@@ -85,6 +85,32 @@ is_logged() { grep -q "$1" "$H/log/server.log"; }
 	dmg system rolling-restart
 }
 
+@test "a continued rolling restart brings a correction to the ranks that it has restarted already" {
+	local last options
+	new_hosts 3
+	each_host start_server --auto-format
+	await_ranks 3
+	wait_until 60 replicas_added 2
+	last=$(dmg_json system query -r 2 | jq -r '.response.members[].addr | split(":")[0] | split(".")[3]')
+	for options in '' --max-hosts=1; do
+		each_host set_variables SITE=withdrawn
+		on "$last" set_variables D_LOG_SIZE=huge
+		each_host reexec
+		run -1 dmg system rolling-restart $options
+		[[ $output == *'[3/3]'*'rank 2'*'did not start'* ]]
+
+		each_host set_variables SITE=corrected
+		each_host reexec
+		wait_until 60 all_joined 3
+		run -0 dmg system rolling-restart --dry-run
+		[[ $output == *'Ranks 0-1 restart again'*'Would restart ranks 0 '*'Would restart ranks 1 '* ]]
+		run -0 dmg system rolling-restart
+		[[ $output == *'Restarting ranks 0 '*'Restarting ranks 1 '*'has finished' ]]
+		each_host has_variable SITE=corrected
+		is_current
+	done
+}
+
 @test "a reexec starts no engine that was stopped, or whose settings are those that failed" {
 	new_system
 	set_variables D_LOG_SIZE=huge

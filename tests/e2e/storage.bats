@@ -186,7 +186,7 @@ format_fails() { # TEXT
 	dmg storage format
 	await_ranks 1
 	run dmg storage format --dry-run
-	[ "$status" = 0 ]
+	[ "$status" = 1 ] # as the format of a running system
 	[[ $output == *"rank 0 of system daos_server"* ]]
-	[[ $output == *"nothing to do"* ]]
+	[[ $output == *"nothing to do"*"running system"* ]]
 }

@@ -23,7 +23,7 @@ add_table(const struct cli_table *t, struct strbuf *out)
 /* ---- drain ---- */
 
 static int
-describe_drain(const Admin__DrainDryRun *plan, struct strbuf *out)
+describe_drain(const Admin__DrainDryRun *plan, bool would_fail, struct strbuf *out)
 {
 	static const char *const                     titles[] = {"Pool", "Ranks"};
 	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
@@ -43,6 +43,8 @@ describe_drain(const Admin__DrainDryRun *plan, struct strbuf *out)
 	}
 	if (add_table(t, out) < 0)
 		return -ENOMEM;
+	if (would_fail)
+		return 0;
 	strbuf_addf(out, "Would drain rank%s %s from ", plan->n_ranks == 1 ? "" : "s", all);
 	dmg_add_count(out, plan->n_pools, "pool");
 	strbuf_add(out, "; nothing was changed\n");
@@ -65,20 +67,25 @@ warn_of_problems(const Admin__DrainDryRun *plan)
 }
 
 int
-dmg_preview_drain(struct cli_call *call, struct daosctl_rank_filter filter, struct cli_error *e)
+dmg_preview_drain(struct cli_call *call, struct daosctl_rank_filter filter, bool waits,
+		  struct cli_error *e)
 {
 	_cleanup_(ctl_reply_freep) ProtobufCMessage *plan = NULL;
 	_cleanup_(strbuf_fini) struct strbuf         out  = STRBUF_INIT;
 	struct daosctl_error                         error;
-	int r = ctl_drain_plan(dmg_control(call), filter, &plan, &error);
+	int refused = ctl_drain_plan(dmg_control(call), filter, waits, &plan, &error);
+	int r;
 
-	if (r != 0)
-		return dmg_error(e, r, &error);
-	if (describe_drain((const Admin__DrainDryRun *)plan, &out) < 0)
+	if (plan == NULL)
+		return dmg_error(e, refused, &error);
+	if (describe_drain((const Admin__DrainDryRun *)plan, refused != 0, &out) < 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	warn_of_problems((const Admin__DrainDryRun *)plan);
-	cli_print_envelope(call, show_message_json, plan, NULL);
-	return dmg_print_text(call, &out, e);
+	r = dmg_print_text(call, &out, e);
+	if (r == 0 && refused != 0)
+		r = dmg_error(e, refused, &error);
+	cli_print_envelope(call, show_message_json, plan, e);
+	return r;
 }
 
 /* ---- erase ---- */
@@ -111,7 +118,7 @@ describe_erase(const Admin__EraseDryRun *plan, struct strbuf *out)
 
 /* The plan is also printed while ranks run, so that nobody has to stop a system to see it. */
 int
-dmg_preview_erase(struct cli_call *call, struct cli_error *e)
+dmg_preview_erase(struct cli_call *call, dmg_erase_fn erase, struct cli_error *e)
 {
 	_cleanup_(ctl_reply_freep) ProtobufCMessage *plan = NULL;
 	_cleanup_(strbuf_fini) struct strbuf         out  = STRBUF_INIT;
@@ -125,9 +132,7 @@ dmg_preview_erase(struct cli_call *call, struct cli_error *e)
 	r = dmg_print_text(call, &out, e);
 	if (r != 0)
 		return r;
-	r = ctl_erase_check(dmg_control(call), &error);
-	if (r != 0)
-		(void)dmg_error(e, r, &error);
+	r = erase(call, true, e);
 	cli_print_envelope(call, show_message_json, plan, e);
 	return r;
 }

@@ -7,6 +7,7 @@
 #include "common/error_cause.h"
 #include "common/escape.h"
 #include "common/vec.h"
+#include "control/dry_run.h"
 #include "control/pool/upgrade.h"
 #include "interrupt.h"
 #include "pool.h"
@@ -228,6 +229,25 @@ add_plan(const struct upgrade *u, struct strbuf *out)
 }
 
 static int
+check_request(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
+{
+	struct daosctl      *c = dmg_control(call);
+	struct daosctl_error error;
+	int                  r;
+
+	ctl_dry_run_begin(c);
+	r = ctl_dry_run_end(c, daosctl_pool_upgrade(c, u->pool, &error));
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	if (u->plan.status != POOL_UPGRADE_IN_PROGRESS || u->args->rebuild.is_wanted)
+		return 0;
+	(void)cli_error_set(e, -EINPROGRESS, "the upgrade of pool %s is in progress", u->pool);
+	e->daos_status = -DER_INPROGRESS; /* as the engine would answer */
+	e->resolution  = strdup("to wait for it, give --wait instead of --dry-run");
+	return -EINPROGRESS;
+}
+
+static int
 dry_run(struct cli_call *call, struct upgrade *u, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
@@ -239,7 +259,7 @@ dry_run(struct cli_call *call, struct upgrade *u, struct cli_error *e)
 		r = refuse(u, e);
 	} else {
 		add_plan(u, &out);
-		r = dmg_print_text(call, &out, e);
+		r = check_request(call, u, e) ?: dmg_print_text(call, &out, e);
 	}
 	cli_notice_lines(strbuf_str(&u->warnings));
 	return print_plan_json(call, u, e) ?: r;

@@ -93,7 +93,7 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	if (r == 0 && reintegrate)
 		r = dmg_confirm_reintegration(call, NULL, filter, e);
 	if (r == 0 && a->dry_run)
-		r = dmg_preview_drain(call, filter, e);
+		r = dmg_preview_drain(call, filter, a->rebuild.is_wanted, e);
 	if (r != 0)
 		return failed(e, r, NULL, what);
 	if (a->dry_run)

@@ -9,6 +9,7 @@
 #include "common/escape.h"
 #include "common/foreign_phrases.h"
 #include "common/ranks.h"
+#include "control/dry_run.h"
 #include "control/system/exclude.h"
 #include "dmg.h"
 #include "dry_runs.h"
@@ -181,16 +182,18 @@ advise_on_silent_ranks(const struct daosctl_rank_results *resp, struct cli_error
 	e->advice = strbuf_take(&list);
 }
 
-int
-dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
+static int
+erase(struct cli_call *call, bool is_dry_run, struct cli_error *e)
 {
-	struct daosctl_rank_results resp;
+	struct daosctl_rank_results resp = {0};
 	struct daosctl_error        error;
 	int                         r;
 
-	if (((const struct dmg_system_args *)args)->dry_run)
-		return dmg_preview_erase(call, e);
+	if (is_dry_run)
+		ctl_dry_run_begin(dmg_control(call));
 	r = daosctl_system_erase(dmg_control(call), &resp, &error);
+	if (is_dry_run)
+		r = ctl_dry_run_end(dmg_control(call), r);
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	for (size_t i = 0; i < resp.n; i++)
@@ -201,8 +204,19 @@ dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 		print_partial_erase(&resp);
 		advise_on_silent_ranks(&resp, e);
 	}
+	daosctl_rank_results_fini(&resp);
+	return r;
+}
+
+int
+dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
+{
+	int r;
+
+	if (((const struct dmg_system_args *)args)->dry_run)
+		return dmg_preview_erase(call, erase, e);
+	r = erase(call, false, e);
 	if (r == 0)
 		cli_print_envelope(call, NULL, NULL, NULL);
-	daosctl_rank_results_fini(&resp);
 	return r;
 }

@@ -52,31 +52,6 @@ dmg_storage_scan(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
-static int
-show_format_plan(struct cli_call *call, const struct daosctl_storage_format_req *req,
-		 struct cli_error *e)
-{
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	struct daosctl_plan_resp             resp;
-	struct daosctl_error                 error;
-	int r = daosctl_storage_format_plan(dmg_control(call), req, &resp, &error);
-
-	if (r != 0)
-		return dmg_error(e, r, &error);
-	r = dmg_host_errors(e, &resp.errors);
-	if (call->json) {
-		cli_print_envelope(call, show_plan_json, &resp, e);
-	} else {
-		dmg_print_host_errors(&resp.errors, e);
-		show_plan(&resp, &out);
-		cli_print(call, strbuf_str(&out));
-		if (strbuf_error(&out) != 0)
-			r = cli_error_set(e, -ENOMEM, "out of memory");
-	}
-	daosctl_plan_resp_fini(&resp);
-	return r;
-}
-
 /*
  * Scripts match the refusal's code, but its cause and advice would mislead. Only health knows whether
  * an engine is down on purpose, so the advice of the wait is left out too.
@@ -98,20 +73,73 @@ refuse_repetition(int refused, const struct daosctl_error *refusal,
 	return refused;
 }
 
-/* A format with --wait is repeated. If an engine will not join as it is, the refusal stands. */
+/*
+ * The outcome of a format that has failed with r. One with --wait may be repeated, and then waits for
+ * the earlier one. If an engine will not join as it is, the refusal stands.
+ */
 static int
-await_earlier_format(struct cli_call *call, const struct daosctl_storage_format_req *req,
-		     const struct daosctl_error *refusal, int refused, struct cli_error *e)
+settle_refusal(struct cli_call *call, const struct dmg_format_args *a,
+	       const struct daosctl_storage_format_req *req, const struct daosctl_error *refusal,
+	       int refused, struct cli_error *e)
 {
 	struct daosctl_error error;
-	int                  r = ctl_format_await_earlier(dmg_control(call), req, &error);
+	int                  r;
 
+	if (!a->wait.is_wanted || a->force ||
+	    refusal->fault_code != FAULT_CLIENT_FORMAT_RUNNING_SYSTEM)
+		return dmg_error(e, refused, refusal);
+	daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
+	r = ctl_format_await_earlier(dmg_control(call), req, &error);
 	if (r != 0)
 		return r == -ETIMEDOUT ? dmg_error(e, r, &error)
 				       : refuse_repetition(refused, refusal, &error, e);
 	cli_print_notice("nothing was formatted: these hosts are formatted already, and keep their data");
-	cli_print_envelope(call, show_storage_json, &(struct daosctl_storage_resp){0}, NULL);
 	return 0;
+}
+
+/* r is the outcome so far. */
+static int
+show_format_plan(struct cli_call *call, const struct daosctl_plan_resp *plan, int r,
+		 struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	struct daosctl_error                 error;
+
+	r = r ?: dmg_host_errors(e, &plan->errors);
+	if (r == 0 && ctl_format_check_plan(plan, &error) != 0)
+		r = dmg_error(e, -EREMOTEIO, &error);
+	if (call->json) {
+		cli_print_envelope(call, show_plan_json, plan, e);
+		return r;
+	}
+	dmg_print_host_errors(&plan->errors, e);
+	show_plan(plan, &out);
+	cli_print(call, strbuf_str(&out));
+	return strbuf_error(&out) != 0 ? cli_error_set(e, -ENOMEM, "out of memory") : r;
+}
+
+/* What the hosts have found is also shown for a system that runs. Steps that cannot run are not. */
+static int
+preview_format(struct cli_call *call, const struct dmg_format_args *a,
+	       const struct daosctl_storage_format_req *req, struct cli_error *e)
+{
+	struct daosctl_plan_resp plan;
+	struct daosctl_error     error;
+	bool                     has_steps = false;
+	int r = ctl_format_plan(dmg_control(call), req, &plan, &has_steps, &error);
+
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	if (has_steps || plan.errors.n == 0)
+		r = ctl_format_check(dmg_control(call), req, &error);
+	if (r != 0)
+		r = settle_refusal(call, a, req, &error, r, e);
+	if (r == 0 && has_steps)
+		ctl_format_warn_of_targets(dmg_control(call), NULL, 0);
+	if (r == 0 || !has_steps)
+		r = show_format_plan(call, &plan, r, e);
+	daosctl_plan_resp_fini(&plan);
+	return r;
 }
 
 int
@@ -134,14 +162,16 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 		return cli_error_set(e, -EINVAL, "--discard-database needs --force");
 	daosctl_set_discard_database(dmg_control(call), a->discard_database);
 	if (a->dry_run)
-		return show_format_plan(call, &req, e);
+		return preview_format(call, a, &req, e);
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
+	if (r != 0) {
+		r = settle_refusal(call, a, &req, &error, r, e);
+		if (r == 0)
+			cli_print_envelope(call, show_storage_json,
+					   &(struct daosctl_storage_resp){0}, NULL);
+		return r;
+	}
 	daosctl_set_timeout(dmg_control(call), a->wait.timeout_ms);
-	if (r != 0 && a->wait.is_wanted && !a->force &&
-	    error.fault_code == FAULT_CLIENT_FORMAT_RUNNING_SYSTEM)
-		return await_earlier_format(call, &req, &error, r, e);
-	if (r != 0)
-		return dmg_error(e, r, &error);
 	if (a->wait.is_wanted && resp.errors.n == 0)
 		late = daosctl_storage_format_wait(dmg_control(call), &req, &resp, &error);
 	if (late != 0)

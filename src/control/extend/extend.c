@@ -4,6 +4,7 @@
  */
 #include "control/extend/extend.h"
 
+#include "control/dry_run.h"
 #include "control/extend/extend_private.h"
 #include "control/pool/rebuild_wait.h"
 
@@ -70,6 +71,18 @@ extend_pool(struct ctl_extension *x, struct ctl_extend_pool *p)
 }
 
 static void
+check_pool(struct ctl_extension *x, struct ctl_extend_pool *p)
+{
+	struct daosctl_error cause;
+	int                  r;
+
+	ctl_dry_run_begin(x->c);
+	r = daosctl_pool_extend(x->c, p->result->uuid, p->result->new_ranks, &cause);
+	if (ctl_dry_run_end(x->c, r) != 0)
+		ctl_extend_give_up(x, p, &cause);
+}
+
+static void
 on_rebuild_failure(const struct daosctl_error *e, enum ctl_wait_failure failure, void *arg)
 {
 	struct ctl_extend_pool *p = arg;
@@ -127,13 +140,13 @@ run(struct ctl_extension *x, const struct daosctl_system_extend_req *req, struct
 	vec_foreach (&x->pools, p)
 		if (r == 0 && p->warning != NULL)
 			warn(p->warning, x);
-	if (r != 0 || !x->result.fits || req->dry_run)
+	if (r != 0 || !x->result.fits)
 		return r;
 	vec_foreach (&x->pools, p)
 		if (p->result->status == DAOSCTL_EXTEND_PLANNED &&
-		    ctl_extend_begin_step(x, p, "extending"))
-			extend_pool(x, p);
-	return x->opts->wait ? await_rebuilds(x, e) : 0;
+		    ctl_extend_begin_step(x, p, req->dry_run ? "checking" : "extending"))
+			(req->dry_run ? check_pool : extend_pool)(x, p);
+	return x->opts->wait && !req->dry_run ? await_rebuilds(x, e) : 0;
 }
 
 int

@@ -3,6 +3,7 @@
 
 #include <daos_control/replicas.h>
 
+#include "control/dry_run.h"
 #include "control/maintenance/planned_work.h"
 
 /* ---- submitting ---- */
@@ -170,6 +171,11 @@ take_out(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 
 	if (r == 0 && w->decision->granted == NULL)
 		return export_reasons(w, ret_reasons) ?: report_refusal(w, is_hold);
+	if (w->c->is_dry_run) {
+		if (r == 0)
+			ctl_work_report_notes(w, false);
+		return r ?: export_reasons(w, ret_reasons);
+	}
 	if (r == 0)
 		r = ctl_work_outcome(w);
 	if (r == 0)
@@ -208,31 +214,18 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 	return daosctl_maintenance_enter_with(c, req, 0, ret_reasons, e);
 }
 
-/* Judges as the leader would, by the facts that w then has. */
 static int
 check_only(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 	   Admin__Reservation__Kind kind, unsigned flags, struct daosctl_health_report *ret_reasons)
 {
-	_cleanup_(health_admission_fini) struct health_admission a = {0};
-	Admin__ReserveReq                                        wanted;
-	int r = begin(w, req, ret_reasons) ?: ctl_work_poll(w, true);
+	int r = begin(w, req, ret_reasons);
 
-	if (r == 0)
-		r = ctl_work_errno(
-		    w, ctl_settle_creations(w->c, w->facts_memory, w->facts, w->chosen));
 	if (r != 0)
 		return r;
-	wanted = make_request(w, req, kind, flags);
-	r      = ctl_work_errno(w, health_admit(w->facts, &wanted, &a));
-	if (r == 0)
-		r = ctl_work_decide(w, &a.decision) ?: export_reasons(w, ret_reasons);
-	if (r != 0)
-		return r;
-	if (a.decision.granted == NULL)
-		return report_refusal(w, kind == ADMIN__RESERVATION__KIND__MAINTENANCE &&
-					     !req->drain && !wanted.degrade);
-	ctl_work_report_notes(w, false);
-	return 0;
+	ctl_dry_run_begin(w->c);
+	r = take_out(w, req, kind, flags, ret_reasons);
+	(void)ctl_dry_run_end(w->c, r); /* submit() has the rules for an older leader */
+	return r;
 }
 
 int
@@ -370,7 +363,8 @@ ctl_removal_check(struct daosctl *c, const struct daosctl_maintenance_req *req,
 		  struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
 {
 	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e};
-	int r = check_only(&w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons);
+	int r = check_only(&w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons)
+		    ?: ctl_work_poll(&w, false);
 
 	if (r == 0)
 		describe_removal(&w);

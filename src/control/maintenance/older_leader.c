@@ -1,6 +1,7 @@
 /*
  * A leader of release 0.4.0 has neither EnterMaintenance nor ExitMaintenance, so the client does
- * their steps. With a replica of release 0.3.0 it also requests the stop.
+ * their steps. With a replica of release 0.3.0 it also requests the stop. Up to release 0.10.0, the
+ * client judges a dry run in the same way.
  */
 #include <daos_control/health.h>
 #include <daos_control/replicas.h>
@@ -15,13 +16,19 @@ try_enter(struct ctl_work *w, const Admin__ReserveReq *req)
 {
 	_cleanup_(health_admission_fini) struct health_admission a = {0};
 	struct daosctl_replica_change_resp                       resp;
-	int r = ctl_work_poll(w, true) ?: ctl_work_errno(w, health_admit(w->facts, req, &a));
+	bool                                                     is_dry_run = w->c->is_dry_run;
+	int                                                      r = ctl_work_poll(w, true);
 
+	/* The leader would judge them once more before the stop. */
+	if (r == 0 && is_dry_run)
+		r = ctl_work_errno(
+		    w, ctl_settle_creations(w->c, w->facts_memory, w->facts, w->chosen));
+	r = r ?: ctl_work_errno(w, health_admit(w->facts, req, &a));
 	if (r == 0 && a.granted.n_addresses > 0)
 		r = ctl_work_reserve(w, a.granted);
-	if (r == 0)
+	if (r == 0 || (r == -EOPNOTSUPP && is_dry_run))
 		r = ctl_work_decide(w, &a.decision);
-	if (r != 0 || a.next_leader == NULL)
+	if (r != 0 || a.next_leader == NULL || is_dry_run)
 		return r;
 	r = daosctl_replica_transfer(w->c, a.next_leader, &resp, w->e);
 	if (r == 0)

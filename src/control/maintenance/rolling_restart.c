@@ -1,7 +1,9 @@
 /* Submits the plan of a rolling restart, and follows the leader through its steps. */
 #include <stdio.h>
 
+#include "control/dry_run.h"
 #include "control/maintenance/planned_work.h"
+#include "control/maintenance/restart_checks.h"
 #include "control/maintenance/restart_skips.h"
 #include "health/engine_notes.h"
 #include "health/rank_sets.h"
@@ -16,6 +18,7 @@ struct restart {
 	struct daosctl_system_query_resp          members;
 	uint64_t                                  incarnation;
 	struct rank_set                           restarted; /* as the plan records them */
+	struct rank_set                           outdated;  /* restarted with older settings */
 	Admin__Reservation                        like;      /* the options */
 	size_t                                    n_announced, n_noted; /* steps */
 	struct daosctl_restart_step              *steps;                /* in w.memory */
@@ -38,6 +41,7 @@ restart_fini(struct restart *x)
 {
 	daosctl_system_query_resp_fini(&x->members);
 	rank_set_fini(&x->restarted);
+	rank_set_fini(&x->outdated);
 	rank_set_fini(&x->skipped);
 	rank_set_fini(&x->begun);
 	ctl_work_fini(&x->w);
@@ -147,9 +151,16 @@ has_step(const struct restart *x, const struct daosctl_member *m)
 }
 
 static bool
+lacks_restart(const struct restart *x, const struct daosctl_member *m)
+{
+	return !rank_set_has(&x->restarted, m->rank) &&
+	       (m->incarnation <= x->incarnation || rank_set_has(&x->outdated, m->rank));
+}
+
+static bool
 is_pending(const struct restart *x, const struct daosctl_member *m)
 {
-	return (m->incarnation <= x->incarnation && !rank_set_has(&x->restarted, m->rank)) ||
+	return lacks_restart(x, m) ||
 	       ctl_rank_is_in_step(x->w.facts->reservations, x->w.facts->n_reservations, m->rank);
 }
 
@@ -276,70 +287,27 @@ list_steps(struct restart *x, bool is_for_all)
 	return r ?: ctl_work_errno(&x->w, ctl_arena_error(x->w.memory));
 }
 
-/* ---- the dry run, which also precedes a new plan. The leader judges each step. ---- */
+/* ---- checks and warnings. The leader judges each step again. ---- */
 
+/* The ranks that are not in a step have yet to pass the leader's verdict. */
 static int
-check_hosts(struct ctl_work *w, const Admin__Reservation *like)
+check_remainder(struct restart *x)
 {
-	_cleanup_(health_report_fini) struct health_report report = {0};
-	_cleanup_(strbuf_fini) struct strbuf               text   = STRBUF_INIT;
-	int r = health_may_stop(w->facts, w->chosen, health_purpose_of(like), &report);
+	_cleanup_(rank_set_fini) struct rank_set pending        = RANK_SET_INIT;
+	const Health__SystemFacts               *facts          = x->w.facts;
+	bool                                     has_later_step = false;
 
-	vec_foreach (&report.problems, p)
-		if (!health_reason_passes(like, p)) {
-			health_describe_reason(&text, p);
-			r = ctl_error_set(w->e, -EBUSY, "%s; " MARK_FIX "%s", strbuf_str(&text),
-					  p->fix);
-			ctl_error_advise_all(w->e, p->advice);
-			return r;
-		}
-	return ctl_work_errno(w, r);
-}
+	for (size_t i = 0; i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
 
-/* The leader waits for a rebuild. Anything else that is wrong ends the command at once. */
-static int
-check_ready(struct restart *x)
-{
-	_cleanup_(strbuf_fini) struct strbuf why  = STRBUF_INIT;
-	Admin__Reservation                   hold = x->like;
-	int                                  r;
-
-	for (size_t i = 0; i < x->w.facts->n_ranks; i++)
-		x->w.chosen[x->w.facts->ranks[i]->host] |=
-		    rank_set_has(&x->w.ranks, x->w.facts->ranks[i]->rank);
-	hold.degrade = hold.drain = false;
-	hold.ranks                = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
-	r                         = check_hosts(&x->w, &hold);
-	if (r == 0)
-		r = ctl_work_errno(
-		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
-	if (r >= HEALTH_STALLED)
-		return ctl_error_set(x->w.e, -EBUSY,
-				     "%s; " MARK_FIX "find the cause: " CMD("dmg system health"),
-				     strbuf_str(&why));
-	if (r == HEALTH_IN_PROGRESS)
-		ctl_work_warn(&x->w, "The restart has to wait: %s", strbuf_str(&why));
-	return r;
-}
-
-/* So that a pool that cannot be degraded or drained does not stop the restart halfway. */
-static int
-check_all_steps(struct restart *x)
-{
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	const Health__SystemFacts               *facts = x->w.facts;
-	int                                      r     = 0;
-
-	for (size_t i = 0; r == 0 && i < x->n_steps; i++) {
-		r = ctl_work_errno(&x->w, rank_set_parse(&ranks, x->steps[i].ranks, NULL));
-		memset(x->w.chosen, 0, facts->n_hosts * sizeof(*x->w.chosen));
-		for (size_t k = 0; k < facts->n_ranks; k++)
-			x->w.chosen[facts->ranks[k]->host] |=
-			    rank_set_has(&ranks, facts->ranks[k]->rank);
-		if (r == 0)
-			r = check_hosts(&x->w, &x->like);
+		if (!has_step(x, m) || !is_pending(x, m))
+			continue;
+		if (rank_set_add(&pending, m->rank) < 0)
+			return ctl_work_errno(&x->w, -ENOMEM);
+		has_later_step |=
+		    !ctl_rank_is_in_step(facts->reservations, facts->n_reservations, m->rank);
 	}
-	return r;
+	return ctl_restart_check_remainder(&x->w, &x->like, &pending, has_later_step);
 }
 
 static void
@@ -394,6 +362,7 @@ send_plan(struct restart *x)
 	req.max_hosts       = x->like.max_hosts;
 	req.force           = x->like.force;
 	req.ranks           = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
+	req.outdated_ranks  = ctl_readonly(ctl_work_ranks_text(&x->w, &x->outdated));
 	req.rolling_restart = true;
 	req.drive           = true;
 	return ctl_work_reserve(&x->w, req);
@@ -415,6 +384,48 @@ submit(struct restart *x, bool continues)
 			r = send_plan(x);
 	}
 	return r;
+}
+
+static int
+submit_dry(struct restart *x, bool continues)
+{
+	ctl_dry_run_begin(x->w.c);
+	return ctl_dry_run_end(x->w.c, submit(x, continues));
+}
+
+/* The settings may have changed since the plan has restarted a rank, which is then not done. */
+static int
+reopen_outdated(struct restart *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, done = RANK_SET_INIT;
+	const char                              *text;
+	int r = query_members(x, (struct daosctl_rank_filter){0})
+		    ?: ctl_work_errno(&x->w, health_outdated_ranks(x->w.facts, &x->w.ranks, &all));
+
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		if (rank_set_has(&all, m->rank) && !lacks_restart(x, m))
+			r = ctl_work_errno(&x->w, rank_set_add(&done, m->rank));
+	}
+	if (r != 0 || rank_set_empty(&done))
+		return r;
+	r = submit_dry(x, true); /* a leader that has the dry run also reads outdated_ranks */
+	if (r != 0)
+		return r;
+	text = ctl_work_ranks_text(&x->w, &done) ?: "?";
+	if (!ctl_dry_run_was_checked(x->w.c)) {
+		ctl_work_warn(&x->w,
+			      "Warning: ranks %s keep their older settings, because the leader's "
+			      "release does not restart them again. Afterwards, see " CMD_NAME(
+				  "dmg system health"),
+			      text);
+		return 0;
+	}
+	ctl_work_say(&x->w, "Ranks %s restart again, because their settings have changed since",
+		     text);
+	return ctl_work_errno(&x->w, rank_set_copy(&x->outdated, &done)
+					 ?: health_ranks_remove(&x->restarted, &done));
 }
 
 /* ---- following the leader ---- */
@@ -628,9 +639,8 @@ check_finished(struct restart *x)
 
 		while (k < before.n_members && before.members[k].rank < m->rank)
 			k++;
-		if (k < before.n_members && has_step(x, m) && m->incarnation <= x->incarnation &&
-		    m->incarnation == before.members[k].incarnation &&
-		    !rank_set_has(&x->restarted, m->rank))
+		if (k < before.n_members && has_step(x, m) && lacks_restart(x, m) &&
+		    m->incarnation == before.members[k].incarnation)
 			r = ctl_error_set(x->w.e, -ECANCELED,
 					  "another command has aborted the restart");
 	}
@@ -664,7 +674,7 @@ run(struct restart *x)
 {
 	bool named = !str_empty(x->req->filter.ranks) || !str_empty(x->req->filter.hosts);
 	const Admin__Reservation *plan;
-	bool                      checks_steps;
+	bool                      continues, checks_steps;
 	int                       r;
 
 	if (x->req->abort)
@@ -676,23 +686,27 @@ run(struct restart *x)
 		return r;
 	x->incarnation = UINT64_MAX;
 	plan           = find(x->w.facts, reservation_is_plan);
-	if (plan != NULL)
-		r = adopt_plan(x, plan, named) ?: require_replicas(x, plan);
+	continues      = plan != NULL; /* a poll frees the plan */
+	if (continues)
+		r = adopt_plan(x, plan, named) ?: require_replicas(x, plan) ?: reopen_outdated(x);
 	else
 		r = (named ? 0 : select_ranks(x, false, &x->w.ranks))
-			?: require_replicas(x, NULL) ?: check_ready(x);
-	checks_steps = r == HEALTH_REACHED && plan == NULL && (x->like.degrade || x->like.drain);
+			?: require_replicas(x, NULL) ?: ctl_restart_check_ready(&x->w, &x->like);
+	checks_steps = r == HEALTH_REACHED && !continues && (x->like.degrade || x->like.drain);
 	if (r >= 0)
-		r = list_steps(x, plan == NULL && !named);
+		r = list_steps(x, !continues && !named);
 	if (r == 0 && checks_steps)
-		r = check_all_steps(x);
+		r = ctl_restart_check_steps(&x->w, &x->like, x->steps, x->n_steps);
+	/* The restart itself goes on as far as it can. */
+	if (r == 0 && continues && x->req->dry_run)
+		r = check_remainder(x);
 	if (r != 0)
 		return r;
 	announce(x);
 	warn_of_engines(x);
 	if (x->req->dry_run)
-		return 0;
-	return submit(x, plan != NULL) ?: ctl_work_watch(&x->w, watch_plan, x) ?: check_finished(x);
+		return submit_dry(x, continues);
+	return submit(x, continues) ?: ctl_work_watch(&x->w, watch_plan, x) ?: check_finished(x);
 }
 
 int

@@ -310,22 +310,17 @@ daosctl_set_discard_database(struct daosctl *c, bool discard)
 }
 
 int
-ctl_format_check_running(struct daosctl *c, const struct daosctl_storage_format_req *req,
-			 struct daosctl_error *e)
+ctl_format_check(struct daosctl *c, const struct daosctl_storage_format_req *req,
+		 struct daosctl_error *e)
 {
-	struct daosctl_error why   = {0};
-	struct host_check    check = {
-	       .c = c, .reformat = req->reformat, .replace = req->replace, .e = &why};
+	struct host_check check = {
+	    .c = c, .reformat = req->reformat, .replace = req->replace, .e = e};
 	int r = ctl_fold_new(&check.fold);
 
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
 	r = check_format(c, req->check_hosts, &check);
 	(void)ctl_fold_free(check.fold);
-	if (r == 0 || why.fault_code != FAULT_CLIENT_FORMAT_RUNNING_SYSTEM)
-		return 0;
-	if (e != NULL)
-		*e = why;
 	return r;
 }
 

@@ -3,9 +3,14 @@
 
 #include <daos_control/storage.h>
 
-/* Fails with fault 509 if a running system would refuse the format. Other failures are ignored. */
-int ctl_format_check_running(struct daosctl *c, const struct daosctl_storage_format_req *req,
-			     struct daosctl_error *e);
+/* What the format checks before it sends its request. A running system gives fault 509. */
+int ctl_format_check(struct daosctl *c, const struct daosctl_storage_format_req *req,
+		     struct daosctl_error *e);
+/* daosctl_storage_format_plan() without that check. Without steps, the plan only describes the storage. */
+int ctl_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
+		    struct daosctl_plan_resp *ret, bool *ret_has_steps, struct daosctl_error *e);
+/* Fails if the plan has an engine whose host would refuse to format it. */
+int ctl_format_check_plan(const struct daosctl_plan_resp *plan, struct daosctl_error *e);
 /*
  * After fault 509: waits for the engines of the context's hosts, as the format that has made the
  * system run would have. An engine that is unformatted or down is an error.

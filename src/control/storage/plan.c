@@ -82,8 +82,8 @@ finish(struct ctl_fold *fold, struct daosctl_plan_resp *ret)
 }
 
 int
-daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
-			    struct daosctl_plan_resp *ret, struct daosctl_error *e)
+ctl_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
+		struct daosctl_plan_resp *ret, bool *ret_has_steps, struct daosctl_error *e)
 {
 	Plan__FormatPlanReq m    = PLAN__FORMAT_PLAN_REQ__INIT;
 	struct plans        plans = {0};
@@ -102,14 +102,48 @@ daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_form
 					    "unable to read the answers to StorageFormatPlan");
 	}
 	(void)ctl_fold_free(plans.fold);
-	if (r == 0 && plans.has_steps) {
-		r = ctl_format_check_running(c, req, e);
-		if (r != 0)
-			daosctl_plan_resp_fini(ret);
-		else
-			ctl_format_warn_of_targets(c, NULL, 0);
-	}
+	*ret_has_steps = plans.has_steps;
 	return r;
+}
+
+int
+daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
+			    struct daosctl_plan_resp *ret, struct daosctl_error *e)
+{
+	struct daosctl_error why       = {0};
+	bool                 has_steps = false;
+	int                  r         = ctl_format_plan(c, req, ret, &has_steps, e);
+
+	if (r != 0 || !has_steps)
+		return r;
+	r = ctl_format_check(c, req, &why);
+	if (r == 0 || why.fault_code != FAULT_CLIENT_FORMAT_RUNNING_SYSTEM) {
+		ctl_format_warn_of_targets(c, NULL, 0);
+		return 0;
+	}
+	if (e != NULL)
+		*e = why;
+	daosctl_plan_resp_fini(ret);
+	return r;
+}
+
+/* Servers of all releases write "engine N: refused: REASON". */
+static bool
+is_refusal(const char *line)
+{
+	return str_starts(line, "engine ") && str_starts(line + strcspn(line, ":"), ": refused: ");
+}
+
+int
+ctl_format_check_plan(const struct daosctl_plan_resp *plan, struct daosctl_error *e)
+{
+	for (size_t i = 0; i < plan->n_hosts; i++)
+		for (size_t k = 0; k < plan->hosts[i].n_lines; k++)
+			if (is_refusal(plan->hosts[i].lines[k]))
+				return ctl_error_set(e, -EREMOTEIO,
+						     "the format would fail on %s; " MARK_REASON "%s",
+						     plan->hosts[i].hosts, plan->hosts[i].lines[k]);
+	return 0;
 }
 
 void

@@ -6,6 +6,8 @@
 #include "admin/reports.pb-c.h"
 #include "common/foreign_phrases.h"
 #include "common/hostlist.h"
+#include "common/name_list.h"
+#include "control/dry_run.h"
 #include "control/health/health_collect.h"
 #include "control/request.h"
 #include "control/server_version.h"
@@ -33,14 +35,41 @@ local_error(struct daosctl_error *e, int r)
 
 /* ---- drain ---- */
 
-/* What the leader refuses before it asks a pool. */
-static int
-check_drain(const Health__SystemFacts *facts, const struct rank_set *ranks, struct daosctl_error *e)
+struct drain {
+	bool                        waits;
+	bool                        is_checked; /* by the leader */
+	struct daosctl_pool_results results;    /* of that check */
+	struct rank_set             ranks;
+	struct ctl_arena           *memory;
+	Health__SystemFacts        *facts;
+};
+
+static void
+drain_fini(struct drain *x)
 {
-	if (!facts->has_database)
-		return ctl_error_set(e, -EHOSTUNREACH,
-				     "the system database cannot be read; " MARK_FIX
-				     "find the cause: " CMD("dmg system health"));
+	daosctl_pool_results_fini(&x->results);
+	rank_set_fini(&x->ranks);
+	(void)ctl_arena_free(x->memory);
+}
+
+static int
+ask_leader(struct daosctl *c, struct daosctl_rank_filter filter, struct drain *x,
+	   struct daosctl_error *e)
+{
+	const struct daosctl_system_drain_req req = {.filter = filter};
+	int                                   r;
+
+	ctl_dry_run_begin(c);
+	r             = ctl_dry_run_end(c, daosctl_system_drain(c, &req, &x->results, e));
+	x->is_checked = ctl_dry_run_was_checked(c);
+	return r != 0 && x->waits && strstr(e->text, FOREIGN_NO_POOL_RANKS) != NULL ? 0 : r;
+}
+
+/* What a leader without the dry run would refuse before it asks a pool. */
+static int
+check_as_leader(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		struct daosctl_error *e)
+{
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (rank_set_has(ranks, facts->ranks[i]->rank) &&
 		    str_eq(facts->ranks[i]->state, "adminexcluded"))
@@ -107,21 +136,21 @@ add_problems(struct ctl_arena *a, const struct health_report *report, Admin__Dra
 }
 
 static int
-make_drain_plan(struct ctl_arena *a, const Health__SystemFacts *facts, const struct rank_set *ranks,
-		ProtobufCMessage **ret, struct daosctl_error *e)
+make_drain_plan(struct drain *x, ProtobufCMessage **ret, struct daosctl_error *e)
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	Admin__DrainDryRun                                 plan   = ADMIN__DRAIN_DRY_RUN__INIT;
 	int                                                r;
 
 	plan.dry_run = true;
-	plan.ranks   = list_ranks(a, ranks, &plan.n_ranks);
+	plan.ranks   = list_ranks(x->memory, &x->ranks, &plan.n_ranks);
 
-	r = add_drained_pools(a, facts, ranks, &plan) ?: health_judge_drain(facts, ranks, &report);
-	r = r ?: add_problems(a, &report, &plan);
+	r = add_drained_pools(x->memory, x->facts, &x->ranks, &plan)
+		?: health_judge_drain(x->facts, &x->ranks, &report)
+		?: add_problems(x->memory, &report, &plan);
 	if (r < 0)
 		return local_error(e, r);
-	if (plan.n_pools == 0 && plan.n_problems == 0)
+	if (!x->is_checked && !x->waits && plan.n_pools == 0 && plan.n_problems == 0)
 		return ctl_error_set(
 		    e, -ENOENT, FOREIGN_NO_POOL_RANKS ": " MARK_REASON "no pool uses these ranks");
 	if (plan.n_pools > 1)
@@ -129,26 +158,64 @@ make_drain_plan(struct ctl_arena *a, const Health__SystemFacts *facts, const str
 	return local_error(e, ctl_take_reply(&plan.base, ret));
 }
 
-int
-ctl_drain_plan(struct daosctl *c, struct daosctl_rank_filter filter, ProtobufCMessage **ret,
-	       struct daosctl_error *e)
+/* The leader's reason for the pool; NULL: it has none. */
+static const char *
+leader_refusal(const struct drain *x, const char *pool)
 {
-	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
-	_cleanup_(rank_set_fini) struct rank_set     ranks  = RANK_SET_INIT;
-	struct ctl_collection x = {.context = c, .refresh = true, .patient = true, .ranks = &ranks};
-	Health__SystemFacts  *facts = NULL;
-	int                   r     = ctl_select_ranks(c, filter, &ranks, e);
+	for (size_t i = 0; i < x->results.n; i++)
+		if (x->results.v[i].errored && str_eq(x->results.v[i].pool, pool))
+			return x->results.v[i].msg;
+	return NULL;
+}
+
+static int
+check_pools(const struct drain *x, struct daosctl_error *e)
+{
+	_cleanup_(name_list_fini) struct name_list failing = {0};
+	_cleanup_(strbuf_fini) struct strbuf       names   = STRBUF_INIT;
+	const char                                *first   = NULL;
+
+	for (size_t i = 0; i < x->facts->n_pools; i++) {
+		const Health__Pool *pool = x->facts->pools[i];
+		const char         *id   = str_empty(pool->label) ? pool->uuid : pool->label;
+		const char *why = leader_refusal(x, id) ?: health_drain_refusal(pool, &x->ranks);
+
+		if (why != NULL)
+			name_list_add(&failing, id);
+		first = first ?: why;
+	}
+	if (first == NULL)
+		return 0;
+	name_list_write(&failing, NULL, &names);
+	return ctl_error_set(e, -EREMOTEIO, "pool%s %s would not be drained; " MARK_REASON "%s%s",
+			     failing.n == 1 ? "" : "s", strbuf_str(&names),
+			     failing.n == 1 ? "" : "for example: ", first);
+}
+
+int
+ctl_drain_plan(struct daosctl *c, struct daosctl_rank_filter filter, bool waits,
+	       ProtobufCMessage **ret, struct daosctl_error *e)
+{
+	_cleanup_(drain_fini) struct drain x          = {.waits = waits};
+	struct ctl_collection              collection = {
+			 .context = c, .refresh = true, .patient = true, .ranks = &x.ranks};
+	int r = ask_leader(c, filter, &x, e) ?: ctl_select_ranks(c, filter, &x.ranks, e);
 
 	if (r != 0)
 		return r;
 	if (ctl_daos26_refuse_change(c, e) < 0)
 		return -EREMOTEIO;
-	r        = ctl_arena_new(&memory);
-	x.memory = memory;
-	r        = r ?: ctl_collect_facts(&x, &facts);
+	r                 = ctl_arena_new(&x.memory);
+	collection.memory = x.memory;
+	r                 = r ?: ctl_collect_facts(&collection, &x.facts);
 	if (r != 0)
 		return local_error(e, r);
-	return check_drain(facts, &ranks, e) ?: make_drain_plan(memory, facts, &ranks, ret, e);
+	if (!x.facts->has_database)
+		return ctl_error_set(e, -EHOSTUNREACH,
+				     "the system database cannot be read; " MARK_FIX
+				     "find the cause: " CMD("dmg system health"));
+	r = x.is_checked ? 0 : check_as_leader(x.facts, &x.ranks, e);
+	return r ?: make_drain_plan(&x, ret, e) ?: check_pools(&x, e);
 }
 
 /* ---- erase ---- */

@@ -9,7 +9,6 @@
 #include "control/control_private.h"
 #include "control/monitor.h"
 #include "control/server_version.h"
-#include "control/system/dry_runs.h"
 #include "mgmt/system.pb-c.h"
 
 /* Collects the ranks that are up. */
@@ -38,8 +37,8 @@ is_down(const struct rpc_status *s)
 	return w == CTL_WEIGHT_UNAVAILABLE || w == CTL_WEIGHT_REPLICAS || w == CTL_WEIGHT_LOST;
 }
 
-int
-ctl_erase_check(struct daosctl *c, struct daosctl_error *e)
+static int
+check_stopped(struct daosctl *c, struct daosctl_error *e)
 {
 	_cleanup_(rank_set_fini) struct rank_set set     = RANK_SET_INIT;
 	Mgmt__SystemQueryReq                     m       = MGMT__SYSTEM_QUERY_REQ__INIT;
@@ -95,7 +94,7 @@ daosctl_system_erase(struct daosctl *c, struct daosctl_rank_results *ret, struct
 	Mgmt__SystemEraseReq        m = MGMT__SYSTEM_ERASE_REQ__INIT;
 	struct daosctl_rank_results resp;
 	struct rpc_status           outcome = RPC_STATUS_INIT;
-	int                         r       = ctl_erase_check(c, e);
+	int                         r       = check_stopped(c, e);
 
 	if (r == 0)
 		r = ctl_ms_sync(c,

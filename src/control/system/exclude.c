@@ -6,7 +6,9 @@
 #include <daos_control/system.h>
 
 #include "control/control_private.h"
+#include "control/dry_run.h"
 #include "control/health/health_collect.h"
+#include "control/server_version.h"
 #include "control/system/named_hosts.h"
 #include "health/exclusion.h"
 #include "mgmt/system.pb-c.h"
@@ -120,8 +122,16 @@ int
 ctl_exclusion_preview(struct daosctl *c, struct daosctl_rank_filter filter, uint64_t limit_ms,
 		      struct rank_set *ranks, struct strbuf *out, struct daosctl_error *e)
 {
-	int r = ctl_select_ranks(c, filter, ranks, e);
+	const struct daosctl_system_exclude_req req     = {.filter = filter};
+	struct daosctl_rank_results             results = {0};
+	int                                     r;
 
+	ctl_dry_run_begin(c);
+	r = ctl_dry_run_end(c, daosctl_system_exclude(c, &req, &results, e));
+	daosctl_rank_results_fini(&results);
+	r = r ?: ctl_select_ranks(c, filter, ranks, e);
+	if (r == 0 && ctl_daos26_refuse_change(c, e) < 0)
+		return -EREMOTEIO;
 	if (r == 0)
 		add_harms(c, ranks, limit_ms, out);
 	return r;
