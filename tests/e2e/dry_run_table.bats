@@ -32,6 +32,9 @@ rows() {
 		running      | 1 | invalid rank              | dmg pool create --scm-size 32M --ranks 9 never
 		running      | 1 | rd_fac                    | dmg pool create --scm-size 32M --ranks "$R1" -P rd_fac:2 never
 		running      | 1 | never                     | dmg pool upgrade never
+		running      | 1 | never                     | dmg pool destroy never
+		running      | 1 | container                 | dmg pool destroy full
+		running      | 1 | 9                         | dmg system stop --ranks 9
 		running      | 0 | newest layout             | dmg pool upgrade wide
 		running      | 1 | not enabled               | dmg check start
 		running      | 1 | to be stopped             | dmg system erase
@@ -69,6 +72,8 @@ rows() {
 		two_systems  | 1 | systems                   | dmg system exclude --ranks "$R4"
 		two_systems  | 1 | systems                   | dmg system drain --ranks "$R1"
 		two_systems  | 1 | systems                   | dmg pool upgrade wide
+		two_systems  | 1 | systems                   | dmg pool destroy empty
+		two_systems  | 1 | systems                   | dmg system stop --ranks "$R4"
 		two_systems  | 1 | systems                   | dmg system rolling-restart --ranks "$R4"
 		two_systems  | 1 | systems                   | dmg storage format --force
 
@@ -79,7 +84,10 @@ rows() {
 		running      | 0 |                           | dmg system maintenance enter "$NET.4"
 		running      | 0 |                           | dmg system exclude --ranks "$R4"
 		running      | 1 | administratively excluded | dmg system drain --ranks "$R4"
+		running      | 1 | administratively excluded | dmg system stop --ranks "$R4"
 		running      | 0 |                           | dmg system remove "$NET.4"
+		running      | 0 |                           | dmg pool destroy empty
+		running      | 0 |                           | dmg system stop
 
 		stopped      | 1 |                           | dmg system drain --ranks "$R1"
 		stopped      | 1 | no rank runs              | dmg system rolling-restart
@@ -89,6 +97,7 @@ rows() {
 		checker      | 1 | checker                   | dmg system remove "$NET.1"
 		checker      | 1 | checker                   | dmg pool create --scm-size 32M never
 		checker      | 1 | checker                   | dmg pool upgrade wide
+		checker      | 1 | checker                   | dmg pool destroy wide
 		host_down    | 1 | nothing was erased        | dmg system erase
 		all_up       | 0 |                           | dmg system erase
 	TABLE
@@ -164,10 +173,7 @@ enter_two_systems() {
 }
 leave_two_systems() { write_control "'$NET.[1-4]'"; }
 
-enter_stopped() {
-	write_control "'$NET.[1-3]'"
-	dmg system stop
-}
+enter_stopped() { write_control "'$NET.[1-3]'"; }
 enter_checker() { dmg check enable; }
 leave_checker() { dmg check disable && dmg system stop --force; }
 

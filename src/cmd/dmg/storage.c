@@ -7,6 +7,7 @@
 #include "common/advice.h"
 #include "control/storage/format.h"
 #include "dmg.h"
+#include "format_plan.h"
 
 typedef void (*print_fn)(const struct daosctl_storage_resp *r, struct strbuf *out);
 
@@ -113,7 +114,7 @@ show_format_plan(struct cli_call *call, const struct daosctl_plan_resp *plan, in
 		return r;
 	}
 	dmg_print_host_errors(&plan->errors, e);
-	show_plan(plan, &out);
+	dmg_add_format_plan(call, plan, &out);
 	cli_print(call, strbuf_str(&out));
 	return strbuf_error(&out) != 0 ? cli_error_set(e, -ENOMEM, "out of memory") : r;
 }

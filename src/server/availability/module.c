@@ -30,6 +30,7 @@ static const struct rpc_method_handler plan_handlers[] = {
     {"EnterMaintenancePlan", srv_enter_maintenance},
     {"ReservePlan", srv_reserve},
     {"SystemExcludePlan", srv_system_exclude},
+    {"SystemStopPlan", srv_system_stop_plan},
 };
 
 struct sys_db *
