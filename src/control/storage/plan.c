@@ -141,8 +141,8 @@ ctl_format_check_plan(const struct daosctl_plan_resp *plan, struct daosctl_error
 		for (size_t k = 0; k < plan->hosts[i].n_lines; k++)
 			if (is_refusal(plan->hosts[i].lines[k]))
 				return ctl_error_set(e, -EREMOTEIO,
-						     "the format would fail on %s; " MARK_REASON "%s",
-						     plan->hosts[i].hosts, plan->hosts[i].lines[k]);
+						     "the format would fail on %s, as its plan says",
+						     plan->hosts[i].hosts);
 	return 0;
 }
 
