@@ -87,8 +87,8 @@ rows() {
 		running      | 1 | administratively excluded | dmg system stop --ranks "$R4"
 		running      | 0 |                           | dmg system remove "$NET.4"
 		running      | 0 |                           | dmg pool destroy empty
-		running      | 0 |                           | dmg system stop
 
+		three_hosts  | 0 |                           | dmg system stop
 		stopped      | 1 |                           | dmg system drain --ranks "$R1"
 		stopped      | 1 | no rank runs              | dmg system rolling-restart
 		checker      | 1 | checker                   | dmg system erase
@@ -173,7 +173,7 @@ enter_two_systems() {
 }
 leave_two_systems() { write_control "'$NET.[1-4]'"; }
 
-enter_stopped() { write_control "'$NET.[1-3]'"; }
+enter_three_hosts() { write_control "'$NET.[1-3]'"; }
 enter_checker() { dmg check enable; }
 leave_checker() { dmg check disable && dmg system stop --force; }
 

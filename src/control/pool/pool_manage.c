@@ -74,6 +74,7 @@ ctl_pool_destroy_plan(struct daosctl *c, const struct daosctl_pool_destroy_req *
 							       .retry         = CTL_RETRY_POOL,
 							       .what          = "pool destroy",
 							       .plain_contact = true,
+							       .is_disruptive = true,
 							       .take          = ctl_take_reply,
 							       .arg           = ret,
 							       .ret_status    = &status};

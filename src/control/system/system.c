@@ -306,8 +306,10 @@ ctl_system_stop_plan(struct daosctl *c, const struct daosctl_system_stop_req *re
 		     struct daosctl_rank_results *ret, struct daosctl_error *e)
 {
 	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
-	struct ctl_sync_opts opts = {
-	    .service = &plan__plan_svc__descriptor, .method = "SystemStopPlan", .ret_status = &status};
+	struct ctl_sync_opts opts = {.service       = &plan__plan_svc__descriptor,
+				     .method        = "SystemStopPlan",
+				     .is_disruptive = true,
+				     .ret_status    = &status};
 	int r = request_stop(c, req, opts, ret, e);
 
 	if (status.code == RPC_UNIMPLEMENTED)
