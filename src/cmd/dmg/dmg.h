@@ -50,6 +50,8 @@ int dmg_parse_hosts(const char *value, void *target, struct strbuf *why);
 int dmg_parse_nonempty(const char *value, void *target, struct strbuf *why);
 int dmg_parse_nonempty_ranks(const char *value, void *target, struct strbuf *why);
 int dmg_parse_nonempty_hosts(const char *value, void *target, struct strbuf *why);
+/* For an addition that passes its list (may be NULL) on: refuses a name that could mean two hosts. */
+int dmg_check_host_names(const struct cli_call *call, const char *hosts, struct cli_error *e);
 
 /* ---- output ---- */
 /* Prints a table and what stands behind it; the error of one that ran out of memory, or NULL. */
@@ -84,11 +86,8 @@ void dmg_json_list_end(struct cli_json *j, size_t n);
 #define dmg_add_count     show_count
 /* Error block of hosts, appended; nothing when none failed. 0 or -ENOMEM. */
 int dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out);
-/*
- * Error block of hosts as one message on stderr; nothing when none failed. On a terminal it goes below
- * the verdict of e, which is set.
- */
-void dmg_print_host_errors(const struct daosctl_host_errors *errors, struct cli_error *e);
+/* Error block of hosts as one message on stderr; nothing when none failed. */
+void dmg_print_host_errors(const struct daosctl_host_errors *errors);
 /* `N hosts had errors`, or 0. */
 int dmg_host_errors(struct cli_error *e, const struct daosctl_host_errors *errors);
 

@@ -16,6 +16,7 @@
 #include "common/time_parse.h"
 #include "config/duration.h"
 #include "config_file.h"
+#include "control/health/host_selection.h"
 #include "control/hostlist_names.h"
 #include "dmg.h"
 #include "explain.h"
@@ -124,6 +125,15 @@ dmg_parse_hosts(const char *value, void *target, struct strbuf *why)
 	return r;
 }
 
+int
+dmg_check_host_names(const struct cli_call *call, const char *hosts, struct cli_error *e)
+{
+	struct daosctl_error error;
+	int                  r = ctl_refuse_ambiguous_hosts(dmg_control(call), hosts, &error);
+
+	return r != 0 ? dmg_error(e, r, &error) : 0;
+}
+
 /* Go's durations, and the days and weeks that the other options of dmg take. */
 int
 dmg_parse_wait(const char *value, void *target, struct strbuf *why)
@@ -163,7 +173,7 @@ set_up_log(const struct cli_call *call, struct cli_error *e)
 	return 0;
 }
 
-/* Before the command, -l is the form of old scripts, so a pipe gets only the line of DAOS 2.8. */
+/* Before the command, -l is the form of old scripts, so they get only the line of DAOS 2.8. */
 static int
 refuse_host_list(const struct cli_call *call, struct cli_error *e)
 {
@@ -243,7 +253,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 	call->context = c;
 	if (!g->json)
 		ctl_use_host_names(c);
-	(void)marks_fputs(daosctl_config_notices(c), stderr);
+	cli_put_stderr(daosctl_config_notices(c));
 	cli_warnings_add_lines(daosctl_config_notices(c));
 	dmg_show_pool_warnings(c);
 	dmg_show_progress(call);

@@ -23,7 +23,7 @@ show(struct cli_call *call, const struct daosctl_storage_resp *resp, print_fn pr
 		cli_print_envelope(call, show_storage_json, resp, e);
 		return r;
 	}
-	dmg_print_host_errors(&resp->errors, e);
+	dmg_print_host_errors(&resp->errors);
 	print(resp, &out);
 	if (strbuf_error(&out) != 0)
 		return cli_error_set(e, -ENOMEM, "out of memory");
@@ -113,7 +113,7 @@ show_format_plan(struct cli_call *call, const struct daosctl_plan_resp *plan, in
 		cli_print_envelope(call, show_plan_json, plan, e);
 		return r;
 	}
-	dmg_print_host_errors(&plan->errors, e);
+	dmg_print_host_errors(&plan->errors);
 	dmg_add_format_plan(call, plan, &out);
 	cli_print(call, strbuf_str(&out));
 	return strbuf_error(&out) != 0 ? cli_error_set(e, -ENOMEM, "out of memory") : r;
