@@ -26,7 +26,12 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemStop", srv_system_stop},
 };
 
-static const struct rpc_method_handler stop_plan = {"SystemStopPlan", srv_system_stop_plan};
+static const struct rpc_method_handler plan_handlers[] = {
+    {"EnterMaintenancePlan", srv_enter_maintenance},
+    {"ReservePlan", srv_reserve},
+    {"SystemExcludePlan", srv_system_exclude},
+    {"SystemStopPlan", srv_system_stop_plan},
+};
 
 struct sys_db *
 srv_availability_db(const struct srv_availability *s)
@@ -175,7 +180,8 @@ srv_availability_register(struct srv_availability *s, struct rpc_server *rpc)
 				       ARRAY_SIZE(handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
 					      ARRAY_SIZE(mgmt_handlers), s)
-		   ?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, &stop_plan, 1, s);
+		   ?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, plan_handlers,
+					      ARRAY_SIZE(plan_handlers), s);
 }
 
 void

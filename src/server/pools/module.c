@@ -43,6 +43,9 @@ static const struct rpc_method_handler count_handler  = {"GetPoolHandles", srv_g
 static const struct rpc_method_handler plan_handlers[] = {
     {"PoolCreatePlan", srv_pool_create_plan},
     {"PoolDestroyPlan", srv_pool_destroy_plan},
+    {"PoolExtendPlan", srv_pool_forward},
+    {"PoolUpgradePlan", srv_pool_forward},
+    {"SystemDrainPlan", srv_system_drain},
 };
 
 static const struct drpc_method upcalls[] = {
