@@ -162,6 +162,17 @@ the_stored_risks_are_read_and_acknowledged(void **state)
 }
 
 static void
+the_stored_drains_of_a_maintenance_are_read(void **state)
+{
+	static const char stored[] = "\x22\x03\x33\x2d\x34\xf2\x10\x01\x33";
+
+	health_history_freep(&history);
+	history = health__pool_history__unpack(NULL, sizeof(stored) - 1, (const uint8_t *)stored);
+	assert_string_equal(history->drained_ranks, "3-4");
+	assert_string_equal(history->maintenance_ranks, "3");
+}
+
+static void
 ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy(void **state)
 {
 	assert_int_equal(rank_set_add_range(&vouched, 0, 1), 0);
@@ -186,6 +197,7 @@ main(void)
 	    CASE(the_stored_form_is_read),
 	    CASE(the_stored_risks_are_read_and_acknowledged),
 	    CASE(a_new_rank_takes_no_data_with_it),
+	    CASE(the_stored_drains_of_a_maintenance_are_read),
 	    CASE(an_empty_pool_has_no_containers_to_check),
 	};
 
