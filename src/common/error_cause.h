@@ -16,6 +16,7 @@
 #define CAUSE_UNREACHABLE  "server-unreachable"
 #define CAUSE_TIMED_OUT    "timed-out"
 #define CAUSE_NOT_SAFE     "not-safe"
+#define CAUSE_NO_SUCH_POOL "no-such-pool"
 
 #define CAUSE_TEXT_NO_QUORUM       "management service has no quorum"
 #define CAUSE_TEXT_NO_LEADER       "management service has no leader"

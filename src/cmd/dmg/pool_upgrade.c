@@ -294,7 +294,7 @@ upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
 			     "meanwhile; " MARK_FIX
 			     "to wait for it: " CMD("dmg pool upgrade " ARG " --wait"),
 			     u->pool);
-	if (u->is_examined)
+	if (u->is_examined || !str_eq(error_cause_of(u->error.text, true), CAUSE_NO_SUCH_POOL))
 		cli_notice_lines(strbuf_str(&u->warnings));
 	r = daosctl_pool_upgrade(dmg_control(call), u->pool, &error);
 	if (r != 0 && waits && error.daos_status == -DER_INPROGRESS)
@@ -310,8 +310,6 @@ upgrade(struct cli_call *call, const struct upgrade *u, struct cli_error *e)
 	}
 	if (is_current(u))
 		cli_notice("pool %s has the newest layout of its engines already", u->pool);
-	if (!u->is_examined) /* only now is it known that there is such a pool */
-		cli_notice_lines(strbuf_str(&u->warnings));
 	r = waits ? await_upgrade(call, u, e) : 0;
 	if (r == 0)
 		cli_print(call, "Pool-upgrade command succeeded\n");
