@@ -5,7 +5,8 @@
 
 struct view {
 	struct rank_set excluded, unrebuilt;
-	struct rank_set unadded; /* the excluded ranks that never had data; not stored */
+	struct rank_set returning; /* stored among the unrebuilt ones */
+	struct rank_set unadded;   /* the excluded ranks that never had data; not stored */
 };
 
 static void
@@ -13,6 +14,7 @@ view_fini(struct view *view)
 {
 	rank_set_fini(&view->excluded);
 	rank_set_fini(&view->unrebuilt);
+	rank_set_fini(&view->returning);
 	rank_set_fini(&view->unadded);
 }
 
@@ -112,13 +114,35 @@ note_unseen(Health__PoolHistory *history, const struct view *before, const struc
 		   ?: note(&history->unseen, &unseen, domains, o);
 }
 
+/* A rank that is taken back before its rebuild has ended lacks its data, but the map no longer names it. */
+static int
+add_returning(const struct view *before, struct view *now)
+{
+	_cleanup_(rank_set_fini) struct rank_set returning = RANK_SET_INIT;
+
+	return rank_set_copy(&returning, &before->returning)
+		   ?: rank_set_merge(&returning, &before->unrebuilt)
+		   ?: health_ranks_remove(&returning, &now->excluded)
+		   ?: rank_set_merge(&now->unrebuilt, &returning);
+}
+
+static int
+parse_stored(const Health__PoolHistory *history, struct view *ret)
+{
+	int r = parse(&ret->excluded, history->excluded_ranks)
+		    ?: parse(&ret->returning, history->unrebuilt_ranks);
+
+	return r
+		   ?: rank_set_intersect(&ret->returning, &ret->excluded, &ret->unrebuilt)
+		   ?: health_ranks_remove(&ret->returning, &ret->excluded);
+}
+
 int
 health_history_observe(Health__PoolHistory *history, const struct health_observation *o)
 {
 	_cleanup_(view_fini) struct view         before = {0}, now = {0};
 	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
-	int r = parse(&before.excluded, history->excluded_ranks)
-		    ?: parse(&before.unrebuilt, history->unrebuilt_ranks)
+	int r = parse_stored(history, &before)
 		    ?: parse(&drained, history->drained_ranks)
 		    ?: parse(&now.excluded, o->status->disabled_ranks)
 		    ?: parse(&now.unadded, o->status->new_ranks)
@@ -129,6 +153,8 @@ health_history_observe(Health__PoolHistory *history, const struct health_observa
 		r = note_seen(history, &before, &now, o)
 			?: note_unseen(history, &before, &now, &drained, o)
 			?: health_ranks_remove(&drained, &now.unrebuilt);
+	if (r == 0 && o->status->degraded)
+		r = add_returning(&before, &now);
 	if (r < 0)
 		return r;
 	history->degraded = o->status->degraded;

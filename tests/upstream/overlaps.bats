@@ -262,3 +262,4 @@ drill() {
 @test "a drive fails on a rank that has returned before its rebuild began" { drill 6 exclude:4+back:4 drive:4 lose:2; }
 @test "a drive of a new host fails while an old host is drained" { drill 7 extend:6 drain:4+drive:6 lose:2; }
 @test "a host dies in its drain, and the engines restart" { drill 8 drain:5+die:5 restart lose:2; }
+@test "a host dies again while it is taken back" { drill 9 die:4 back:4 die:4 lose:2; }

@@ -13,6 +13,7 @@ avail_pool_map_fini(struct avail_pool_map *map)
 	rank_set_fini(&map->used);
 	rank_set_fini(&map->values);
 	rank_set_fini(&map->rebuilt_ranks);
+	rank_set_fini(&map->returning);
 }
 
 /* ---- hosts ---- */

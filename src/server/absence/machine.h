@@ -153,6 +153,7 @@ struct avail_pool_map {
 	struct rank_set disabled;      /* ranks that have a target out; a rank can be in both */
 	struct rank_set values;        /* single_copy: ranks that store values */
 	struct rank_set rebuilt_ranks; /* disabled, and known to be rebuilt */
+	struct rank_set returning;     /* used, but last seen disabled and not rebuilt */
 	uint32_t        version, rd_fac, self_heal;
 	uint64_t        rebuilt;     /* objects and records, by the present rebuild */
 	bool            single_copy; /* the embedded engine */

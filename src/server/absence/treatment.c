@@ -126,6 +126,22 @@ add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set 
 }
 
 /*
+ * Adds the ranks that were taken back before their rebuild had ended. If one fails again, it counts
+ * only once, provided that the engines can exclude it without a loss.
+ */
+static void
+add_returning(struct avail_step *s, const struct avail_pool *p, const struct rank_set *failed,
+	      struct rank_set *out)
+{
+	AVAIL_RANKS(others);
+
+	avail_check(s, rank_set_copy(&others, &p->map.used));
+	avail_subtract(s, &others, failed);
+	if (p->map.degraded && (avail_faults_of(s, &others) & ENGINE_FAULT_OVERLAPS) == 0)
+		avail_check(s, rank_set_merge(out, &p->map.returning));
+}
+
+/*
  * Whether the pool keeps its data without the ranks in *failed, to which this adds the unrebuilt
  * ones. A degraded pool lacks at least one rank, even if its map names none.
  */
@@ -136,6 +152,7 @@ survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *fail
 	bool has_unnamed;
 
 	add_unrebuilt(s, p, &unrebuilt);
+	add_returning(s, p, failed, &unrebuilt);
 	avail_check(s, rank_set_merge(failed, &unrebuilt));
 	has_unnamed = p->map.degraded && !p->map.single_copy && rank_set_empty(&unrebuilt);
 	return failed_domains(s, p, failed) + has_unnamed <= p->map.rd_fac;

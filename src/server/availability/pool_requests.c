@@ -1,13 +1,18 @@
 /* Sends the machine's requests to a pool, and reads the answers. */
+#include <stdio.h>
+
 #include "common/der.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "health/pool_history.h"
 #include "health/pool_usage.h"
+#include "health/rank_sets.h"
 #include "server/availability/availability_private.h"
 #include "server/availability/engine_times.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pools.h"
+#include "system/attr_message.h"
 
 /* ---- queries ---- */
 
@@ -60,6 +65,24 @@ take_map(struct avail_pool_map *map, struct health_pool_probe *probe)
 		   ?: rank_set_merge(&map->values, &missing);
 }
 
+/* The map does not show them, but the pool's history does. */
+static int
+take_returning(struct avail_pool_map *map, const struct sys_db *db, const struct uuid *pool)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	char key[sizeof(SYS_ATTR_POOL_HISTORY) + sizeof(pool->s)];
+
+	if (!map->degraded || db == NULL)
+		return 0;
+	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_HISTORY "%s", pool->s);
+	history = (Health__PoolHistory *)sys_attr_to_message(&health__pool_history__descriptor,
+							     sys_db_attr(db, key) ?: "");
+	if (history == NULL)
+		return 0; /* the rank then counts as unnamed */
+	return rank_set_parse(&map->returning, history->unrebuilt_ranks, NULL)
+		   ?: health_ranks_remove(&map->returning, &map->disabled);
+}
+
 static void
 on_queried(void *arg)
 {
@@ -71,10 +94,12 @@ on_queried(void *arg)
 	map.only_map = (q->query.opts.facts & HEALTH_POOL_PROPERTIES) == 0;
 	if (q->query.probe != NULL)
 		srv_pools_note_probe(s->deps.pools, &q->query.pool, q->query.probe);
-	if (a != NULL)
-		avail_pool_queried(a, &q->query.pool,
-				   take_map(&map, q->query.probe) == 0 ? &map : NULL,
-				   loop_now_ms(s->loop));
+	if (a != NULL) {
+		int r = take_map(&map, q->query.probe)
+			    ?: take_returning(&map, srv_db_get(s->deps.database), &q->query.pool);
+
+		avail_pool_queried(a, &q->query.pool, r == 0 ? &map : NULL, loop_now_ms(s->loop));
+	}
 	srv_pool_query_cancel(&q->query);
 	for (size_t i = s->map_queries.n; i-- > 0;)
 		if (s->map_queries.v[i] == q)

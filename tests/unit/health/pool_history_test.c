@@ -84,6 +84,22 @@ an_acknowledgement_holds_until_another_rank_fails(void **state)
 }
 
 static void
+a_returning_rank_stays_unrebuilt_while_the_pool_is_degraded(void **state)
+{
+	see("[2-3]", "3", true);
+	assert_true(health_history_acknowledge(history));
+	see("", "", true);
+	see("", "", true);
+	assert_string_equal(history->unrebuilt_ranks, "3");
+	assert_false(health_history_acknowledge(history));
+	see("[3]", "3", true);
+	assert_true(health_history_acknowledge(history));
+	see("", "", true);
+	see("", "", false);
+	assert_string_equal(history->unrebuilt_ranks, "");
+}
+
+static void
 a_drain_is_no_failure_but_a_drained_rank_can_fail(void **state)
 {
 	status.rd_fac = 0;
@@ -191,6 +207,7 @@ main(void)
 	    CASE(overlapping_failures_outlast_the_reintegration),
 	    CASE(failures_after_a_rebuild_are_tolerated),
 	    CASE(an_acknowledgement_holds_until_another_rank_fails),
+	    CASE(a_returning_rank_stays_unrebuilt_while_the_pool_is_degraded),
 	    CASE(a_drain_is_no_failure_but_a_drained_rank_can_fail),
 	    CASE(what_happened_between_two_views_is_not_forgotten),
 	    CASE(ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy),

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "common/engine_faults.h"
 #include "rpc/message.h"
 
 #define RANKS    6 /* one on each host; the pool has all */
@@ -27,6 +28,8 @@ static struct fixture {
 	Admin__Reservation      *reservation;
 	enum sys_pool_exclusion  exclusion;
 	size_t                   n_started;
+	uint32_t returning; /* if not 0, it is taken back before its rebuild has ended */
+	uint32_t absent_faults;
 } f;
 
 static bool
@@ -41,7 +44,8 @@ answer_poll(void)
 	struct sys_host_view hosts[RANKS] = {0};
 
 	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		struct sys_engine_view engine = {.rank = rank, .answered = true};
+		struct sys_engine_view engine = {
+		    .rank = rank, .answered = true, .absent_faults = f.absent_faults};
 
 		if (runs(rank) && !f.is_silent[rank])
 			assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
@@ -61,6 +65,9 @@ answer(const struct avail_request *request)
 		answer_poll();
 	} else if (request->kind == AVAIL_POOL_QUERY) {
 		assert_int_equal(rank_set_add_range(&map.used, 0, RANKS - 1), 0);
+		map.degraded = f.returning != 0;
+		if (map.degraded)
+			assert_int_equal(rank_set_add(&map.returning, f.returning), 0);
 		avail_pool_queried(f.machine, &request->pool, &map, f.now_s * 1000ULL);
 	} else if (request->kind == AVAIL_RANKS_START) {
 		f.n_started += rank_set_count(&request->ranks);
@@ -190,6 +197,32 @@ its_return_ends_the_wait(void **state)
 }
 
 static void
+a_returning_rank_that_fails_again_counts_once(void **state)
+{
+	f.returning     = 4;
+	f.absent_faults = ENGINE_FAULT_OVERLAPS;
+	lose(4);
+	assert_in_range(waits_s(NEVER), 0, SLACK_S);
+}
+
+static void
+uncorrected_engines_wait_for_it(void **state)
+{
+	f.returning = 4;
+	lose(4);
+	assert_int_equal(waits_s(NEVER), NEVER);
+}
+
+static void
+another_rank_that_fails_meanwhile_is_the_second(void **state)
+{
+	f.returning     = 4;
+	f.absent_faults = ENGINE_FAULT_OVERLAPS;
+	lose(5);
+	assert_int_equal(waits_s(NEVER), NEVER);
+}
+
+static void
 an_administrator_ends_the_wait(void **state)
 {
 	lose_two(4);
@@ -248,6 +281,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    CASE(the_second_host_gets_five_minutes_and_is_not_started),
 	    CASE(its_return_ends_the_wait),
+	    CASE(a_returning_rank_that_fails_again_counts_once),
+	    CASE(uncorrected_engines_wait_for_it),
+	    CASE(another_rank_that_fails_meanwhile_is_the_second),
 	    CASE(an_administrator_ends_the_wait),
 	    CASE(each_return_leaves_the_others_that_time),
 	    CASE(a_return_after_that_time_begins_another_wait),
