@@ -24,6 +24,9 @@ populate() {
 		dmg pool set-prop $label "label:$pool"
 		EARLY_CLIENT=$is_old with_2_6 fill "$pool" box EC_2P1G1 --dir-oclass S1
 		EARLY_CLIENT=$is_old with_2_6 fill "$pool" wide SX --dir-oclass SX
+		mkdir -p "$H/more"
+		tee "$H"/more/{1..7} <"$H/value" >/dev/null
+		EARLY_CLIENT=$is_old with_2_6 daos filesystem copy --src "$H/more" --dst "daos://$pool/wide"
 	done
 	EARLY_CLIENT=1 with_2_6 fill new-plain mixed SX
 	dmg system stop
@@ -53,17 +56,20 @@ damaged() {
 	done | xargs | tee >(sed 's/^/damaged: /' | note)
 }
 
-# The pools in which a file with a group on each target cannot be shortened. The file then gets its bytes back.
+# The pools in which a file with a group on each target cannot be shortened. The files then get their bytes back.
+# It takes several, because both layouts of an object can be the same.
 unshortened() {
-	local POOL
+	local POOL file
 	for POOL in "${POOLS[@]}"; do
 		mount_box wide
-		truncate -s 5 "$H/wide/value"
-		[ "$(stat -c %s "$H/wide/value")" = 5 ] || echo "$POOL"
-		dd if="$H/value" of="$H/wide/value" bs=1M conv=notrunc status=none
+		for file in "$H"/wide/{value,more/{1..7}}; do
+			truncate -c -s 5 "$file"
+			[ "$(stat -c %s "$file")" = 5 ] || echo "$POOL"
+			dd if="$H/value" of="$file" bs=1M conv=notrunc status=none
+		done
 		umount "$H/wide"
 		wait "${DFUSE_PIDS[-1]}"
-	done | xargs | tee >(sed 's/^/unshortened: /' | note)
+	done | uniq | xargs | tee >(sed 's/^/unshortened: /' | note)
 }
 
 move_from_2_6() {
