@@ -339,6 +339,7 @@ collect(struct ctl_collection *x, Health__SystemFacts **ret)
 	s.start_ms = s.widened_ms = now_ms(x);
 	s.req.refresh_all         = x->refresh;
 	s.req.hosts_only          = x->hosts_only;
+	s.req.at_once             = x->at_once;
 	s.req.ranks               = ranks ?: s.req.ranks; /* without memory, all pools are asked */
 	if (!x->is_repeated)
 		x->end_ms =

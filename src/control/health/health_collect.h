@@ -11,6 +11,7 @@ struct ctl_collection {
 	bool              patient; /* a slow server gets as much time as for a refresh */
 	bool              brief;   /* only what one server sends; -ENOTSUP if it has no FactsSvc */
 	bool              hosts_only;  /* see SystemFactsReq */
+	bool              at_once;     /* likewise */
 	bool              is_repeated; /* for health_settle.c, which needs only the pools */
 	const struct rank_set *ranks;  /* likewise; may be NULL */
 	uint64_t               end_ms; /* on the loop's clock */

@@ -87,7 +87,7 @@ probe(struct srv_health_pool *pool)
 		reuses &= wait->need == SRV_NEED_NEW_MAP;
 		if (wait->counts_containers)
 			opts.facts = HEALTH_POOL_CONTAINERS;
-		if (wait->need == SRV_NEED_RECENT)
+		if (wait->need <= SRV_NEED_RECENT)
 			opts.asker = SRV_ASKER_HEALTH;
 	}
 	/* The result's own requests may have been sent within the millisecond of its question. */
@@ -141,10 +141,32 @@ srv_pool_waits_serve(struct srv_health_pool *pool, uint64_t mask)
 		probe(pool);
 }
 
+/* Whether the pool has failed to answer the latest probe, or is slow to answer the present one. */
+static bool
+is_slow(const struct srv_health_pool *pool)
+{
+	if (pool->query.probe != NULL)
+		return loop_now_ms(pool->owner->loop) - pool->running.asked_ms >= SRV_AT_ONCE_MS;
+	return srv_pool_is_current(pool) && status_of(pool) == NULL;
+}
+
+/* Nothing follows the pools of the embedded engine in a small system. */
+static bool
+is_unknown(const struct srv_health_pool *pool)
+{
+	uint64_t                  asked_ms = 0;
+	const Health__PoolStatus *status   = srv_pool_last_status(pool, &asked_ms);
+
+	return status == NULL || (status->single_copy && is_small(pool->owner)) ||
+	       asked_ms <= srv_poolquery_changed_ms(pool->owner->deps.poolquery, &pool->uuid);
+}
+
 /* A request that continues an earlier one keeps the answers that were requested for that. */
 static bool
 must_ask(const struct srv_pool_wait *wait, const struct srv_health_pool *pool, bool continues)
 {
+	if (wait->need == SRV_NEED_KNOWN)
+		return is_unknown(pool) && !is_slow(pool);
 	if (!srv_pool_is_current(pool))
 		return true;
 	if (continues && pool->latest.asked_ms >= wait->question_ms)
@@ -206,7 +228,7 @@ srv_pool_wait_recheck(struct srv_health *s, unsigned slot)
 	struct srv_pool_wait *wait   = &s->pool_waits[slot];
 	size_t                before = wait->n_pools;
 
-	if (wait->extensions >= EXTENSIONS_MAX)
+	if (wait->need == SRV_NEED_KNOWN || wait->extensions >= EXTENSIONS_MAX)
 		return;
 	vec_foreach (&s->pools, pool)
 		if (is_in_question(wait, *pool) && (*pool)->latest.version != (*pool)->version)

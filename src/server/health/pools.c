@@ -120,14 +120,38 @@ srv_health_pools_update(struct srv_health *s)
 
 /* ---- probes ---- */
 
-bool
-srv_pool_is_current(const struct srv_health_pool *pool)
+static bool
+is_recent(const struct srv_health_pool *pool)
 {
 	const struct srv_health *s = pool->owner;
 
-	return pool->result != NULL && pool->latest.version == pool->version &&
-	       loop_now_ms(s->loop) - pool->latest.asked_ms <
-		   SRV_STALE_INTERVALS * srv_refresh_interval_ms(s);
+	return loop_now_ms(s->loop) - pool->latest.asked_ms <
+	       SRV_STALE_INTERVALS * srv_refresh_interval_ms(s);
+}
+
+bool
+srv_pool_is_current(const struct srv_health_pool *pool)
+{
+	return pool->result != NULL && pool->latest.version == pool->version && is_recent(pool);
+}
+
+Health__PoolStatus *
+srv_pool_last_status(const struct srv_health_pool *pool, uint64_t *ret_asked_ms)
+{
+	Health__Pool        own       = HEALTH__POOL__INIT;
+	uint64_t            polled_ms = 0;
+	Health__PoolStatus *polled =
+	    srv_poolquery_last_status(pool->owner->deps.poolquery, &pool->uuid, &polled_ms);
+
+	if (pool->result != NULL && is_recent(pool))
+		health_pool_probe_result(pool->result, &own);
+	if (polled != NULL && (own.status == NULL || !own.status->has_rd_fac ||
+			       !srv_pool_is_current(pool) || polled_ms > pool->latest.asked_ms)) {
+		*ret_asked_ms = polled_ms;
+		return polled;
+	}
+	*ret_asked_ms = own.status != NULL ? pool->latest.asked_ms : 0;
+	return own.status;
 }
 
 static void

@@ -288,6 +288,7 @@ on_dispatch(struct loop_timer *timer, void *arg)
 			continue;
 		}
 		request.is_cut_short = end_ms > now && s->pool_waits[request.slot].n_pools > 0 &&
+				       s->pool_waits[request.slot].need != SRV_NEED_KNOWN &&
 				       s->pool_waits[request.slot].progress_ms > request.start_ms;
 		vec_remove(&s->requests, i);
 		finish_request(s, request);
@@ -351,6 +352,7 @@ srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 	_cleanup_(pool_wait_fini) struct srv_pool_wait wait    = {
 	       .need              = req->hosts_only    ? SRV_NEED_NOTHING
 				    : req->refresh_all ? SRV_NEED_NEW
+				    : req->at_once     ? SRV_NEED_KNOWN
 						       : SRV_NEED_RECENT,
 	       .is_for_ranks      = !str_empty(req->ranks),
 	       .counts_containers = req->refresh_all,
@@ -359,6 +361,8 @@ srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 	int                      r       = rank_set_parse(&wait.ranks, req->ranks, &f);
 
 	left_ms -= MIN(left_ms, (uint64_t)REPLY_MS);
+	if (wait.need == SRV_NEED_KNOWN)
+		left_ms = MIN(left_ms, (uint64_t)SRV_AT_ONCE_MS);
 	request.limit_ms = now_ms + MIN(left_ms, UINT64_MAX - now_ms);
 	if (r == 0)
 		r = add_request(s, request, &wait, req->refresh_all);

@@ -92,6 +92,26 @@ add_possible_ranks(const struct srv_health *s, const struct sys_pool *record,
 	return extent != NULL ? srv_defects_keep_ranks(texts, extent, &ret->possible_ranks) : 0;
 }
 
+static bool
+takes_last_known(const struct srv_health *s, const struct srv_facts_request *request)
+{
+	return request != NULL && s->pool_waits[request->slot].need == SRV_NEED_KNOWN;
+}
+
+/* The space comes last, and a rank that is down keeps the probe waiting for it. */
+static void
+describe_last_known(const struct srv_health_pool *pool, Health__Pool *ret)
+{
+	uint64_t asked_ms = 0;
+
+	if (pool->query.probe != NULL)
+		health_pool_probe_result(pool->query.probe, ret);
+	if (ret->status == NULL || !(ret->status->has_rd_fac || ret->status->single_copy))
+		ret->status = srv_pool_last_status(pool, &asked_ms);
+	if (ret->status == NULL && pool->ready)
+		ret->error = TEXT("no answer in time");
+}
+
 /* A pool that has not had its turn keeps a recent result, unless the request needs a new one. */
 static void
 describe_answer(const struct srv_health_pool *pool, const struct srv_facts_request *request,
@@ -127,7 +147,10 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 	ret->state           = TEXT(sys_pool_state_name(record->state));
 	ret->service_ranks   = record->replicas;
 	ret->n_service_ranks = record->n_replicas;
-	describe_answer(pool, request, ret);
+	if (takes_last_known(s, request))
+		describe_last_known(pool, ret);
+	else
+		describe_answer(pool, request, ret);
 	ret->history     = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
 	ret->is_locked   = srv_pool_is_locked(s->deps.pools, &record->uuid);
 	ret->held        = sys_pool_is_held(record);
@@ -174,11 +197,12 @@ int
 srv_with_system_facts(struct srv_health *s, const struct srv_facts_request *request,
 		      srv_facts_fn fn, void *arg)
 {
-	uint64_t            since_ms = request != NULL ? request->start_ms : 0;
-	struct sys_db      *db       = srv_health_db(s);
-	struct sys_members  members  = db != NULL ? sys_db_members(db) : (struct sys_members){0};
-	struct sys_pools    records  = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
-	Health__SystemFacts facts    = HEALTH__SYSTEM_FACTS__INIT;
+	uint64_t since_ms =
+	    request != NULL && !takes_last_known(s, request) ? request->start_ms : 0;
+	struct sys_db      *db      = srv_health_db(s);
+	struct sys_members  members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	struct sys_pools    records = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
+	Health__SystemFacts facts   = HEALTH__SYSTEM_FACTS__INIT;
 	_cleanup_(freep) Health__Host **hosts = srv_make_rows(s->hosts.n, sizeof(Health__Host));
 	_cleanup_(freep) Health__Rank **ranks = srv_make_rows(members.n, sizeof(Health__Rank));
 	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));

@@ -5,6 +5,7 @@
  */
 #include "common/str.h"
 #include "health/pool_usage.h"
+#include "rpc/message.h"
 #include "server/poolquery/poolquery_private.h"
 
 #define TICK_MS        1000
@@ -18,8 +19,10 @@ struct srv_polled_pool {
 	uint64_t              read_ms; /* the latest poll, or answer to another query */
 	struct srv_pool_query query;
 	bool                  detailed;
-	struct srv_whole_map  map; /* rd_fac cannot change, so it is read once */
+	struct srv_whole_map  map;
 	bool                  has_rd_fac, is_whole;
+	Health__PoolStatus   *status; /* of the latest poll that had an answer; NULL: none */
+	uint64_t              status_ms, properties_ms; /* when those were requested */
 };
 
 static struct sys_db *
@@ -44,6 +47,7 @@ pool_free(struct srv_polled_pool *pool)
 {
 	srv_pool_query_cancel(&pool->query);
 	rank_set_fini(&pool->map.used);
+	health__pool_status__free_unpacked(pool->status, NULL);
 	free(pool);
 }
 
@@ -106,6 +110,38 @@ find_watched(struct srv_poolquery *s, const struct uuid *uuid)
 
 /* ---- polls ---- */
 
+/* The properties are read again only after a request that may have changed them. */
+static bool
+knows_properties(const struct srv_poolquery *s, const struct srv_polled_pool *pool)
+{
+	return pool->status != NULL && pool->status->has_rd_fac &&
+	       pool->properties_ms > srv_poolquery_changed_ms(s, &pool->uuid);
+}
+
+static void
+keep_status(struct srv_polled_pool *pool, const Health__PoolStatus *map)
+{
+	const Health__PoolStatus *old    = pool->status;
+	Health__PoolStatus       *status = rpc_message_copy(&map->base);
+
+	if (status == NULL)
+		return;
+	pool->status_ms = pool->query.opts.map_since_ms;
+	if (status->has_rd_fac) {
+		pool->properties_ms = pool->query.opts.rest_since_ms;
+	} else if (old != NULL) {
+		status->has_rd_fac     = old->has_rd_fac;
+		status->rd_fac         = old->rd_fac;
+		status->reintegration  = old->reintegration;
+		status->self_heal_off  = old->self_heal_off;
+		status->excludes       = old->excludes;
+		status->delays_rebuild = old->delays_rebuild;
+	}
+	status->has_containers = false; /* clients create them unseen */
+	health__pool_status__free_unpacked(pool->status, NULL);
+	pool->status = status;
+}
+
 /* The next poll repeats what fails here. */
 static void
 on_polled(void *arg)
@@ -115,6 +151,8 @@ on_polled(void *arg)
 	struct health_pool_probe *probe = pool->query.probe;
 	const Health__PoolStatus *map   = probe != NULL ? health_pool_probe_map(probe) : NULL;
 
+	if (map != NULL)
+		keep_status(pool, map);
 	if (map != NULL && map->has_rd_fac) {
 		pool->map.rd_fac = map->rd_fac;
 		pool->has_rd_fac = true;
@@ -132,18 +170,19 @@ on_polled(void *arg)
 static void
 poll_pool(struct srv_poolquery *s, struct srv_polled_pool *pool)
 {
+	unsigned facts = knows_properties(s, pool) ? 0 : HEALTH_POOL_PROPERTIES;
+
 	if (pool->query.probe != NULL)
 		return;
 	pool->read_ms  = now_ms(s);
 	pool->detailed = false;
-	srv_pool_query_start(
-	    &pool->query, s, &pool->uuid,
-	    &(struct srv_pool_query_opts){.facts = pool->has_rd_fac ? 0 : HEALTH_POOL_PROPERTIES,
-					  .asker = SRV_ASKER_BACKGROUND,
-					  .map_since_ms  = now_ms(s),
-					  .rest_since_ms = now_ms(s),
-					  .done          = on_polled,
-					  .arg           = pool});
+	srv_pool_query_start(&pool->query, s, &pool->uuid,
+			     &(struct srv_pool_query_opts){.facts         = facts,
+							   .asker         = SRV_ASKER_BACKGROUND,
+							   .map_since_ms  = now_ms(s),
+							   .rest_since_ms = now_ms(s),
+							   .done          = on_polled,
+							   .arg           = pool});
 }
 
 /* Queries overtake each other, so an older one can withdraw the map but not replace it. */
@@ -191,6 +230,19 @@ srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *uuid)
 	pool->is_whole     = false;
 	pool->map.asked_ms = now_ms(s);
 	poll_pool(s, pool);
+}
+
+Health__PoolStatus *
+srv_poolquery_last_status(struct srv_poolquery *s, const struct uuid *uuid, uint64_t *ret_asked_ms)
+{
+	const struct srv_polled_pool *pool = find_watched(s, uuid);
+
+	if (pool == NULL || pool->status == NULL)
+		return NULL;
+	if (pool->status_ms < s->group_changed_ms && !str_empty(pool->status->dead_ranks))
+		pool->status->dead_ranks[0] = '\0'; /* they may have joined since */
+	*ret_asked_ms = pool->status_ms;
+	return pool->status;
 }
 
 const struct srv_whole_map *

@@ -115,6 +115,13 @@ void srv_poolquery_subscribe(struct srv_poolquery *s, srv_map_observer_fn fn, vo
 /* The pool's map is about to change, so the poller reads it now. */
 void srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *uuid);
 
+/*
+ * The poller's latest answer from the pool, of any age, with the properties but without the space.
+ * NULL if it has none. It is valid until the caller returns to the loop.
+ */
+Health__PoolStatus *srv_poolquery_last_status(struct srv_poolquery *s, const struct uuid *uuid,
+					      uint64_t *ret_asked_ms);
+
 struct srv_whole_map {
 	struct rank_set used;
 	uint32_t        rd_fac;
