@@ -162,7 +162,10 @@ const struct rpc_policy rpc_policies[] = {
 	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_stop_ranks")),
 
 	PLAN(PoolCreatePlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
+	PLAN(PoolExcludePlan,           READER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
+	PLAN(PoolReintegratePlan,       READER | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	PLAN(SystemReintegratePlan,     READER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("replica_add")),
 	/* The chosen replica may be one that accepts nothing else. */

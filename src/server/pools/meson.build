@@ -8,6 +8,7 @@ room_sources = files(
   'pool_evict.c',
   'pool_extend.c',
   'pool_extent.c',
+  'pool_forecast.c',
   'pool_guard.c',
   'pool_import.c',
   'pool_leader.c',

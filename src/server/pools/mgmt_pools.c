@@ -66,7 +66,7 @@ struct all_op {
 	struct srv_pools *s;
 	const void       *req;  /* borrowed until the first wait */
 	struct srv_walk  *walk; /* until it is started */
-	bool              reint;
+	bool              reint, is_dry_run;
 	uint32_t          op_code;
 	char             *machine;
 	VEC(struct result) results; /* in the order of the steps */
@@ -148,7 +148,7 @@ drain_find_pools(void *arg)
 	_cleanup_(freep) uint32_t                         *ranks = NULL;
 	int                                                r;
 
-	x->reint = req->reint;
+	x->reint = req->reint || x->is_dry_run;
 
 	r = srv_select_named(x->op.db, x->s->names, req->ranks, req->hosts, &sel, &x->op.fault);
 	if (r < 0)
@@ -238,7 +238,8 @@ drain_find_pools_done(void *arg, const struct srv_outcome *outcome)
 				   x->reint ? "no pool has excluded or drained these ranks"
 					    : "no pool uses these ranks");
 
-	r = make_walk(x, (struct srv_walk_opts){.relayed = true, .each = drain_on_pool});
+	r = make_walk(x, (struct srv_walk_opts){
+			     .relayed = true, .is_dry_run = x->is_dry_run, .each = drain_on_pool});
 	if (r < 0)
 		return r;
 	vec_foreach (&found->list, p) {
@@ -307,6 +308,20 @@ void
 srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	start(arg, &drain_type, call, msg);
+}
+
+void
+srv_system_reintegrate_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct srv_pools *s = arg;
+	struct all_op    *x = srv_op_for_call(s->runner, &drain_type, call);
+
+	if (x == NULL)
+		return;
+	x->s          = s;
+	x->req        = msg;
+	x->is_dry_run = true;
+	srv_op_start(&x->op);
 }
 
 /* ---- SystemRebuildManage ---- */

@@ -37,7 +37,13 @@ static const struct rpc_method_handler mgmt_handlers[] = {
 };
 
 static const struct rpc_method_handler record_handler = {"PoolImport", srv_pool_import};
-static const struct rpc_method_handler plan_handler   = {"PoolCreatePlan", srv_pool_create_plan};
+
+static const struct rpc_method_handler plan_handlers[] = {
+    {"PoolCreatePlan", srv_pool_create_plan},
+    {"PoolExcludePlan", srv_pool_forward_plan},
+    {"PoolReintegratePlan", srv_pool_forward_plan},
+    {"SystemReintegratePlan", srv_system_reintegrate_plan},
+};
 
 static const struct drpc_method upcalls[] = {
     {DRPC_SRV_GET_POOL_SVC, srv_upcall_get_pool_svc},
@@ -137,7 +143,8 @@ srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_serv
 		r = rpc_server_add_handlers(rpc, &admin__pool_record_svc__descriptor,
 					    &record_handler, 1, s);
 	if (r == 0)
-		r = rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, &plan_handler, 1, s);
+		r = rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, plan_handlers,
+					    ARRAY_SIZE(plan_handlers), s);
 	if (r == 0)
 		r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, upcalls, ARRAY_SIZE(upcalls), s);
 	return r;

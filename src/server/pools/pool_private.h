@@ -163,6 +163,7 @@ struct srv_pool_opts {
 	srv_pool_cb      cb;
 	void            *arg;
 	bool             locks; /* the pool, also if the method does not need that */
+	bool             is_dry_run; /* of a PoolExclude or a PoolReintegrate */
 };
 /*
  * Resolves the pool, fills the request in and has it answered by the pool's service. If this fails
@@ -190,6 +191,8 @@ int srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p,
 			  struct rpc_status *ret);
 /* The handler of every gRPC method that is nothing but that. */
 void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+/* The same for PoolExcludePlan and PoolReintegratePlan. */
+void srv_pool_forward_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* What DER_NO_HDL means when upstream's engine is to put a pool on further ranks. */
 #define SRV_POOL_FAULTY_DRIVE_HINT                                                                 \
@@ -240,6 +243,7 @@ int srv_pool_extend(struct srv_pools *s, const struct srv_pool_opts *o);
 struct srv_map_change {
 	bool skips_objects; /* the rank's engine may */
 	bool moves_no_data;
+	bool lacks_shard; /* the rank has no directory of the pool */
 };
 /*
  * Sends a drain, an exclusion, an extension or a reintegration, once the pool's history has it. The
@@ -249,6 +253,12 @@ int srv_pool_change_map(struct srv_pools *s, const struct srv_pool_opts *o,
 			struct srv_map_change change);
 /* Records that the rank is no longer out of the pool on purpose. */
 void srv_pool_end_drain(struct srv_pools *s, const struct uuid *pool, uint32_t rank);
+
+/* ---- pool_forecast.c ---- */
+
+/* In place of srv_pool_change_map(): answers as the pool would, and changes nothing. */
+int srv_pool_forecast(struct srv_pools *s, const struct srv_pool_opts *o,
+		      struct srv_map_change change);
 
 /* ---- pool_destroy.c ---- */
 
@@ -313,6 +323,7 @@ void srv_pools_check(struct srv_pools *s, bool all);
 
 void srv_list_pools(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_drain(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_system_reintegrate_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_rebuild_manage(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_cleanup(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 

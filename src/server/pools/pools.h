@@ -225,6 +225,7 @@ struct srv_walk_step {
 struct srv_walk_opts {
 	/* Through the management service, as a client: it repeats what is busy. Else at the engine. */
 	bool     relayed;
+	bool     is_dry_run; /* relayed, and each step is a PoolReintegrate */
 	uint64_t time_ms;
 	/*
 	 * A step's outcome, as of srv_pool_call(); a negative errno ends the walk with failed. A step
