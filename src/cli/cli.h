@@ -82,6 +82,7 @@ struct cli_option {
 	const char   *kind;       /* what a value is, for error texts: "rank set" */
 	const char   *value_name; /* after `=` in help; NULL: from choices, kind or type */
 	bool          required;
+	const char   *required_unless; /* the long name of an option that can take its place */
 	bool          hidden;
 	bool          bare; /* the reason of a refused value is the whole error text */
 	bool          is_signed; /* the next word is a value also when it is a negative number */

@@ -544,6 +544,10 @@ check_required_options(struct parser *p)
 
 			if (!o->required || last_given(p, o) != NULL)
 				continue;
+			if (o->required_unless != NULL &&
+			    last_given(p, cli_option_find(p->path.v[i]->options, 0, o->required_unless,
+							  strlen(o->required_unless))) != NULL)
+				continue;
 			strbuf_add_char(&name, '`');
 			cli_option_name(o, &name);
 			strbuf_add_char(&name, '\'');

@@ -9,17 +9,19 @@
 #include <time.h>
 
 #include "common/escape.h"
+#include "common/name_list.h"
 #include "health/health_private.h"
 
 #define ACKNOWLEDGE RUN_POOL_ACKNOWLEDGE
 #define GET_STATUS  RUN_CONTAINER_GET_PROP_STATUS
 #define RESTORE_OR_DESTROY                                                                         \
 	"restore or destroy each container that is UNCLEAN in: " GET_STATUS "; then: " ACKNOWLEDGE
+#define REOPEN     HEALTH_REOPEN_WITH(RUN_POOL_KEEP_DATA)
 #define FLAG_ALONE "Setting status:healthy alone returns wrong bytes"
 #define STEP_REOPEN_IF_CLOSED                                                                      \
 	STEP(REOPEN_CONTAINERS,                                                                    \
 	     "check each container: " GET_STATUS                                                   \
-	     ". If one is UNCLEAN, these ranks may have its only copy: " HEALTH_FOLLOW_REOPEN)
+	     ". If one is UNCLEAN, these ranks may have its only copy: " REOPEN)
 
 bool
 health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_loss *loss)
@@ -54,7 +56,7 @@ health_fix_for_last_copies(void)
 {
 	return FIX(REOPEN_CONTAINERS,
 		   "an ordinary reintegration erases these ranks, which may have the only "
-		   "copy of some data: " HEALTH_FOLLOW_REOPEN);
+		   "copy of some data: " REOPEN);
 }
 
 /* The servers cannot see whether a container has less redundancy than its pool. */
@@ -109,7 +111,7 @@ fix_for_failure(enum health_check check, bool still_excluded)
 	if (!still_excluded)
 		return FIXES(
 		    STEP(INSPECT, "if the ranks came back by \"Reopen closed containers\" in "
-				  "docs/repair.md, finish that procedure"),
+				  "docs/repair.md, finish that procedure" HEALTH_REPEAT_CLAUSE),
 		    STEP(ACKNOWLEDGE_POOL,
 			 "If an ordinary reintegration has erased them, " RESTORE_OR_DESTROY
 			 ". " FLAG_ALONE));
@@ -117,7 +119,7 @@ fix_for_failure(enum health_check check, bool still_excluded)
 		return FIXES(
 		    STEP(REOPEN_CONTAINERS,
 			 "these ranks may have the only copy, and an ordinary reintegration "
-			 "erases it: " HEALTH_FOLLOW_REOPEN ". " FLAG_ALONE),
+			 "erases it: " REOPEN ". " FLAG_ALONE),
 		    STEP(ACKNOWLEDGE_POOL,
 			 "Only if their storage is gone for good, " RESTORE_OR_DESTROY));
 	return FIXES(STEP_REOPEN_IF_CLOSED, STEP(ACKNOWLEDGE_POOL, "Otherwise: " ACKNOWLEDGE));
@@ -197,23 +199,47 @@ health_check_closed_containers(struct health_run *run, const Health__Pool *pool)
 
 /* ---- before a reintegration ---- */
 
-static void
-add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
-	 struct strbuf *why)
+enum erasure { ERASES_NOTHING_NEEDED, ERASES_UNCHECKED, ERASES_LAST_COPIES };
+
+static bool
+has_failed(struct health_run *run, const Health__PoolFailure *failure, const struct rank_set *ranks)
 {
-	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss     = {0};
-	_cleanup_(rank_set_fini) struct rank_set                 excluded = RANK_SET_INIT;
-	_cleanup_(freep) char                                   *text     = NULL;
+	return failure != NULL && health_ranks_overlap(run, failure->ranks, ranks);
+}
+
+/* Sets *excluded to those of the ranks that the pool would take back. */
+static enum erasure
+judge_erasure(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	      struct rank_set *excluded)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss    = {0};
+	const Health__PoolHistory                               *history = pool->history;
 
 	if (pool->status != NULL &&
 	    pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC)
-		return; /* such a reintegration erases nothing */
+		return ERASES_NOTHING_NEEDED;
 	health_pool_loss_init(&loss, run, pool, NULL);
-	health_note_error(run, health_ranks_among(excluded_ranks(pool), ranks, &excluded));
-	if (rank_set_empty(&excluded))
-		return;
-	if (!health_may_have_last_copies(run, pool, &loss, &excluded))
-		return;
+	health_note_error(run, health_ranks_among(excluded_ranks(pool), ranks, excluded));
+	if (rank_set_empty(excluded))
+		return ERASES_NOTHING_NEEDED;
+	if (health_may_have_last_copies(run, pool, &loss, excluded))
+		return ERASES_LAST_COPIES;
+	if (history != NULL && (has_failed(run, history->tolerated, excluded) ||
+				has_failed(run, history->unseen, excluded)))
+		return ERASES_UNCHECKED;
+	return ERASES_NOTHING_NEEDED;
+}
+
+/* Returns whether it has added a line. */
+static bool
+add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	 struct strbuf *why)
+{
+	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text     = NULL;
+
+	if (judge_erasure(run, pool, ranks, &excluded) != ERASES_LAST_COPIES)
+		return false;
 	text = rank_set_text(&excluded);
 	if (text == NULL)
 		health_note_error(run, -ENOMEM);
@@ -222,6 +248,7 @@ add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set
 			    "Pool %s has excluded more than its rd_fac allows: ranks %s may have "
 			    "the only copy of some data.\n",
 			    health_pool_name(pool), text);
+	return true;
 }
 
 static void
@@ -243,8 +270,8 @@ add_skips(struct health_run *run, const Health__Pool *pool, const struct rank_se
 			    leader, health_pool_name(pool));
 }
 
-static bool
-is_named(const Health__Pool *pool, const char *name)
+bool
+health_pool_is_named(const Health__Pool *pool, const char *name)
 {
 	return name == NULL || str_eq(name, pool->label) || str_eq(name, pool->uuid);
 }
@@ -255,19 +282,54 @@ health_reintegration_losses(const Health__SystemFacts *facts, const char *pool,
 {
 	_cleanup_(health_report_fini) struct health_report unused = {0};
 	struct health_run                                  run;
-	int                                                r = health_run_init(&run, facts);
+	const char                                        *harmed = NULL;
+	int                                                r      = health_run_init(&run, facts);
 
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < facts->n_pools; i++)
-		if (is_named(facts->pools[i], pool))
-			add_loss(&run, facts->pools[i], ranks, why);
-	if (why->len > 0)
-		strbuf_add(
-		    why, "This reintegration destroys that data. To keep it, " HEALTH_FOLLOW_REOPEN
-			 ".\n");
+		if (health_pool_is_named(facts->pools[i], pool) &&
+		    add_loss(&run, facts->pools[i], ranks, why))
+			harmed = harmed == NULL ? health_pool_name(facts->pools[i]) : "POOL";
+	if (harmed != NULL)
+		escape_addf(why,
+			    "This reintegration erases the ranks, and so destroys that data of "
+			    "closed containers. To keep it, " HEALTH_REOPEN_WITH(
+				CMD("dmg pool reintegrate " ARG " --keep-data")) "\n",
+			    harmed);
 	for (size_t i = 0; i < facts->n_pools; i++)
-		if (is_named(facts->pools[i], pool))
+		if (health_pool_is_named(facts->pools[i], pool))
 			add_skips(&run, facts->pools[i], ranks, why);
+	return health_run_finish(&run, &unused);
+}
+
+int
+health_reintegration_doubts(const Health__SystemFacts *facts, const char *pool,
+			    const struct rank_set *ranks, struct strbuf *out)
+{
+	_cleanup_(health_report_fini) struct health_report unused = {0};
+	_cleanup_(name_list_fini) struct name_list         pools  = {0};
+	_cleanup_(strbuf_fini) struct strbuf               names  = STRBUF_INIT;
+	struct health_run                                  run;
+	int                                                r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < facts->n_pools; i++) {
+		_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+
+		if (health_pool_is_named(facts->pools[i], pool) &&
+		    judge_erasure(&run, facts->pools[i], ranks, &excluded) == ERASES_UNCHECKED)
+			name_list_add(&pools, health_pool_name(facts->pools[i]));
+	}
+	name_list_write(&pools, NULL, &names);
+	if (pools.n > 0)
+		escape_addf(out,
+			    "the reintegration erases the ranks, and nobody has confirmed that "
+			    "their exclusion has closed no container in these pools: %s\n"
+			    "to keep the data of a container that is UNCLEAN, " HEALTH_REOPEN_WITH(
+				CMD("dmg pool reintegrate " ARG " --keep-data")) "\n",
+			    strbuf_str(&names), pools.n == 1 ? strbuf_str(&names) : "POOL");
+	health_note_error(&run, strbuf_error(&names) ?: strbuf_error(out));
 	return health_run_finish(&run, &unused);
 }

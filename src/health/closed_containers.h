@@ -5,6 +5,14 @@
 #include "health/health.h"
 
 #define HEALTH_FOLLOW_REOPEN "follow \"Reopen closed containers\" in docs/repair.md"
+/* `command` is RUN_POOL_KEEP_DATA or its like. The clauses are left out for DAOS 2.6. */
+#define HEALTH_KEEP_CLAUSE(command) ", which takes the ranks back with " command
+#define HEALTH_REOPEN_WITH(command) HEALTH_FOLLOW_REOPEN HEALTH_KEEP_CLAUSE(command)
+#define HEALTH_REPEAT_CLAUSE                                                                       \
+	". If a reintegration with --keep-data was interrupted, repeat it: " RUN_POOL_KEEP_DATA
+
+/* `name` is a label or a UUID. NULL names every pool. */
+bool health_pool_is_named(const Health__Pool *pool, const char *name);
 
 /*
  * Writes a warning to the empty `why` for each pool that would erase the last copies on `ranks` when
@@ -13,3 +21,9 @@
  */
 int health_reintegration_losses(const Health__SystemFacts *facts, const char *pool,
 				const struct rank_set *ranks, struct strbuf *why);
+/*
+ * Appends an escaped line that names the other pools in which the exclusion of `ranks` may have closed
+ * containers, as long as nobody has acknowledged it.
+ */
+int health_reintegration_doubts(const Health__SystemFacts *facts, const char *pool,
+				const struct rank_set *ranks, struct strbuf *out);

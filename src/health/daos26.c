@@ -6,6 +6,7 @@
 
 #include <limits.h>
 
+#include "health/closed_containers.h"
 #include "health/health_private.h"
 
 #define ALL          INT_MAX
@@ -46,6 +47,9 @@ static const struct {
     {ALL, {NAME_HEALTH, "the health report"}},
     {ALL, {RUN_OK_TO_STOP, "ask ok-to-stop about {hosts}"}},
 
+    {ALL, {HEALTH_KEEP_CLAUSE(RUN_POOL_KEEP_DATA), ""}},
+    {ALL, {HEALTH_KEEP_CLAUSE(RUN_POOL_KEEP_DATA_ANY), ""}},
+    {ALL, {HEALTH_REPEAT_CLAUSE, ""}},
     {ALL, {RUN_POOL_UPGRADE_WAIT, RUN_UPGRADE}},
     {ALL, {RUN_START_WAIT, RUN_START}},
     {ALL, {RUN_STORAGE_FORMAT_WAIT, RUN_FORMAT}},

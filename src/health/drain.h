@@ -10,3 +10,6 @@
  */
 int health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks,
 		       struct health_report *ret);
+/* The same for facts that may lack the space of a pool, which is then not checked. */
+int health_drain_harms(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		       struct health_report *ret);

@@ -27,6 +27,8 @@
 #define RUN_POOL_EXTEND_RANKS           CMD("dmg pool extend {pool} --ranks {ranks}")
 #define RUN_POOL_IMPORT_POOL_UUID       CMD("dmg pool import {pool_uuid}")
 #define RUN_POOL_IMPORT                 CMD("dmg pool import {pool}")
+#define RUN_POOL_KEEP_DATA              CMD("dmg pool reintegrate {pool} --keep-data")
+#define RUN_POOL_KEEP_DATA_ANY          CMD("dmg pool reintegrate POOL --keep-data")
 #define RUN_POOL_LIST                   CMD("dmg pool list -nv")
 #define RUN_POOL_QUERY                  CMD("dmg pool query {pool}")
 #define RUN_POOL_REBUILD_START          CMD("dmg pool rebuild start {pool}")

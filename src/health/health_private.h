@@ -349,7 +349,8 @@ struct health_stop {
 	struct rank_set volatile_ranks; /* those of them whose storage does not survive a reboot */
 	enum health_purpose purpose;
 	bool                is_question; /* ok-to-stop: like a hold, but nothing is reserved */
-	bool is_final; /* no later check follows, so pools that are in progress count too */
+	bool is_final;  /* no later check follows, so pools that are in progress count too */
+	bool is_notice; /* a drain is judged also where the pool's space is not known */
 };
 
 /* Whether the pool is judged for this stop. Nothing needs one that is being destroyed. */

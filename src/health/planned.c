@@ -262,7 +262,8 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 			     STEP(EXCLUDE_RANKS,
 				  "Only if they are gone for good, which loses the data that only "
 				  "they have: " HARM_EXCLUDE_RANKS "; then wait for the rebuild")));
-	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
+	else if (!status->single_copy &&
+		 (!status->has_rd_fac || (status->n_tiers == 0 && !stop->is_notice)))
 		refuse_unanswered(run, pool);
 	else
 		check_remainder(run, pool, &leaving);
@@ -320,13 +321,13 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 				      .fix = FIX(INSPECT, "keep a host, or first add another")});
 }
 
-int
-health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks,
-		   struct health_report *ret)
+static int
+judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks, bool is_notice,
+	    struct health_report *ret)
 {
 	/* No host stops, so no pool has to evict the ranks. */
 	const struct health_stop stop = {
-	    .ranks = *ranks, .purpose = HEALTH_FOR_DRAIN, .is_final = true};
+	    .ranks = *ranks, .purpose = HEALTH_FOR_DRAIN, .is_final = true, .is_notice = is_notice};
 	struct health_run run;
 	int               r = health_run_init(&run, facts);
 
@@ -338,6 +339,20 @@ health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *rank
 			check_pool_drain(&run, facts->pools[i], &stop);
 	health_check_unlisted(&run, REFUSED, ranks);
 	return health_run_finish(&run, ret);
+}
+
+int
+health_judge_drain(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		   struct health_report *ret)
+{
+	return judge_drain(facts, ranks, false, ret);
+}
+
+int
+health_drain_harms(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		   struct health_report *ret)
+{
+	return judge_drain(facts, ranks, true, ret);
 }
 
 /* ---- progress ---- */

@@ -1,6 +1,7 @@
 /* Checks each pool: its service, its targets, its rebuild and its space. */
 #include <stdio.h>
 
+#include "health/closed_containers.h"
 #include "health/health_private.h"
 #include "health/pool_fixes.h"
 #include "health/pool_space.h"
@@ -665,7 +666,7 @@ check_self_heal(const struct pool_check *c)
 		    NULL,
 		    FIX(SET_REINTEGRATION,
 			"once its ranks are back in the pool: " RUN_POOL_SET_PROP_REINTEGRATION
-			"; " RUN_POOL_REBUILD_START));
+			"; " RUN_POOL_REBUILD_START HEALTH_REPEAT_CLAUSE));
 }
 
 static bool

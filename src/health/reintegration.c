@@ -10,7 +10,8 @@
 #define CHECK_ALL_POOLS                                                                            \
 	"in each pool that lacks the ranks, check each "                                           \
 	"container: " RUN_CONTAINER_GET_PROP_STATUS_ANY                                            \
-	". If one is UNCLEAN, these ranks may have its only copy: " HEALTH_FOLLOW_REOPEN
+	". If one is UNCLEAN, these ranks may have its only copy: " HEALTH_REOPEN_WITH(            \
+	    RUN_POOL_KEEP_DATA_ANY)
 
 /* The ranks that a pool is advised to take back now, indexed like the pools. */
 struct advised {

@@ -20,15 +20,25 @@ start_pool() {
 	fill tank coded EC_2P1GX --dir-oclass RP_2G1
 	fill tank bare SX --properties rd_fac:0 --dir-oclass S1
 	fill tank open RP_3G1 --properties rd_fac:2 --dir-oclass RP_3G1
-	export ranks=3-4
-	dmg pool exclude tank --ranks "$ranks"
+	run -0 --separate-stderr dmg pool exclude tank --ranks 3-4
+	# shellcheck disable=SC2154 # run sets it
+	[[ $stderr == *'are closed and data becomes unavailable: tank'*'dmg pool drain'* ]]
 	wait_until 240 is_rebuilt tank 4
-	expect 'POOL_RD_FAC_EXCEEDED.*were closed.*Reopen closed containers' health
+	expect 'POOL_RD_FAC_EXCEEDED.*were closed.*Reopen closed containers.*reintegrate tank --keep-data' health
 	for container in mirrored coded bare; do is_damaged "tank/$container"; done
+	for command in 'pool reintegrate tank' 'system reintegrate'; do
+		# shellcheck disable=SC2086 # several words
+		run -0 --separate-stderr dmg $command --ranks 3-4 --dry-run
+		[[ $stderr == *'ranks 3-4 may have the only copy'*'reintegrate tank --keep-data'* ]]
+	done
+	run -1 dmg pool reintegrate tank --keep-data --ranks 3
+	[[ $output == *'ranks 4 are disabled too'* ]]
+	dmg pool reintegrate tank --keep-data --dry-run
+	is_rebuilt tank 4
 
 	container=open new=copy block repair reopen-closed-containers.1
 	block repair reopen-closed-containers.2
-	wait_until 240 is_rebuilt tank 0
+	is_rebuilt tank 0
 	for container in mirrored coded bare; do
 		block repair reopen-closed-containers.3
 		is_intact "tank/$container"
@@ -53,11 +63,128 @@ start_pool() {
 	start_host ours 5
 	wait_until 240 all_joined 5
 	block repair reopen-closed-containers.2
-	wait_until 400 is_rebuilt tank 0
+	is_rebuilt tank 0
 	container=coded block repair reopen-closed-containers.3
 	is_intact tank/coded
 	fill tank after RP_2GX
 	is_intact tank/after
+}
+
+mode_is() { dmg pool get-prop "$1" reintegration | grep -qw "$2"; }
+
+# close_pool POOL: a further pool whose container is closed, because ranks 1 and 2 are excluded.
+close_pool() {
+	create_pool -P rd_fac:0 "$1"
+	fill "$1" bare SX
+	dmg pool exclude "$1" --ranks 1-2
+}
+
+# reopens POOL
+reopens() {
+	run -0 dmg pool reintegrate "$1" --keep-data
+	[[ $output == *"$1 1-2"*OK* ]]
+	is_rebuilt "$1" 0
+	mode_is "$1" data_sync
+	daos container set-prop "$1" bare status:healthy
+	is_intact "$1/bare"
+	fill "$1" after SX
+}
+
+@test "--keep-data continues after an interruption at each of its steps" {
+	start_pool 3 rd_fac:0
+	dmg pool destroy tank
+	# Each pool gets as many of the command's requests as its name says.
+	for sent in 0 1 2 3 4 5; do
+		name=sent$sent
+		close_pool "$name"
+		requests=("set-prop $name reintegration:no_data_sync" "reintegrate $name --ranks 1"
+			"reintegrate $name --ranks 2" "set-prop $name reintegration:data_sync" "rebuild start $name")
+		((sent == 0)) || wait_until 240 is_rebuilt "$name" 4
+		for request in "${requests[@]:0:sent}"; do
+			# shellcheck disable=SC2086 # several words
+			dmg pool $request
+		done
+		if ((sent == 5)); then
+			dmg pool reintegrate "$name" --keep-data # the rebuild may have ended
+			daos container set-prop "$name" bare status:healthy
+			is_intact "$name/bare"
+		else
+			reopens "$name"
+		fi
+		dmg pool destroy --recursive --force "$name"
+	done
+}
+
+@test "--keep-data waits for all ranks, survives a kill, and changes nothing in a whole pool" {
+	start_pool 3 rd_fac:0
+	dmg pool destroy tank
+	close_pool tank
+	wait_until 240 is_rebuilt tank 4
+	dmg system stop --force --ranks 2
+	run -1 dmg pool reintegrate tank --keep-data
+	[[ $output == *'rank 2 does not run'* ]]
+	mode_is tank data_sync
+	dmg system start --ranks 2 --wait
+
+	# The notice comes just before the first change.
+	mkfifo "$H/notices"
+	"$DMG" -o "$H/conf/control.yml" pool reintegrate tank --keep-data 2>"$H/notices" 3>&- &
+	grep -qm1 'return with their data' "$H/notices"
+	kill -KILL $!
+	reopens tank
+	run -0 dmg pool reintegrate tank --keep-data
+	[ "$output" = 'No pool ranks processed' ]
+}
+
+# agree STATUS ARGUMENT...: the dry run and then the command exit with STATUS.
+agree() {
+	local version
+	version=$(dmg_json pool query --health-only tank | jq .response.version)
+	run "-$1" dmg "${@:2}" --dry-run
+	[ "$(dmg_json pool query --health-only tank | jq .response.version)" = "$version" ]
+	run "-$1" dmg "${@:2}"
+}
+
+@test "dry runs of exclusions and reintegrations exit as the engine answers" {
+	new_site 5 upstream 1
+	write_control "'$(address 1)'"
+	start_site ours
+	create_pool --ranks 0-3 -P rd_fac:0,svc_rf:0 tank
+	service=$(dmg_json pool query tank | jq .response.svc_ldr)
+	others=$(seq 0 3 | grep -vx "$service" | paste -sd,)
+	agree 1 pool exclude tank --ranks 4
+	agree 1 pool exclude tank --ranks 9
+	agree 1 pool exclude tank --ranks "${others%%,*}" --target-idx 7
+	agree 1 pool reintegrate tank --ranks 4
+	agree 1 system reintegrate --ranks "$others"
+	agree 0 pool reintegrate tank --ranks "$others"
+	# The third exceeds DAOS_POOL_RF.
+	agree 1 pool exclude tank --ranks "$others"
+	[[ $output == *"tank ${others##*,} "*FAIL*DER_RF* ]]
+	wait_until 240 is_rebuilt tank 4
+	agree 0 system reintegrate --ranks "$others" --wait
+	dmg pool drain tank --ranks "${others%%,*}"
+	agree 1 pool reintegrate tank --ranks "${others%%,*}"
+	agree 0 pool exclude tank --ranks "$service"
+}
+
+@test "commands that take ranks away name the pools that they endanger" {
+	start_pool 4 rd_fac:0
+	dmg pool destroy tank
+	create_pool --ranks "$(rank_of 1),$(rank_of 2),$(rank_of 4)" -P rd_fac:2 wide
+	create_pool --ranks "$(rank_of 1),$(rank_of 2),$(rank_of 3)" -P rd_fac:0,svc_rf:1 tank
+	create_pool --ranks "$(rank_of 1),$(rank_of 2),$(rank_of 3)" -P rd_fac:1 safe
+	for name in tank safe; do fill "$name" box SX --properties rd_fac:0 --dir-oclass S1; done
+	run -0 --separate-stderr dmg system drain --ranks "$(rank_of 4)"
+	[[ $stderr == *'pool wide'*'2 fault domains would remain'*'maintenance enter'* ]]
+	dmg pool destroy --force wide
+
+	dmg system maintenance enter "$(address 3)" --allow-unavailable
+	shut_down 3
+	run -0 --separate-stderr dmg system maintenance exit "$(address 3)" --force
+	[[ $stderr == *'data becomes unavailable: tank'$'\n'*'too low an rd_fac'*safe*'without --force'* ]]
+	run -0 --separate-stderr dmg system stop --force --ranks "$(rank_of 2)"
+	[[ $stderr == *'count as failed'*tank*'maintenance enter'* && $output == *'stop'*OK* ]]
 }
 
 @test "a pool without redundancy can wait for a failed rank" {

@@ -211,6 +211,8 @@ static const struct cli_option reintegrate_options[] = {
     RANKS_OPTION,
     RANK_HOSTS_OPTION,
     REBUILD_WAIT_OPTION(struct dmg_system_args),
+    {0, "dry-run", CLI_BOOL, offsetof(struct dmg_system_args, dry_run),
+     .help = "Only check the request, and say what it would erase"},
     CLI_OPTIONS_END,
 };
 

@@ -13,6 +13,7 @@
 #include "control/pool/pool_size.h"
 #include "control/server_version.h"
 #include "control/system/unmatched.h"
+#include "harms.h"
 #include "pool.h"
 
 /* ---- option values ---- */
@@ -315,8 +316,8 @@ confirm_return(struct cli_call *call, const char *uuid, struct cli_error *e)
 	    "the engine erases the drive's data, and the pools rebuild it from other copies; to "
 	    "avoid that, see \"Keep the data of a faulty drive\" in docs/repair.md");
 	(void)snprintf(rank, sizeof(rank), "%u", owner.rank);
-	return dmg_confirm_reintegration(call, NULL, (struct daosctl_rank_filter){.ranks = rank},
-					 e);
+	return dmg_warn_of_reintegration(call, NULL, (struct daosctl_rank_filter){.ranks = rank},
+					 false, e);
 }
 
 int

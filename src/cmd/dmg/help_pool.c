@@ -119,9 +119,14 @@ const struct cli_page dmg_pool_help[] = {
 	 "The ranks must run. Upstream's engine erases what the targets held and copies the "
 	 "data back from the others, so data without another copy is lost. The embedded "
 	 "engine makes their values available again.\n"
-	 "Run `dmg system health` first. If it reports POOL_RD_FAC_EXCEEDED or "
-	 "CONTAINERS_UNCHECKED, read docs/repair.md before you go on.",
-     .examples = "dmg pool reintegrate tank --ranks 2 --wait"},
+	 "The command first says if closed containers may need that data. --keep-data then "
+	 "takes all disabled ranks back without erasing them, and returns when the pool has "
+	 "rebuilt; repeat it after an interruption. See \"Reopen closed containers\" in "
+	 "docs/repair.md for the steps before and after it.",
+     .examples = "dmg pool reintegrate tank --ranks 2 --dry-run\n"
+		 "dmg pool reintegrate tank --ranks 2 --wait\n"
+		 "# Take back the ranks that have the data of closed containers\n"
+		 "dmg pool reintegrate tank --keep-data"},
     {.path = "pool drain",
      .description =
 	 "The pool moves the targets' data to its other targets in the background, and then "
@@ -134,8 +139,8 @@ const struct cli_page dmg_pool_help[] = {
      .description =
 	 "The pool stops using the targets at once, and rebuilds their data from other "
 	 "copies. Data without another copy becomes unavailable, and its containers are "
-	 "closed. The command does not ask. If the targets still work, use `dmg pool drain` "
-	 "instead.",
+	 "closed. The command warns of that, but does not ask, so try it with --dry-run. If "
+	 "the targets still work, use `dmg pool drain` instead.",
      .examples = "# Exclude a rank whose storage is lost for good\n"
 		 "dmg pool exclude tank --ranks 3"},
     {.path = "pool rebuild",

@@ -151,16 +151,17 @@ const struct cli_page dmg_system_help[] = {
 	 "Give --ranks or --hosts. The ranks must run. Upstream's engine erases what "
 	 "they held and copies the data back from the other ranks, so data without another "
 	 "copy is lost.\n"
-	 "Run `dmg system health` first. If it reports POOL_RD_FAC_EXCEEDED or "
-	 "CONTAINERS_UNCHECKED, read docs/repair.md before you go on.",
-     .examples = "dmg system reintegrate --ranks 2 --wait"},
+	 "The command first names the pools in which closed containers may need that data; "
+	 "`dmg pool reintegrate --keep-data` keeps it.",
+     .examples = "dmg system reintegrate --ranks 2 --dry-run\n"
+		 "dmg system reintegrate --ranks 2 --wait"},
     {.path = "system drain",
      .description =
 	 "Give --ranks or --hosts. Each pool moves the ranks' data to its other ranks in "
 	 "the background; `dmg pool query` shows the progress. The engines keep running. The "
 	 "embedded engine moves nothing, and refuses ranks that hold values.\n"
-	 "`dmg system maintenance enter --drain` and `dmg system remove` also check the space "
-	 "and the redundancy first. Here, only --dry-run checks them.",
+	 "`dmg system maintenance enter --drain` and `dmg system remove` refuse a drain that a "
+	 "pool cannot bear. This command only warns, and --dry-run also checks the space.",
      .examples = "dmg system drain --hosts node4 --dry-run\n"
 		 "dmg system drain --hosts node4 --wait=2h"},
     {.path = "system extend",

@@ -15,6 +15,7 @@
 #include "control/maintenance/step_plan.h"
 #include "control/maintenance/work_warnings.h"
 #include "health.h"
+#include "harms.h"
 #include "interrupt.h"
 #include "show/message_json.h"
 
@@ -302,6 +303,8 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 	dmg_say_at_interrupt(
 	    "if the hosts have begun to return, the leader finishes that; " MARK_FIX
 	    "repeat the command to be sure that it has, and to follow it");
+	if (req->force)
+		dmg_warn_of_forced_exit(call, req->hosts);
 	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
 	if (r == 0 && req->force)
 		cli_warn_if_json(call, "Overridden by --force: the pools were not checked");

@@ -32,7 +32,7 @@ struct dmg_texts {
 struct dmg_pool_args {
 	struct dmg_id pool;
 	const char   *ranks, *targets;
-	bool          recursive, force, dry_run;
+	bool          recursive, force, dry_run, keep_data;
 
 	struct dmg_wait rebuild;
 };
@@ -95,6 +95,9 @@ int dmg_parse_pool_prop_names(const char *value, void *target, struct strbuf *wh
 /* Pools and ranks with what was done to them, equal outcomes of a pool in one row. */
 int dmg_print_pool_ranks(const struct cli_call *call, const struct daosctl_pool_results *r,
 			 struct cli_error *e);
+/* The same for a dry run of an exclusion or a reintegration: its failures, and what would be done. */
+int dmg_conclude_planned_ranks(const struct cli_call *call, const struct daosctl_pool_results *r,
+			       const char *verb, struct cli_error *e);
 /* `"results": [...]` of the pool whose results begin at i; returns where the next pool begins. */
 size_t dmg_json_pool_ranks(struct cli_json *j, const struct daosctl_pool_results *r, size_t i);
 /* `ranks [0-1] failed on pool p`, for each pool with failures; 0 when there is none. */
@@ -110,10 +113,6 @@ void dmg_tier_name(const struct daosctl_pool_tier *t, char buf[16]);
 void dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p, const char *condition);
 
 /* ---- commands ---- */
-
-/* On a terminal, asks before a reintegration that can lose data. A NULL pool stands for all. */
-int dmg_confirm_reintegration(struct cli_call *call, const char *pool,
-			      struct daosctl_rank_filter filter, struct cli_error *e);
 
 int dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_pool_list(struct cli_call *call, void *args, struct cli_error *e);

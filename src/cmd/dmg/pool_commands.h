@@ -51,6 +51,7 @@ static const struct cli_option pool_exclude_options[] = {
     POOL_WAIT,
     POOL_FLAG('f', "force", force,
 	      "Exclude even beyond the engine's limit of failures, which can lose data"),
+    POOL_FLAG(0, "dry-run", dry_run, "Only check the request, and say what it would harm"),
     CLI_OPTIONS_END,
 };
 
@@ -58,11 +59,16 @@ static const struct cli_option pool_targets_options[] = {POOL_RANKS, POOL_TARGET
 							 CLI_OPTIONS_END};
 
 static const struct cli_option pool_reintegrate_options[] = {
-    POOL_RANKS,
+    {0, "ranks", CLI_CUSTOM, offsetof(struct dmg_pool_args, ranks), .required = true,
+     .required_unless = "keep-data", .kind = "rank set", .parse = dmg_parse_nonempty_ranks,
+     .help = "Ranks to work on, as in 0-3,7"},
     POOL_TARGETS,
     POOL_WAIT,
     POOL_FLAG('f', "force", force,
 	      "Accept that an emptied rank has lost its values (embedded engine)"),
+    POOL_FLAG(0, "keep-data", keep_data,
+	      "Take all disabled ranks back without erasing them; needs no --ranks"),
+    POOL_FLAG(0, "dry-run", dry_run, "Only check the request, and say what it would erase"),
     CLI_OPTIONS_END,
 };
 

@@ -9,8 +9,13 @@
 #include "common/escape.h"
 #include "common/ranks.h"
 #include "common/vec.h"
+#include "control/pool/keep_data.h"
+#include "control/pool/ranks_plan.h"
+#include "harms.h"
+#include "interrupt.h"
 #include "pool.h"
 #include "pool_wait.h"
+#include "wait.h"
 
 /* Puts the heading in the place of "COMMAND failed", or before the text. */
 static void
@@ -234,50 +239,90 @@ read_targets(const char *text, struct targets *ret, struct cli_error *e)
 				      text);
 }
 
+struct ranks_outcome {
+	const struct dmg_pool_args *args;
+	struct daosctl_pool_results results;
+};
+
+static void
+ranks_outcome_fini(struct ranks_outcome *o)
+{
+	daosctl_pool_results_fini(&o->results);
+}
+
 static void
 write_ranks(struct cli_json *j, const void *data)
 {
-	const struct daosctl_pool_results *r = data;
+	const struct ranks_outcome *o = data;
 
 	cli_json_object(j);
-	cli_json_set_string(j, "id", r->v[0].pool);
-	(void)dmg_json_pool_ranks(j, r, 0); /* there is one pool */
+	if (o->args->dry_run)
+		cli_json_set_bool(j, "dry_run", true);
+	cli_json_set_string(j, "id", o->args->pool.s);
+	(void)dmg_json_pool_ranks(j, &o->results, 0); /* there is one pool */
 	cli_json_object_end(j);
+}
+
+static int
+plan_ranks(struct cli_call *call, const struct dmg_pool_args *a, enum daosctl_pool_ranks_op op,
+	   const struct daosctl_pool_ranks_req *req, struct cli_error *e)
+{
+	_cleanup_(ranks_outcome_fini) struct ranks_outcome o = {.args = a};
+	struct daosctl_error                               error;
+	int r = ctl_pool_ranks_plan(dmg_control(call), op, req, &o.results, &error);
+
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	r = dmg_conclude_planned_ranks(call, &o.results,
+				       op == DAOSCTL_POOL_EXCLUDE ? "exclude" : "reintegrate", e);
+	cli_print_envelope(call, write_ranks, &o, e);
+	return r;
+}
+
+static int
+send_ranks(struct cli_call *call, const struct dmg_pool_args *a, enum daosctl_pool_ranks_op op,
+	   const struct daosctl_pool_ranks_req *req, struct cli_error *e)
+{
+	_cleanup_(ranks_outcome_fini) struct ranks_outcome o = {.args = a};
+	struct daosctl_error                               error;
+	struct ctl_rebuild_wait                            wait = {
+				       .changed        = &o.results,
+				       .targets        = req->targets,
+				       .n_targets      = req->n_targets,
+				       .are_leaving    = op != DAOSCTL_POOL_REINTEGRATE,
+				       .version_before = dmg_version_before(call, &a->rebuild, a->pool.s)};
+	int r = daosctl_pool_ranks(dmg_control(call), op, req, &o.results, &error);
+
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	r = dmg_await_rebuild(call, &a->rebuild, wait, e);
+	r = dmg_conclude_pool_ranks(call, &o.results, r, e);
+	cli_print_envelope(call, write_ranks, &o, e);
+	return r;
 }
 
 static int
 change_ranks(struct cli_call *call, const struct dmg_pool_args *a, enum daosctl_pool_ranks_op op,
 	     struct cli_error *e)
 {
-	struct targets              targets = {0};
-	struct daosctl_pool_results resp;
-	struct daosctl_error        error;
-	struct ctl_rebuild_wait     wait = {.changed     = &resp,
-					    .are_leaving = op != DAOSCTL_POOL_REINTEGRATE};
-	int                         r    = read_targets(a->targets, &targets, e);
+	const struct daosctl_rank_filter filter  = {.ranks = a->ranks};
+	struct targets                   targets = {0};
+	int                              r       = read_targets(a->targets, &targets, e);
 
+	if (r == 0 && op == DAOSCTL_POOL_EXCLUDE)
+		dmg_warn_of_pool_exclusion(call, a->pool.s, a->ranks);
+	if (r == 0 && op == DAOSCTL_POOL_REINTEGRATE)
+		r = dmg_warn_of_reintegration(call, a->pool.s, filter, a->dry_run, e);
 	if (r == 0) {
-		wait.version_before = dmg_version_before(call, &a->rebuild, a->pool.s);
-		r = daosctl_pool_ranks(dmg_control(call), op,
-				       &(struct daosctl_pool_ranks_req){.pool      = a->pool.s,
-									.ranks     = a->ranks,
-									.targets   = targets.list.v,
-									.n_targets = targets.list.n,
-									.force     = a->force},
-				       &resp, &error);
-		if (r != 0)
-			(void)dmg_error(e, r, &error);
+		const struct daosctl_pool_ranks_req req = {.pool      = a->pool.s,
+							   .ranks     = a->ranks,
+							   .targets   = targets.list.v,
+							   .n_targets = targets.list.n,
+							   .force     = a->force};
+
+		r = a->dry_run ? plan_ranks(call, a, op, &req, e) : send_ranks(call, a, op, &req, e);
 	}
-	if (r != 0) {
-		vec_fini(&targets.list);
-		return r;
-	}
-	wait.targets   = targets.list.v;
-	wait.n_targets = targets.list.n;
-	r = dmg_conclude_pool_ranks(call, &resp, dmg_await_rebuild(call, &a->rebuild, wait, e), e);
 	vec_fini(&targets.list);
-	cli_print_envelope(call, write_ranks, &resp, e);
-	daosctl_pool_results_fini(&resp);
 	return r;
 }
 
@@ -293,13 +338,51 @@ dmg_pool_drain(struct cli_call *call, void *args, struct cli_error *e)
 	return change_ranks(call, args, DAOSCTL_POOL_DRAIN, e);
 }
 
+static void
+print_warning(const char *text)
+{
+	cli_notice("%s", text);
+}
+
+static int
+reintegrate_with_data(struct cli_call *call, const struct dmg_pool_args *a, struct cli_error *e)
+{
+	_cleanup_(ranks_outcome_fini) struct ranks_outcome o = {.args = a};
+	struct daosctl_error                               error;
+	const struct ctl_keep_data req = {.pool        = a->pool.s,
+					  .ranks       = a->ranks,
+					  .is_dry_run  = a->dry_run,
+					  .timeout_ms  = a->rebuild.timeout_ms,
+					  .on_progress = dmg_show_activity,
+					  .on_warning  = print_warning};
+	int                        r;
+
+	if (a->targets != NULL || a->force)
+		return dmg_incompatible(e, "keep-data", a->force ? "force" : "target-idx");
+	if (!a->dry_run)
+		dmg_say_at_interrupt("no data was erased, but the pool may stay read-only or without "
+				     "its rebuild; " MARK_FIX "repeat the command to finish");
+	r = ctl_pool_keep_data(dmg_control(call), &req, &o.results, &error);
+	dmg_show_activity("");
+	if (r != 0)
+		return dmg_error(e, r, &error);
+	if (a->dry_run)
+		r = dmg_conclude_planned_ranks(call, &o.results, "reintegrate", e);
+	else if (o.results.n > 0)
+		r = dmg_conclude_pool_ranks(call, &o.results, 0, e);
+	else
+		cli_print(call, "No pool ranks processed\n");
+	cli_print_envelope(call, write_ranks, &o, e);
+	return r;
+}
+
 int
 dmg_pool_reintegrate(struct cli_call *call, void *args, struct cli_error *e)
 {
 	const struct dmg_pool_args *a = args;
 
-	return dmg_confirm_reintegration(call, a->pool.s, (struct daosctl_rank_filter){.ranks = a->ranks}, e)
-		   ?: change_ranks(call, a, DAOSCTL_POOL_REINTEGRATE, e);
+	return a->keep_data ? reintegrate_with_data(call, a, e)
+			    : change_ranks(call, a, DAOSCTL_POOL_REINTEGRATE, e);
 }
 
 /* ---- containers ---- */

@@ -131,3 +131,18 @@ dmg_pool_ranks_error(const struct cli_call *call, struct cli_error *e, const str
 	}
 	return dmg_pool_failures_error(e, &failures, r);
 }
+
+int
+dmg_conclude_planned_ranks(const struct cli_call *call, const struct daosctl_pool_results *r,
+			   const char *verb, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
+	int printed = call->json || r->n == 0 ? 0 : dmg_print_pool_ranks(call, r, e);
+	bool any    = false;
+
+	for (size_t i = 0; i < r->n; i++)
+		any |= !r->v[i].errored;
+	strbuf_addf(&line, "Would %s %s; nothing was changed\n", verb,
+		    any ? "the ranks that are marked OK" : "no rank");
+	return printed ?: dmg_print_text(call, &line, e) ?: dmg_pool_ranks_error(call, e, r);
+}

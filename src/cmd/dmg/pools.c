@@ -4,13 +4,13 @@
  */
 #include <arpa/inet.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "causes.h"
 #include "common/foreign_phrases.h"
 #include "common/name_list.h"
-#include "control/system/reintegration.h"
+#include "control/pool/ranks_plan.h"
 #include "dry_runs.h"
+#include "harms.h"
 #include "interrupt.h"
 #include "pool.h"
 #include "pool_values.h"
@@ -28,29 +28,9 @@ failed(struct cli_error *e, int r, const struct daosctl_error *error, const char
 
 /* ---- drain and reintegrate ---- */
 
-/* If the check fails, so does the reintegration, which has the better message. */
-int
-dmg_confirm_reintegration(struct cli_call *call, const char *pool,
-			  struct daosctl_rank_filter filter, struct cli_error *e)
-{
-	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
-
-	if (call->json || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
-		return 0;
-	if (ctl_reintegration_warning(dmg_control(call), pool, filter, &warning) == -ENOMEM)
-		return cli_error_set(e, -ENOMEM, "out of memory");
-	if (str_empty(strbuf_str(&warning)))
-		return 0;
-	cli_print(call, strbuf_str(&warning));
-	return cli_confirm("Are you sure you want to continue?", e);
-}
-
 static void
-write_drain(struct cli_json *j, const void *data)
+write_responses(struct cli_json *j, const struct daosctl_pool_results *r)
 {
-	const struct daosctl_pool_results *r = data;
-
-	cli_json_object(j);
 	dmg_json_list(j, "responses", r->n);
 	for (size_t i = 0; i < r->n;) {
 		cli_json_object(j);
@@ -59,7 +39,38 @@ write_drain(struct cli_json *j, const void *data)
 		cli_json_object_end(j);
 	}
 	dmg_json_list_end(j, r->n);
+}
+
+static void
+write_drain(struct cli_json *j, const void *data)
+{
+	cli_json_object(j);
+	write_responses(j, data);
 	cli_json_object_end(j);
+}
+
+static void
+write_planned_reintegration(struct cli_json *j, const void *data)
+{
+	cli_json_object(j);
+	cli_json_set_bool(j, "dry_run", true);
+	write_responses(j, data);
+	cli_json_object_end(j);
+}
+
+/* With --wait, the command succeeds also if no pool lacks the ranks. */
+static int
+preview_reintegration(struct cli_call *call, const struct dmg_system_args *a, struct cli_error *e)
+{
+	_cleanup_(daosctl_pool_results_fini) struct daosctl_pool_results resp = {0};
+	struct daosctl_error                                             error;
+	int r = ctl_system_reintegrate_plan(dmg_control(call), dmg_filter(a), &resp, &error);
+
+	if (r != 0 && (!a->rebuild.is_wanted || strstr(error.text, FOREIGN_NO_POOL_RANKS) == NULL))
+		return dmg_error(e, r, &error);
+	r = dmg_conclude_planned_ranks(call, &resp, "reintegrate", e);
+	cli_print_envelope(call, write_planned_reintegration, &resp, e);
+	return r;
 }
 
 static int
@@ -91,9 +102,12 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	if (r == 0 && str_empty(a->ranks) && str_empty(a->rank_hosts))
 		r = cli_error_set(e, -EINVAL, "no ranks or hosts specified");
 	if (r == 0 && reintegrate)
-		r = dmg_confirm_reintegration(call, NULL, filter, e);
+		r = dmg_warn_of_reintegration(call, NULL, filter, a->dry_run, e);
+	if (r == 0 && !reintegrate && !a->dry_run)
+		dmg_warn_of_drain(call, filter);
 	if (r == 0 && a->dry_run)
-		r = dmg_preview_drain(call, filter, e);
+		r = reintegrate ? preview_reintegration(call, a, e)
+				: dmg_preview_drain(call, filter, e);
 	if (r != 0)
 		return failed(e, r, NULL, what);
 	if (a->dry_run)

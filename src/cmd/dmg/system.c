@@ -16,6 +16,7 @@
 #include "common/vec.h"
 #include "control/server_version.h"
 #include "dmg.h"
+#include "harms.h"
 #include "members.h"
 
 /* ---- options ---- */
@@ -536,6 +537,7 @@ dmg_system_stop(struct cli_call *call, void *args, struct cli_error *e)
 	int                           r = check_stop(a, e);
 
 	if (r == 0) {
+		dmg_warn_of_stop(call, dmg_filter(a));
 		r = daosctl_system_stop(dmg_control(call),
 					&(struct daosctl_system_stop_req){
 					    .filter                = dmg_filter(a),

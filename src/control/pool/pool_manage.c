@@ -1,6 +1,7 @@
 /*
  * What is done to one pool without an answer worth showing, and to single ranks of it.
  */
+#include <assert.h>
 #include <daos_control/pool.h>
 #include <daos_control/system.h>
 #include <string.h>
@@ -9,12 +10,15 @@
 #include "common/der.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "control/pool/ranks_plan.h"
 #include "embedded/pool_ext.h"
 #include "loop/loop.h"
 #include "mgmt/cont.pb-c.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "transport/message.h"
+#include "transport/unsupported.h"
 
 /* A request whose answer is a success and nothing else. */
 static int
@@ -210,50 +214,78 @@ fill_rank_req(union rank_req *m, enum daosctl_pool_ranks_op op,
 	return "PoolReintegrate";
 }
 
-static int
-add_consent(union rank_req *m)
-{
-	Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
+/* Of each rank in a dry run. The command itself waits for minutes for a rank that is down. */
+#define PLAN_MS 10000
 
-	ext.accept_data_loss = true;
-	return pool_ext_add(&m->base, &ext);
+/* What the requests of one command share. */
+struct rank_change {
+	enum daosctl_pool_ranks_op           op;
+	const struct daosctl_pool_ranks_req *req;
+	struct uuid                          pool; /* empty until a request has resolved the label */
+	bool                                 is_dry_run, is_unsupported;
+	struct rank_set                      accepted; /* so far, in a dry run */
+};
+
+static void
+rank_change_fini(struct rank_change *x)
+{
+	rank_set_fini(&x->accepted);
 }
 
-/* One rank, for what is left of the time of all. *pool is empty until a request has resolved the label. */
-static void
-do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_pool_ranks_req *req,
-	struct uuid *pool, uint64_t end_ms, struct ctl_arena *a, struct daosctl_pool_result *ret,
-	struct rpc_status *ret_status)
+static int
+add_extension(union rank_req *m, const struct rank_change *x)
 {
-	struct daosctl_error e   = {0};
-	uint64_t             now = loop_now_ms(c->loop);
+	Embedded__PoolExtension ext     = EMBEDDED__POOL_EXTENSION__INIT;
+	_cleanup_(freep) char  *planned = rank_set_wire_text(&x->accepted);
+
+	if (planned == NULL)
+		return -ENOMEM;
+	ext.accept_data_loss = x->op == DAOSCTL_POOL_REINTEGRATE && x->req->force;
+	ext.planned_ranks    = planned;
+	return ext.accept_data_loss || !str_empty(planned) ? pool_ext_add(&m->base, &ext) : 0;
+}
+
+/* One rank, for what is left of the time of all. */
+static void
+do_rank(struct daosctl *c, struct rank_change *x, uint64_t end_ms, struct ctl_arena *a,
+	struct daosctl_pool_result *ret, struct rpc_status *ret_status)
+{
+	struct daosctl_error e = {0};
 	union rank_req       m;
-	const char          *method = fill_rank_req(&m, op, req, ret->rank);
 	char                 text[160];
 	int32_t              status = 0;
 	int                  r;
+	struct ctl_sync_opts opts = {.method     = fill_rank_req(&m, x->op, x->req, ret->rank),
+				     .req        = &m.base,
+				     .retry      = CTL_RETRY_POOL,
+				     .take       = take_status,
+				     .arg        = &status,
+				     .ret_pool   = &x->pool,
+				     .ret_status = ret_status,
+				     .total_ms   = deadline_limit_ms(end_ms, loop_now_ms(c->loop))};
 
-	if (!str_empty(pool->s))
-		*ctl_message_pool_id(&m.base) = pool->s;
-	if (op == DAOSCTL_POOL_REINTEGRATE && req->force && add_consent(&m) < 0) {
+	if (!str_empty(x->pool.s))
+		*ctl_message_pool_id(&m.base) = x->pool.s;
+	if (add_extension(&m, x) < 0) {
 		ret->errored = true;
 		ret->msg     = "out of memory";
 		return;
 	}
-	r = ctl_ms_sync(c,
-			&(struct ctl_sync_opts){.method   = method,
-						.req      = &m.base,
-						.retry    = CTL_RETRY_POOL,
-						.take     = take_status,
-						.arg      = &status,
-						.ret_pool = pool,
-						.ret_status = ret_status,
-						.total_ms = deadline_limit_ms(end_ms, now)},
-			&e);
+	if (x->is_dry_run) {
+		opts.service  = &plan__plan_svc__descriptor;
+		opts.method   = x->op == DAOSCTL_POOL_EXCLUDE ? "PoolExcludePlan" : "PoolReintegratePlan";
+		opts.total_ms = PLAN_MS;
+	}
+	r = ctl_ms_sync(c, &opts, &e);
 	pool_ext_clear(&m.base);
 	ret->errored = r != 0 || status != 0;
 	ret->msg = ctl_arena_text(a, r == 0 && status != 0 ? der_format(status, text, sizeof(text))
 							   : e.text);
+	x->is_unsupported = x->is_dry_run && ret_status->code == RPC_UNIMPLEMENTED;
+	if (x->is_dry_run && !ret->errored && rank_set_add(&x->accepted, ret->rank) < 0) {
+		ret->errored = true;
+		ret->msg     = "out of memory";
+	}
 }
 
 /* Gives the results that are still open, and whose ranks are in the set, a failure. */
@@ -297,22 +329,21 @@ refuse_unknown_ranks(struct daosctl *c, struct ctl_arena *a, struct daosctl_pool
 
 /* Each rank takes a request, so a mistyped range or label must not be refused rank by rank. */
 static void
-do_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_pool_ranks_req *req,
-	 const struct rank_set *ranks, struct ctl_arena *a, struct daosctl_pool_result *v, size_t n)
+do_ranks(struct daosctl *c, struct rank_change *x, const struct rank_set *ranks,
+	 struct ctl_arena *a, struct daosctl_pool_result *v, size_t n)
 {
-	struct uuid pool          = {0};
-	bool        knows_members = false;
-	uint64_t    end_ms;
+	bool     knows_members = false;
+	uint64_t end_ms;
 
 	(void)loop_run_once(c->loop, false); /* for the clock */
 	end_ms = loop_now_ms(c->loop) + n * CTL_MS_TOTAL_MS;
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n && !x->is_unsupported; i++) {
 		_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
 		size_t                                       left   = n - i - 1;
 
 		if (v[i].errored)
 			continue;
-		do_rank(c, op, req, &pool, end_ms, a, &v[i], &status);
+		do_rank(c, x, end_ms, a, &v[i], &status);
 		if (status.detail == RPC_DETAIL_POOL_NOT_FOUND)
 			refuse_ranks(&v[i + 1], left, ranks, v[i].msg);
 		if (status.detail == RPC_DETAIL_FAULT &&
@@ -324,11 +355,11 @@ do_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_
 	}
 }
 
-int
-daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
-		   const struct daosctl_pool_ranks_req *req, struct daosctl_pool_results *ret,
-		   struct daosctl_error *e)
+static int
+change_ranks(struct daosctl *c, struct rank_change *x, struct daosctl_pool_results *ret,
+	     struct daosctl_error *e)
 {
+	const struct daosctl_pool_ranks_req         *req   = x->req;
 	_cleanup_(ctl_arena_freep) struct ctl_arena *a     = NULL;
 	_cleanup_(rank_set_fini) struct rank_set     ranks = RANK_SET_INIT;
 	struct fault                                 f     = FAULT_INIT;
@@ -353,9 +384,33 @@ daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
 		v[n++] = (struct daosctl_pool_result){.pool = ctl_arena_text(a, req->pool),
 						      .rank = (uint32_t)rank};
 	}
-	do_ranks(c, op, req, &ranks, a, v, n);
+	do_ranks(c, x, &ranks, a, v, n);
+	if (x->is_unsupported)
+		return ctl_error_set(e, -EOPNOTSUPP, CTL_NO_DRY_RUN CTL_FIX_UNSUPPORTED);
 	if (ctl_arena_error(a) != 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	*ret = (struct daosctl_pool_results){.v = v, .n = n, .memory = TAKE_PTR(a)};
 	return 0;
+}
+
+int
+daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
+		   const struct daosctl_pool_ranks_req *req, struct daosctl_pool_results *ret,
+		   struct daosctl_error *e)
+{
+	_cleanup_(rank_change_fini) struct rank_change x = {.op = op, .req = req};
+
+	return change_ranks(c, &x, ret, e);
+}
+
+int
+ctl_pool_ranks_plan(struct daosctl *c, enum daosctl_pool_ranks_op op,
+		    const struct daosctl_pool_ranks_req *req, struct daosctl_pool_results *ret,
+		    struct daosctl_error *e)
+{
+	_cleanup_(rank_change_fini) struct rank_change x = {
+	    .op = op, .req = req, .is_dry_run = true};
+
+	assert(op != DAOSCTL_POOL_DRAIN);
+	return change_ranks(c, &x, ret, e);
 }

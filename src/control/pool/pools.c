@@ -9,10 +9,13 @@
 #include "common/foreign_phrases.h"
 #include "config/config.h"
 #include "control/all_pools.h"
+#include "control/pool/ranks_plan.h"
 #include "control/pool/rebuild_wait.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
+#include "plan/plan.pb-c.h"
+#include "transport/unsupported.h"
 
 /* ---- results ---- */
 
@@ -142,6 +145,33 @@ ctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *req,
 	*ret              = resp;
 	*ret_was_repeated = was_repeated;
 	return 0;
+}
+
+int
+ctl_system_reintegrate_plan(struct daosctl *c, struct daosctl_rank_filter filter,
+			    struct daosctl_pool_results *ret, struct daosctl_error *e)
+{
+	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter wire = {0};
+	_cleanup_(rpc_status_fini) struct rpc_status           status = RPC_STATUS_INIT;
+	Mgmt__SystemDrainReq                                   m = MGMT__SYSTEM_DRAIN_REQ__INIT;
+	int r = ctl_wire_filter_make(&filter, &wire, e);
+
+	if (r != 0)
+		return r;
+	m.ranks = wire.ranks;
+	m.hosts = wire.hosts;
+	m.reint = true;
+	r       = ctl_ms_sync_all_pools(c,
+					(struct ctl_sync_opts){.service    = &plan__plan_svc__descriptor,
+							       .method     = "SystemReintegratePlan",
+							       .req        = &m.base,
+							       .take       = take_drain,
+							       .arg        = ret,
+							       .ret_status = &status},
+					&m.hosts, e);
+	if (status.code == RPC_UNIMPLEMENTED)
+		return ctl_error_set(e, -EOPNOTSUPP, CTL_NO_DRY_RUN CTL_FIX_UNSUPPORTED);
+	return r;
 }
 
 int

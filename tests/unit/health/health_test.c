@@ -945,16 +945,17 @@ the_last_copies_are_not_reintegrated(void **state)
 
 	exclude_last_host();
 	s.status.degraded = true;
-	assert_true(advises("dmg pool reintegrate"));
+	assert_true(advises("dmg pool reintegrate tank --ranks"));
 	s.status.rd_fac = 0;
-	assert_false(advises("dmg pool reintegrate"));
+	assert_false(advises("dmg pool reintegrate tank --ranks"));
 	s.status.degraded = false;
 	exceeded.ranks    = TEXT("14-15");
 	history.exceeded  = &exceeded;
 	s.pool.history    = &history;
-	assert_false(advises("dmg pool reintegrate"));
+	assert_false(advises("dmg pool reintegrate tank --ranks"));
+	assert_true(advises("dmg pool reintegrate tank --keep-data"));
 	history.exceeded = NULL;
-	assert_true(advises("dmg pool reintegrate"));
+	assert_true(advises("dmg pool reintegrate tank --ranks"));
 }
 
 static void
@@ -1035,6 +1036,39 @@ only_a_reintegration_beyond_the_redundancy_is_questioned(void **state)
 	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
 	assert_false(would_erase("tank", "14"));
 	s.pool.status = NULL;
+	assert_true(would_erase("tank", "14"));
+}
+
+static bool
+is_in_doubt(const char *pool, const char *ranks_text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(strbuf_fini) struct strbuf     why   = STRBUF_INIT;
+
+	assert_int_equal(rank_set_parse(&ranks, ranks_text, NULL), 0);
+	assert_int_equal(health_reintegration_doubts(&s.facts, pool, &ranks, &why), 0);
+	return strstr(strbuf_str(&why), "dmg pool reintegrate tank --keep-data") != NULL;
+}
+
+static void
+a_reintegration_is_in_doubt_until_the_exclusion_is_acknowledged(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure failure = HEALTH__POOL_FAILURE__INIT;
+
+	exclude_last_host();
+	s.pool.history = &history;
+	assert_false(is_in_doubt(NULL, "14"));
+	failure.ranks     = TEXT("14-15");
+	history.tolerated = &failure;
+	assert_true(is_in_doubt(NULL, "14"));
+	assert_false(would_erase(NULL, "14"));
+	assert_false(is_in_doubt("pond", "14"));
+	assert_false(is_in_doubt(NULL, "13"));
+	history.unseen = TAKE_PTR(history.tolerated);
+	assert_true(is_in_doubt("tank", "14"));
+	history.exceeded = &failure;
+	assert_false(is_in_doubt("tank", "14"));
 	assert_true(would_erase("tank", "14"));
 }
 
@@ -2651,7 +2685,8 @@ a_returned_host_gets_one_command(void **state)
 	return_host_to_three_pools();
 	assert_true(advises("in each pool that lacks the ranks, check each container"));
 	assert_true(advises("Otherwise: dmg system reintegrate --ranks 14-15"));
-	assert_false(advises("pool reintegrate"));
+	assert_false(advises("pool reintegrate a") || advises("pool reintegrate b"));
+	assert_true(advises("dmg pool reintegrate POOL --keep-data"));
 
 	statuses[0].disabled_ranks = TEXT("[14]");
 	(void)problems();
@@ -2784,6 +2819,7 @@ main(void)
 	    CASE(a_second_failure_during_a_rebuild_closes_nothing),
 	    CASE(closed_containers_are_reopened_before_any_reintegration),
 	    CASE(only_a_reintegration_beyond_the_redundancy_is_questioned),
+	    CASE(a_reintegration_is_in_doubt_until_the_exclusion_is_acknowledged),
 	    CASE(a_pool_without_redundancy_may_wait_for_failed_ranks),
 	    CASE(a_pool_that_stays_silent_while_its_ranks_run_is_an_error),
 	    CASE(a_pool_without_exclude_takes_no_client_while_another_rank_is_dead),

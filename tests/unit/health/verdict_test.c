@@ -714,6 +714,48 @@ an_exclusion_names_the_pools_that_it_harms(void **state)
 	assert_string_equal(harms_of_excluding("0"), "");
 }
 
+/* Of an exclusion from the pool, or of a failure if that is NULL. */
+static const char *
+harms_of_losing(const char *pool, const char *text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	strbuf_reset(&s.why);
+	assert_int_equal(rank_set_parse(&ranks, text, NULL), 0);
+	assert_int_equal(pool != NULL ? health_pool_exclusion_harms(&s.facts, pool, &ranks, &s.why)
+				      : health_failure_harms(&s.facts, &ranks, &s.why),
+			 0);
+	return strbuf_str(&s.why);
+}
+
+static void
+an_exclusion_from_one_pool_names_only_that_pool(void **state)
+{
+	s.status.containers = 1;
+	assert_non_null(strstr(harms_of_losing("tank", "4-5"), "data becomes unavailable: tank\n"));
+	assert_non_null(strstr(harms_of_losing("tank", "4"), "too low an rd_fac"));
+	assert_null(strstr(harms_of_losing("tank", "1-2"), "service"));
+	assert_string_equal(harms_of_losing("pond", "4-5"), "");
+	s.status.containers = 0;
+	assert_string_equal(harms_of_losing("tank", "4"), "");
+}
+
+static void
+a_failure_closes_only_the_pools_that_do_not_wait(void **state)
+{
+	s.status.containers = 1;
+	assert_non_null(strstr(harms_of_losing(NULL, "4"), "too low an rd_fac"));
+	assert_non_null(strstr(harms_of_losing(NULL, "4-5"), "until the ranks return: tank\n"));
+	assert_null(strstr(harms_of_losing(NULL, "4-5"), "closed"));
+	s.status.rd_fac = 0;
+	assert_non_null(strstr(harms_of_losing(NULL, "4"), "data becomes unavailable: tank\n"));
+	s.status.self_heal_off = true;
+	s.status.excludes      = false;
+	assert_non_null(strstr(harms_of_losing(NULL, "4"), "until the ranks return: tank\n"));
+	s.pool.policy_overridden = true; /* by a hold, which is about to end */
+	assert_non_null(strstr(harms_of_losing(NULL, "4"), "data becomes unavailable: tank\n"));
+}
+
 static void
 an_exclusion_names_the_pools_that_skip_it(void **state)
 {
@@ -759,6 +801,8 @@ main(void)
 	    CASE(a_late_host_beside_a_degraded_one_is_an_error),
 	    CASE(a_stalled_reintegration_is_reported),
 	    CASE(an_exclusion_names_the_pools_that_it_harms),
+	    CASE(an_exclusion_from_one_pool_names_only_that_pool),
+	    CASE(a_failure_closes_only_the_pools_that_do_not_wait),
 	    CASE(an_exclusion_names_the_pools_that_skip_it),
 	};
 
