@@ -16,7 +16,7 @@ find(struct cli_call *call, struct ctl_harm_query query, struct ctl_harms *h)
 }
 
 void
-dmg_warn_of_stop(struct cli_call *call, struct daosctl_rank_filter filter)
+dmg_warn_of_stop(struct cli_call *call, struct daosctl_rank_filter filter, bool is_dry_run)
 {
 	_cleanup_(ctl_harms_fini) struct ctl_harms h = {0};
 
@@ -27,13 +27,13 @@ dmg_warn_of_stop(struct cli_call *call, struct daosctl_rank_filter filter)
 	    "ranks %s count as failed after about 20 seconds, which leads to their exclusion",
 	    h.ranks);
 	cli_notice_lines(strbuf_str(&h.lines));
-	cli_notice("to avoid that, start them again at once: " CMD(
-		       "dmg system start --ranks " OPT_ARG) "; a stop without an exclusion "
-							    "is: " CMD_HARM(ENTER_MAINTENANCE,
-									    "dmg system "
-									    "maintenance "
-									    "enter " HOST_ARG),
-		   h.ranks, h.hosts);
+	if (!is_dry_run)
+		cli_notice("to avoid that, start them again at once: " CMD(
+			       "dmg system start --ranks " OPT_ARG),
+			   h.ranks);
+	cli_notice("to stop hosts without an exclusion: " CMD_HARM(
+		       ENTER_MAINTENANCE, "dmg system maintenance enter " HOST_ARG),
+		   h.hosts);
 }
 
 void

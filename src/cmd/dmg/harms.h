@@ -7,7 +7,7 @@
 #include "dmg.h"
 
 /* Says nothing for a stop of the whole system. */
-void dmg_warn_of_stop(struct cli_call *call, struct daosctl_rank_filter filter);
+void dmg_warn_of_stop(struct cli_call *call, struct daosctl_rank_filter filter, bool is_dry_run);
 void dmg_warn_of_forced_exit(struct cli_call *call, const char *hosts);
 void dmg_warn_of_pool_exclusion(struct cli_call *call, const char *pool, const char *ranks);
 void dmg_warn_of_drain(struct cli_call *call, struct daosctl_rank_filter filter);
