@@ -79,10 +79,8 @@ close_pool() {
 	dmg pool exclude "$1" --ranks 1-2
 }
 
-# reopens POOL
-reopens() {
-	run -0 dmg pool reintegrate "$1" --keep-data
-	[[ $output == *"$1 1-2"*OK* ]]
+# is_reopened POOL
+is_reopened() {
 	is_rebuilt "$1" 0
 	mode_is "$1" data_sync
 	daos container set-prop "$1" bare status:healthy
@@ -90,28 +88,32 @@ reopens() {
 	fill "$1" after SX
 }
 
+# continue_after N: sends the first N requests of --keep-data to pool sentN, and then runs the command.
+continue_after() {
+	local name=sent$1 request
+	local requests=("set-prop $name reintegration:no_data_sync" "reintegrate $name --ranks 1"
+		"reintegrate $name --ranks 2" "set-prop $name reintegration:data_sync" "rebuild start $name")
+	(($1 == 0)) || wait_until 240 is_rebuilt "$name" 4
+	for request in "${requests[@]:0:$1}"; do
+		# shellcheck disable=SC2086 # several words
+		dmg pool $request
+	done
+	dmg pool reintegrate "$name" --keep-data
+}
+
 @test "--keep-data continues after an interruption at each of its steps" {
+	local jobs=()
 	start_pool 3 rd_fac:0
 	dmg pool destroy tank
-	# Each pool gets as many of the command's requests as its name says.
 	for sent in 0 1 2 3 4 5; do
-		name=sent$sent
-		close_pool "$name"
-		requests=("set-prop $name reintegration:no_data_sync" "reintegrate $name --ranks 1"
-			"reintegrate $name --ranks 2" "set-prop $name reintegration:data_sync" "rebuild start $name")
-		((sent == 0)) || wait_until 240 is_rebuilt "$name" 4
-		for request in "${requests[@]:0:sent}"; do
-			# shellcheck disable=SC2086 # several words
-			dmg pool $request
-		done
-		if ((sent == 5)); then
-			dmg pool reintegrate "$name" --keep-data # the rebuild may have ended
-			daos container set-prop "$name" bare status:healthy
-			is_intact "$name/bare"
-		else
-			reopens "$name"
-		fi
-		dmg pool destroy --recursive --force "$name"
+		close_pool "sent$sent"
+		continue_after "$sent" >"$H/sent$sent" 3>&- &
+		jobs+=($!)
+	done
+	for sent in 0 1 2 3 4 5; do
+		wait "${jobs[sent]}"
+		((sent == 5)) || grep "^sent$sent 1-2 *OK" "$H/sent$sent"
+		is_reopened "sent$sent"
 	done
 }
 
@@ -131,7 +133,9 @@ reopens() {
 	"$DMG" -o "$H/conf/control.yml" pool reintegrate tank --keep-data 2>"$H/notices" 3>&- &
 	grep -qm1 'return with their data' "$H/notices"
 	kill -KILL $!
-	reopens tank
+	run -0 dmg pool reintegrate tank --keep-data
+	[[ $output == *'tank 1-2'*OK* ]]
+	is_reopened tank
 	run -0 dmg pool reintegrate tank --keep-data
 	[ "$output" = 'No pool ranks processed' ]
 }
