@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "cli/warnings.h"
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/terminal.h"
@@ -18,7 +19,7 @@ static bool is_shown;
 bool
 cli_progress_has_line(void)
 {
-	return isatty(STDERR_FILENO) && !terminal_is_dumb() && !log_is_json();
+	return terminal_is_used(STDERR_FILENO) && !terminal_is_dumb() && !log_is_json();
 }
 
 /* The bytes of the words that take at most so many columns. */
@@ -67,10 +68,10 @@ cli_progress_print(const char *text)
 
 	(void)fflush(stdout);
 	if (log_is_json()) { /* its info lines would go to standard output */
-		log_notice("%s", text);
+		log_lines(LOG_LEVEL_NOTICE, text);
 		return;
 	}
 	escape_addf(&line, "%s\n", text);
 	(void)log_result(strbuf_str(&line)); /* for the file */
-	(void)fputs(strbuf_str(&line), stderr);
+	cli_put_stderr(strbuf_str(&line));
 }

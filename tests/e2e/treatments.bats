@@ -127,7 +127,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	new_pool_system 4
 	dmg system maintenance enter "$NET.4" --allow-unavailable
 	dmg system exclude --ranks "$(member 4 rank)"
-	fails 'the pools lack their full redundancy' maintenance exit "$NET.4"
+	fails 'the pools have not recovered' maintenance exit "$NET.4"
 	[[ $output == *clear-exclude* ]]
 }
 
@@ -261,4 +261,20 @@ release_directly() {
 	[[ $(targets) == 'state down'*'state down'* ]]
 	dmg system maintenance exit "$NET.4"
 	[[ $(targets) == 'state up_in state down'* ]]
+}
+
+@test "health reports a drained rank that a forced exit has left out of its pool" {
+	new_hosts_system 2 1
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks "$(member 1 rank)" tank
+	dmg pool extend tank --ranks "$(member 2 rank)" --wait
+	dmg system maintenance enter "$NET.2" --drain
+	[ -z "$(problem POOL_DEGRADED pool)" ]
+	on 2 stop_server
+	dmg system maintenance exit "$NET.2" --force
+	on 2 start_server
+	wait_until 60 host_is 2 joined
+	[ "$(problem POOL_DEGRADED ranks)" = "$(member 2 rank)" ]
+	fails 'pool tank has excluded ranks' maintenance exit "$NET.2"
+	dmg pool reintegrate tank --ranks "$(member 2 rank)" --wait
+	[[ $(dmg system maintenance exit "$NET.2") == *'back in service' ]]
 }

@@ -166,6 +166,21 @@ struct outcome {
 	bool                         dry_run;
 };
 
+/* The hosts that the command has taken, for its last line. */
+static struct {
+	struct strbuf label, addresses;
+} taken;
+
+static void
+note_hosts(const char *label, const char *addresses, void *arg)
+{
+	strbuf_reset(&taken.label);
+	strbuf_reset(&taken.addresses);
+	escape_add(&taken.label, label);
+	if (addresses != NULL)
+		escape_addf(&taken.addresses, " (%s)", addresses);
+}
+
 static void
 write_outcome(struct cli_json *j, const void *data)
 {
@@ -224,7 +239,8 @@ finish(struct cli_call *call, int r, const struct daosctl_error *error, struct o
 		dmg_add_problems(
 		    &(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)},
 		    &o->reasons, true, false);
-		escape_addf(&out, "%s: %s\n", o->hosts, result);
+		strbuf_addf(&out, "%s: %s%s\n", strbuf_str(&taken.label), result,
+			    strbuf_str(&taken.addresses));
 		r = dmg_print_text(call, &out, e);
 	} else if (r == -EBUSY && o->reasons.n_problems > 0) {
 		r = refused(call, error, &o->reasons, e);
@@ -242,6 +258,7 @@ with_output(struct cli_call *call, struct daosctl_maintenance_req *req)
 	req->on_step = print_line;
 	req->arg     = call;
 	ctl_on_work_warning(dmg_control(call), print_warning, call);
+	ctl_on_work_hosts(dmg_control(call), note_hosts, NULL);
 	return req;
 }
 
@@ -289,14 +306,27 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 		      e);
 }
 
+static const char *
+describe_exit(const struct ctl_exit_result *result)
+{
+	if (!result->has_excluded)
+		return result->has_redundancy
+			   ? "back in service, and the pools have their full redundancy"
+			   : "back in service";
+	return result->has_redundancy
+		   ? "out of maintenance, and the pools have their full redundancy; the ranks that "
+		     "an administrator has excluded stay down"
+		   : "out of maintenance; the ranks that an administrator has excluded stay down";
+}
+
 int
 dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 {
 	struct daosctl_maintenance_req *req = with_output(call, args);
 	struct outcome                  o   = {.hosts = req->hosts};
 	struct daosctl_error            error;
-	bool                            excluded = false;
-	int                             r        = cli_refuse_extra(call, e);
+	struct ctl_exit_result          result = {0};
+	int                             r      = cli_refuse_extra(call, e);
 
 	if (r != 0)
 		return r;
@@ -305,16 +335,13 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 	    "repeat the command to be sure that it has, and to follow it");
 	if (req->force)
 		dmg_warn_of_forced_exit(call, req->hosts);
-	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
+	r = ctl_maintenance_exit(dmg_control(call), req, &result, &error);
 	if (r == 0 && req->force)
 		cli_warn_if_json(call, "Overridden by --force: the pools were not checked");
-	return finish(
-	    call, r, &error, &o,
-	    req->force ? "out of maintenance; the pools were not checked"
-	    : excluded ? "out of maintenance, and the pools have their full redundancy; the ranks "
-			 "that an administrator has excluded stay down"
-		       : "back in service, and the pools have their full redundancy",
-	    e);
+	return finish(call, r, &error, &o,
+		      req->force ? "out of maintenance; the pools were not checked"
+				 : describe_exit(&result),
+		      e);
 }
 
 int
@@ -584,6 +611,7 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r == 0 && a->degrade && a->drain)
 		r = dmg_incompatible(e, "degrade", "drain");
+	r = r ?: dmg_check_host_names(call, req->filter.hosts, e);
 	if (r != 0)
 		return r;
 	if (!req->dry_run && !req->abort)

@@ -9,6 +9,7 @@
 #include "common/error_cause.h"
 #include "common/pool_prop.h"
 #include "control/pool/pool_plan.h"
+#include "control/pool/pool_redundancy.h"
 #include "control/request.h"
 #include "plan/plan.pb-c.h"
 #include "pool.h"
@@ -184,12 +185,11 @@ print_members(struct cli_call *call, const Plan__PoolPlan *plan, struct cli_erro
 	if (t == NULL)
 		return cli_error_set(e, -ENOMEM, "out of memory");
 	for (size_t i = 0; i < plan->n_members; i++) {
-		const Plan__PlannedRank *m    = plan->members[i];
-		_cleanup_(freep) char   *name = dmg_host_name(m->addr);
+		const Plan__PlannedRank *m = plan->members[i];
 
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%u", m->rank);
-		cli_table_cell(t, 1, "%s", name ?: m->addr);
+		cli_table_cell(t, 1, "%s", m->addr);
 		cli_table_cell(t, 2, "%s", m->fault_domain);
 	}
 	return dmg_print_table(
@@ -242,14 +242,13 @@ complete_owner(const char *text, char **owned, const char **ret, struct cli_erro
 	return 0;
 }
 
-/* Says what is asked for. A terminal gets it with the pool, so that a failure begins with its verdict. */
+/* Says what is asked for. */
 static void
-announce(const struct cli_call *call, const struct pool_size_request *s, bool is_created)
+announce(const struct cli_call *call, const struct pool_size_request *s)
 {
-	_cleanup_(freep) char *line        = pool_size_announcement(s);
-	bool                   on_terminal = isatty(STDOUT_FILENO) && cli_errors_on_terminal();
+	_cleanup_(freep) char *line = pool_size_announcement(s);
 
-	if (line != NULL && is_created == on_terminal)
+	if (line != NULL)
 		cli_print(call, line);
 }
 
@@ -302,6 +301,24 @@ warn_of_unused_nsvc(const struct dmg_pool_create_args *a)
 			   2 * rf + 1, rf == 0 ? "" : "s");
 }
 
+static void
+warn_of_request(const struct dmg_pool_create_args *a)
+{
+	warn_of_unused_nsvc(a);
+	for (size_t i = 0; i < a->properties.n; i++)
+		dmg_warn_of_settings(a->properties.v[i]);
+}
+
+static void
+warn_of_drains(const Plan__PoolPlan *plan)
+{
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+
+	ctl_warn_of_planned_drains(plan, &warning);
+	if (warning.len > 0)
+		cli_notice("%s", strbuf_str(&warning));
+}
+
 static int
 explain_failure(struct cli_call *call, const struct dmg_pool_create_args *a,
 		const struct daosctl_pool_create_req *req, int r, const struct daosctl_error *error,
@@ -325,7 +342,8 @@ dry_run(struct cli_call *call, const struct dmg_pool_create_args *a,
 
 	if (r != 0)
 		return explain_failure(call, a, req, r, &error, e);
-	warn_of_unused_nsvc(a);
+	warn_of_request(a);
+	warn_of_drains((const Plan__PoolPlan *)plan);
 	cli_print_envelope(call, show_message_json, plan, NULL);
 	return call->json ? 0 : print_plan(call, (const Plan__PoolPlan *)plan, e);
 }
@@ -342,13 +360,11 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 	const char *notice = pool_size_notice(size, r == 0 && created.md_on_ssd);
 	bool        has_rd_fac = has_property(&a->properties, "rd_fac");
 
-	if (r == 0)
-		announce(call, size, true);
-	if (notice != NULL && (r == 0 || !cli_errors_on_terminal()))
+	if (notice != NULL)
 		cli_print_notice(notice);
 	if (r != 0)
 		return explain_failure(call, a, req, r, &error, e);
-	warn_of_unused_nsvc(a);
+	warn_of_request(a);
 	dmg_note_left_out(call, req, &created, has_rd_fac);
 	r = call->json ? 0 : print_pool(call, &created, e);
 	cli_print_envelope(call, write_pool, &created, NULL);
@@ -405,6 +421,6 @@ dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e)
 	req.n_acl        = acl.entries.n;
 	if (a->dry_run)
 		return dry_run(call, a, &req, e);
-	announce(call, &size, false);
+	announce(call, &size);
 	return create(call, a, &size, &req, e);
 }

@@ -8,6 +8,7 @@
 #include "common/name_list.h"
 #include "common/ranks.h"
 #include "common/vec.h"
+#include "control/pool/pool_redundancy.h"
 #include "pool.h"
 
 /* The results of one pool: from index i up to the one returned. */
@@ -145,4 +146,15 @@ dmg_conclude_planned_ranks(const struct cli_call *call, const struct daosctl_poo
 	strbuf_addf(&line, "Would %s %s; nothing was changed\n", verb,
 		    any ? "the ranks that are marked OK" : "no rank");
 	return printed ?: dmg_print_text(call, &line, e) ?: dmg_pool_ranks_error(call, e, r);
+}
+
+void
+dmg_warn_of_drained_classes(struct cli_call *call, const char *pool,
+			    struct daosctl_rank_filter filter)
+{
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+
+	ctl_warn_of_drained_classes(dmg_control(call), pool, filter, DMG_NOTICE_QUERY_MS, &warning);
+	if (warning.len > 0)
+		cli_notice("%s", strbuf_str(&warning));
 }
