@@ -530,6 +530,20 @@ fail_missing(struct parser *p, const char *what, char **names, size_t n, const c
 			     n == 1 ? "" : "s", strbuf_str(&text), n == 1 ? "was" : "were", verb);
 }
 
+/* `names` are long names with commas between them, or NULL. */
+static bool
+is_any_given(struct parser *p, const struct cli_option *options, const char *names)
+{
+	while (!str_empty(names)) {
+		size_t len = strcspn(names, ",");
+
+		if (last_given(p, cli_option_find(options, 0, names, len)) != NULL)
+			return true;
+		names += len + (names[len] == ',');
+	}
+	return false;
+}
+
 static int
 check_required_options(struct parser *p)
 {
@@ -542,11 +556,8 @@ check_required_options(struct parser *p)
 		for (; o != NULL && !cli_option_is_end(o) && r == 0; o++) {
 			struct strbuf name = STRBUF_INIT;
 
-			if (!o->required || last_given(p, o) != NULL)
-				continue;
-			if (o->required_unless != NULL &&
-			    last_given(p, cli_option_find(p->path.v[i]->options, 0, o->required_unless,
-							  strlen(o->required_unless))) != NULL)
+			if (!o->required || last_given(p, o) != NULL ||
+			    is_any_given(p, p->path.v[i]->options, o->required_unless))
 				continue;
 			strbuf_add_char(&name, '`');
 			cli_option_name(o, &name);

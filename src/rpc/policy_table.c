@@ -164,6 +164,8 @@ const struct rpc_policy rpc_policies[] = {
 	PLAN(GetPoolHandles,            SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(PoolCreatePlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
 	PLAN(PoolDestroyPlan,           OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
+	PLAN(PoolExcludePlan,           READER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
+	PLAN(PoolReintegratePlan,       READER | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	PLAN(StopRanksPlan,             SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(SystemStopPlan,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_CALLS_SERVERS, NO_AUDIT),

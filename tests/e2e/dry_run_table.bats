@@ -40,6 +40,14 @@ rows() {
 		running      | 1 | to be stopped             | dmg system erase
 		running      | 1 | invalid rank              | dmg system exclude --ranks 9
 		running      | 1 | invalid rank              | dmg system drain --ranks 9
+		running      | 1 | never                     | dmg pool exclude never --ranks 0
+		running      | 1 | 9                         | dmg pool exclude wide --ranks 9
+		running      | 1 |                           | dmg pool exclude wide --ranks "$R4"
+		running      | 1 | never                     | dmg pool reintegrate never --ranks 0
+		running      | 1 | never                     | dmg pool reintegrate never --keep-data
+		running      | 1 |                           | dmg pool reintegrate wide --ranks "$R4"
+		running      | 1 | invalid rank              | dmg system reintegrate --ranks 9
+		running      | 1 | no pool has excluded      | dmg system reintegrate --ranks "$R1"
 		running      | 1 | cannot move               | dmg system drain --ranks "$R3"
 		running      | 1 | last targets              | dmg system drain --ranks "$R2"
 		running      | 1 | no pool uses              | dmg system drain --ranks "$R4"
@@ -73,6 +81,9 @@ rows() {
 		two_systems  | 1 | systems                   | dmg system drain --ranks "$R1"
 		two_systems  | 1 | systems                   | dmg pool upgrade wide
 		two_systems  | 1 | systems                   | dmg pool destroy empty
+		two_systems  | 1 | systems                   | dmg pool exclude wide --ranks "$R3"
+		two_systems  | 1 | systems                   | dmg pool reintegrate wide --ranks "$R3"
+		two_systems  | 1 | systems                   | dmg system reintegrate --ranks "$R3"
 		two_systems  | 1 | systems                   | dmg system stop --ranks "$R4"
 		two_systems  | 1 | systems                   | dmg system rolling-restart --ranks "$R4"
 		two_systems  | 1 | systems                   | dmg storage format --force
@@ -80,11 +91,17 @@ rows() {
 		running      | 0 |                           | dmg system rolling-restart --ranks "$R4"
 		running      | 0 |                           | dmg pool create --scm-size 32M --ranks "$R1" small
 		running      | 0 |                           | dmg system extend --ranks "$R4" --pools wide --wait
+		running      | 0 |                           | dmg pool exclude wide --ranks "$R4" --wait
+		running      | 0 |                           | dmg pool reintegrate wide --ranks "$R4" --wait
+		running      | 0 |                           | dmg pool exclude wide --ranks "$R4" --wait
+		running      | 0 |                           | dmg system reintegrate --ranks "$R4" --wait
 		running      | 0 |                           | dmg system drain --ranks "$R4" --wait
 		running      | 0 |                           | dmg system maintenance enter "$NET.4"
 		running      | 0 |                           | dmg system exclude --ranks "$R4"
 		running      | 1 | administratively excluded | dmg system drain --ranks "$R4"
 		running      | 1 | administratively excluded | dmg system stop --ranks "$R4"
+		running      | 1 | administratively excluded | dmg pool reintegrate wide --ranks "$R4"
+		running      | 1 | administratively excluded | dmg system reintegrate --ranks "$R4"
 		running      | 0 |                           | dmg system remove "$NET.4"
 		running      | 0 |                           | dmg pool destroy empty
 
@@ -98,6 +115,9 @@ rows() {
 		checker      | 1 | checker                   | dmg pool create --scm-size 32M never
 		checker      | 1 | checker                   | dmg pool upgrade wide
 		checker      | 1 | checker                   | dmg pool destroy wide
+		checker      | 1 | checker                   | dmg pool exclude wide --ranks "$R1"
+		checker      | 1 | checker                   | dmg pool reintegrate wide --ranks "$R1"
+		checker      | 1 | checker                   | dmg system reintegrate --ranks "$R1"
 		host_down    | 1 | nothing was erased        | dmg system erase
 		all_up       | 0 |                           | dmg system erase
 	TABLE

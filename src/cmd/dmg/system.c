@@ -17,6 +17,7 @@
 #include "control/server_version.h"
 #include "control/system/stop_plan.h"
 #include "dmg.h"
+#include "harms.h"
 #include "members.h"
 
 /* ---- options ---- */
@@ -538,6 +539,7 @@ dmg_system_stop(struct cli_call *call, void *args, struct cli_error *e)
 	int                           r = check_stop(a, e);
 
 	if (r == 0) {
+		dmg_warn_of_stop(call, dmg_filter(a), a->dry_run);
 		r = (a->dry_run ? ctl_system_stop_plan : daosctl_system_stop)(dmg_control(call),
 					&(struct daosctl_system_stop_req){
 					    .filter                = dmg_filter(a),

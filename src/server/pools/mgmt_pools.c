@@ -87,7 +87,7 @@ start(struct srv_pools *s, const struct srv_op_type *type, struct rpc_call *call
 	srv_op_start(&x->op);
 }
 
-/* Of o, only `relayed`, `only_checks` and `each` count. */
+/* Of o, only `relayed`, `only_checks`, `forecasts` and `each` count. */
 static int
 make_walk(struct all_op *x, struct srv_walk_opts o)
 {
@@ -240,7 +240,8 @@ drain_find_pools_done(void *arg, const struct srv_outcome *outcome)
 					    : "no pool uses these ranks");
 
 	r = make_walk(x, (struct srv_walk_opts){.relayed     = true,
-						.only_checks = x->is_dry_run,
+						.only_checks = x->is_dry_run && !x->reint,
+						.forecasts   = x->is_dry_run && x->reint,
 						.each        = drain_on_pool});
 	if (r < 0)
 		return r;

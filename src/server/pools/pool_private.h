@@ -163,6 +163,7 @@ struct srv_pool_opts {
 	srv_pool_cb      cb;
 	void            *arg;
 	bool             locks; /* the pool, also if the method does not need that */
+	bool             is_dry_run; /* of a PoolExclude or a PoolReintegrate */
 };
 /*
  * Resolves the pool, fills the request in and has it answered by the pool's service. If this fails
@@ -243,6 +244,7 @@ int srv_pool_extend(struct srv_pools *s, const struct srv_pool_opts *o);
 struct srv_map_change {
 	bool skips_objects; /* the rank's engine may */
 	bool moves_no_data;
+	bool lacks_shard; /* the rank has no directory of the pool */
 };
 /*
  * Sends a drain, an exclusion, an extension or a reintegration, once the pool's history has it. The
@@ -252,6 +254,12 @@ int srv_pool_change_map(struct srv_pools *s, const struct srv_pool_opts *o,
 			struct srv_map_change change);
 /* Records that the rank is no longer out of the pool on purpose. */
 void srv_pool_end_drain(struct srv_pools *s, const struct uuid *pool, uint32_t rank);
+
+/* ---- pool_forecast.c ---- */
+
+/* In place of srv_pool_change_map(): answers as the pool would, and changes nothing. */
+int srv_pool_forecast(struct srv_pools *s, const struct srv_pool_opts *o,
+		      struct srv_map_change change);
 
 /* ---- pool_destroy.c ---- */
 
