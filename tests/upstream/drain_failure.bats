@@ -174,7 +174,7 @@ reports_failed_extension() {
 }
 
 @test "a new host dies for good: the pool excludes another without waiting, and both are removed" {
-	local lost
+	local lost host
 	POOL_HOSTS=4 filled_site 5
 	dies_in 5 pool extend tank --ranks "$(rank_of 5)"
 	[[ $output == *'repeat the extension'* ]]
@@ -189,6 +189,21 @@ reports_failed_extension() {
 	dmg system remove "$(address 4)"
 	dmg pool acknowledge tank
 	expect '^OK$' health
+
+	# The pool's map still has their fault domains.
+	for host in 4 5; do
+		lose_storage $host
+		start_host ours $host
+		dmg storage format -l "$(address $host)" --wait
+		run -1 dmg system extend --hosts "$(address $host)"
+		[[ $output == *'give the host a new fault_path'* ]]
+		on $host stop_server
+		on $host config_set 's|^fault_path:.*|&-again|'
+		start_host ours $host
+		wait_until 240 on $host logged 'I/O Engine instance 0 is ready'
+	done
+	dmg system extend --hosts "$(address 4),$(address 5)" --wait=5m
+	read_all
 }
 
 @test "a new host dies and returns, and the extension is repeated as health advises" {

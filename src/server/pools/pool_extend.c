@@ -13,6 +13,12 @@
 #define QUERY_RANKS 0x0cU /* bits of query_mask: the enabled and the disabled ranks */
 #define QUERY_MS    10000ULL
 
+/* The engine's map never drops a domain, and refuses a new rank in one that is out or new. */
+#define UNUSED_DOMAIN                                                                              \
+	"the pool may still have a rank's fault domain from a removed host or a failed "           \
+	"extension; name that extension's other ranks too, or give the host a new fault_path "     \
+	"and restart its server"
+
 struct extension {
 	struct srv_op        op;
 	struct srv_pools    *s;
@@ -135,6 +141,9 @@ extend_send_done(void *arg, const struct srv_outcome *outcome)
 {
 	struct extension *x = arg;
 
+	if (outcome->failed != NULL && (outcome->failed->daos_status == -DER_NO_PERM ||
+					outcome->failed->daos_status == -DER_INVAL))
+		return srv_op_fail_daos(&x->op, outcome->failed->daos_status, UNUSED_DOMAIN);
 	if (outcome->failed != NULL)
 		return srv_op_fail(&x->op, outcome->failed);
 	x->resp = rpc_message_copy(outcome->value);
