@@ -140,6 +140,30 @@ continue_after() {
 	[ "$output" = 'No pool ranks processed' ]
 }
 
+is_returning() { dmg_json pool query --health-only tank | jq -e '.response.rebuild.state == "busy"'; }
+
+@test "--keep-data needs all ranks, and fails if its rebuild has to start again" {
+	local job status=0
+	start_pool 4 rd_fac:0
+	dmg pool destroy tank
+	close_pool tank
+	wait_until 240 is_rebuilt tank 4
+	dmg system maintenance enter --force "$(dmg_json system query --ranks 3 | jq -r '.response.members[0].addr')"
+	run -1 dmg pool reintegrate tank --keep-data
+	[[ $output == *'rank 3 does not run'* ]]
+	mode_is tank data_sync
+	dmg system maintenance exit "$(dmg_json system query --ranks 3 | jq -r '.response.members[0].addr')"
+
+	dmg pool reintegrate tank --keep-data >"$H/said" 2>&1 3>&- &
+	job=$!
+	wait_until 240 is_returning
+	dmg pool exclude tank --ranks 3 --target-idx 1
+	wait $job || status=$?
+	cat "$H/said"
+	[ $status = 1 ]
+	grep 'the engine erases the returning ranks' "$H/said"
+}
+
 # agree STATUS ARGUMENT...: the dry run and then the command exit with STATUS.
 agree() {
 	local version

@@ -12,6 +12,9 @@
  *
  * A reintegration is requested only after the mode has been set, and the mode is set back only after
  * the pool has shown that no rank is left.
+ *
+ * The cleanup after a failed rebuild erases the returning ranks. So the rebuild starts only when all
+ * ranks run, and a repeated one is a failure.
  */
 #include "control/pool/keep_data.h"
 
@@ -28,7 +31,12 @@
 #include "health/rank_sets.h"
 
 #define POLL_MS     1000
-#define BEGIN_POLLS 15 /* the engine delays a rebuild by 5 s, and may not report it meanwhile */
+#define STEADY_MS   20000 /* a pool hears of a restart 10 s later, and then fails its rebuild */
+#define BEGIN_POLLS 15    /* the engine delays a rebuild by 5 s, and may not report it meanwhile */
+
+#define ERASED                                                                                     \
+	"an attempt of the rebuild has failed, after which the engine erases the returning "       \
+	"ranks; restore the closed containers from a backup, or compare them with one"
 
 struct work {
 	struct daosctl             *c;
@@ -41,6 +49,8 @@ struct work {
 	struct rank_set             disabled;     /* that can return */
 	struct rank_set             removed;      /* disabled, and no members of the system */
 	struct rank_set             returning;
+	struct rank_set             used;         /* the enabled ranks, as last asked */
+	bool                        was_repeated; /* the rebuild of returning ranks */
 };
 
 static void
@@ -50,6 +60,7 @@ work_fini(struct work *w)
 	rank_set_fini(&w->disabled);
 	rank_set_fini(&w->removed);
 	rank_set_fini(&w->returning);
+	rank_set_fini(&w->used);
 }
 
 static int
@@ -167,28 +178,63 @@ find_disabled(struct work *w)
 }
 
 static int
-take_whole_ranks(const ProtobufCMessage *message, void *arg)
+take_used_ranks(const ProtobufCMessage *message, void *arg)
 {
 	Health__PoolStatus status = health_status_of_query((const Mgmt__PoolQueryResp *)message);
 
-	return health_whole_ranks(&status, arg);
+	return health_used_ranks(&status, arg);
+}
+
+static int
+find_used(struct work *w)
+{
+	Mgmt__PoolQueryReq         m    = MGMT__POOL_QUERY_REQ__INIT;
+	const struct ctl_sync_opts opts = {.method = "PoolQuery",
+					   .req    = &m.base,
+					   .retry  = CTL_RETRY_POOL,
+					   .take   = take_used_ranks,
+					   .arg    = &w->used};
+
+	rank_set_fini(&w->used);
+	m.id         = w->uuid.s;
+	m.query_mask = DAOSCTL_POOL_ENABLED_ENGINES | DAOSCTL_POOL_DISABLED_ENGINES;
+	return ctl_ms_sync(w->c, &opts, w->e);
 }
 
 /* The ranks that an earlier run has brought back. */
 static int
 find_returning(struct work *w)
 {
-	_cleanup_(rank_set_fini) struct rank_set whole = RANK_SET_INIT;
-	Mgmt__PoolQueryReq                       m     = MGMT__POOL_QUERY_REQ__INIT;
-	const struct ctl_sync_opts               opts  = {.method = "PoolQuery",
-							  .req    = &m.base,
-							  .retry  = CTL_RETRY_POOL,
-							  .take   = take_whole_ranks,
-							  .arg    = &whole};
+	return find_used(w) ?: find_state(w, &w->used, "up", &w->returning);
+}
 
-	m.id         = w->uuid.s;
-	m.query_mask = DAOSCTL_POOL_ENABLED_ENGINES | DAOSCTL_POOL_DISABLED_ENGINES;
-	return ctl_ms_sync(w->c, &opts, w->e) ?: find_state(w, &whole, "up", &w->returning);
+/* Fails unless all used ranks run. Each restart of one of them changes *ret. */
+static int
+sum_incarnations(struct work *w, uint64_t *ret)
+{
+	struct daosctl_system_query_resp system;
+	int                              r =
+	    daosctl_system_query_states(w->c, &(struct daosctl_system_query_req){0}, &system, w->e);
+
+	if (r != 0)
+		return r;
+	*ret = 0;
+	for (size_t i = 0; r == 0 && i < system.n_members; i++) {
+		const struct daosctl_member *m = &system.members[i];
+
+		if (!rank_set_has(&w->used, m->rank))
+			continue;
+		*ret += m->incarnation;
+		if (m->state != DAOSCTL_STATE_JOINED)
+			r = ctl_error_set(
+			    w->e, -EHOSTDOWN,
+			    "rank %u does not run, so the rebuild would fail and erase "
+			    "the kept data; " MARK_FIX
+			    "start it: " CMD("dmg system start --ranks %u --wait"),
+			    m->rank, m->rank);
+	}
+	daosctl_system_query_resp_fini(&system);
+	return r;
 }
 
 /* ---- the checks ---- */
@@ -248,7 +294,11 @@ check_ranks(struct work *w, struct daosctl_pool_results *refused)
 	if (r != 0 || rank_set_empty(&w->disabled))
 		return r;
 	r = request_ranks(w, true, refused);
-	return r == -EOPNOTSUPP && !w->req->is_dry_run ? 0 : r;
+	if (r == -EOPNOTSUPP && !w->req->is_dry_run)
+		r = 0;
+	if (r != 0 || refused->n > 0 || is_embedded(w))
+		return r;
+	return find_used(w) ?: sum_incarnations(w, &(uint64_t){0});
 }
 
 /* ---- the steps ---- */
@@ -260,10 +310,24 @@ time_left_ms(const struct work *w)
 }
 
 static int
-await_idle(struct work *w)
+pause_polls(struct work *w)
 {
 	char limit[32];
-	int  r = 0;
+
+	if (time_left_ms(w) == 0)
+		return ctl_error_set(
+		    w->e, -ETIMEDOUT,
+		    "pool %s" CAUSE_TEXT_REBUILD_TIMEOUT "%s; " MARK_FIX
+		    "repeat the command, or find the cause: " CMD("dmg system health"),
+		    w->req->pool, ctl_duration(w->req->timeout_ms, limit, sizeof(limit)));
+	(void)ctl_run_for(w->c, MIN(time_left_ms(w), (uint64_t)POLL_MS), &(bool){false});
+	return 0;
+}
+
+static int
+await_idle(struct work *w)
+{
+	int r = 0;
 
 	for (unsigned polls = 0; r == 0; polls++) {
 		const struct daosctl_pool_rebuild *rebuild = w->pool.rebuild;
@@ -271,19 +335,30 @@ await_idle(struct work *w)
 		if (!str_eq(rebuild->state, "busy") &&
 		    (!rebuild->degraded || rebuild->status != 0 || polls >= BEGIN_POLLS))
 			return 0;
-		if (time_left_ms(w) == 0)
-			return ctl_error_set(
-			    w->e, -ETIMEDOUT,
-			    "pool %s" CAUSE_TEXT_REBUILD_TIMEOUT "%s; " MARK_FIX
-			    "repeat the command, or find the cause: " CMD("dmg system health"),
-			    w->req->pool, ctl_duration(w->req->timeout_ms, limit, sizeof(limit)));
 		w->req->on_progress("waiting for the running rebuild");
 		if (polls == 2 * BEGIN_POLLS && rebuild->objects == 0)
 			w->req->on_warning(
 			    "the pool's rebuild must end first, and has moved nothing "
 			    "so far; see " CMD_NAME("dmg system health"));
-		(void)ctl_run_for(w->c, MIN(time_left_ms(w), (uint64_t)POLL_MS), &(bool){false});
-		r = read_pool(w);
+		r = pause_polls(w) ?: read_pool(w);
+	}
+	return r;
+}
+
+static int
+await_steady_ranks(struct work *w)
+{
+	uint64_t since_ms = 0, last = 0, sum = 0;
+	int      r = rank_set_empty(&w->returning) ? 0 : find_used(w);
+
+	while (r == 0 && !rank_set_empty(&w->returning) && (r = sum_incarnations(w, &sum)) == 0) {
+		if (since_ms == 0 || sum != last)
+			since_ms = loop_now_ms(w->c->loop);
+		if (loop_now_ms(w->c->loop) - since_ms >= STEADY_MS)
+			break;
+		last = sum;
+		w->req->on_progress("checking that no rank restarts");
+		r = pause_polls(w);
 	}
 	return r;
 }
@@ -343,18 +418,21 @@ end_read_only(struct work *w)
 }
 
 static int
-rebuild(struct work *w)
+rebuild(struct work *w, bool is_running)
 {
 	_cleanup_(freep) char        *ranks = rank_set_wire_text(&w->returning);
 	const struct ctl_awaited_pool pool  = {
 	     .name = w->req->pool, .uuid = w->uuid.s, .ranks = ranks};
-	struct ctl_rebuild_wait wait = {
-	    .pools = &pool, .n_pools = 1, .on_progress = w->req->on_progress};
-	int r;
+	struct ctl_rebuild_wait wait = {.pools            = &pool,
+					.n_pools          = 1,
+					.ret_was_repeated = &w->was_repeated,
+					.on_progress      = w->req->on_progress};
+	int                     r    = 0;
 
 	if (ranks == NULL || rank_set_empty(&w->returning))
 		return local_error(w, ranks == NULL ? -ENOMEM : 0);
-	r = daosctl_pool_rebuild(w->c, w->uuid.s, DAOSCTL_REBUILD_START, false, w->e);
+	if (!is_running)
+		r = daosctl_pool_rebuild(w->c, w->uuid.s, DAOSCTL_REBUILD_START, false, w->e);
 	if (w->req->timeout_ms != 0)
 		wait.timeout_ms = MAX(time_left_ms(w), (uint64_t)1);
 	return r ?: ctl_rebuild_wait(w->c, &wait, w->e);
@@ -368,11 +446,19 @@ take_back(struct work *w)
 
 	if (is_embedded(w)) /* it erases nothing, and moves nothing */
 		return rank_set_empty(&w->disabled) ? 0 : reintegrate(w);
+	if (!w->is_read_only && rank_set_empty(&w->disabled) &&
+	    str_eq(w->pool.rebuild->state, "busy")) {
+		r = find_returning(w);
+		if (r != 0 || !rank_set_empty(&w->returning)) {
+			w->was_repeated = r == 0 && w->pool.rebuild->status != 0;
+			return r ?: rebuild(w, true);
+		}
+	}
 	if (!w->is_read_only)
 		r = await_idle(w) ?: find_disabled(w) ?: check_named_ranks(w);
 	if (r == 0 && (w->is_read_only || rank_set_empty(&w->disabled)))
 		r = find_returning(w);
-	return r ?: return_ranks(w) ?: end_read_only(w) ?: rebuild(w);
+	return r ?: return_ranks(w) ?: await_steady_ranks(w) ?: end_read_only(w) ?: rebuild(w, false);
 }
 
 static int
@@ -416,6 +502,10 @@ ctl_pool_keep_data(struct daosctl *c, const struct ctl_keep_data *req,
 	if ((r != 0 || refused.n > 0) && w.is_read_only)
 		req->on_warning("the pool may be read-only, with reintegration:no_data_sync, until "
 				"this command has succeeded; remove the cause, and repeat it");
+	if (w.was_repeated && r != 0)
+		req->on_warning(ERASED);
+	else if (w.was_repeated)
+		r = ctl_error_set(e, -EREMOTEIO, "the pool has rebuilt, but " ERASED);
 	if (r != 0)
 		return r;
 	if (refused.n == 0)

@@ -36,6 +36,7 @@ ctl_rebuild_judge(struct ctl_rebuild_progress *p, const struct ctl_rebuild_sampl
 	p->was_idle |= !s->is_busy;
 	if (p->is_current && s->status != 0 && !is_restart(s))
 		p->last_failure = s->status;
+	p->was_repeated |= p->is_current && s->status != 0 && s->n_moving > 0;
 	p->n_ended = p->is_current && !s->is_busy && s->status != 0 ? p->n_ended + 1 : 0;
 
 	if (s->n_moving == 0 && s->n_astray == 0)

@@ -40,6 +40,7 @@ struct ctl_rebuild_progress {
 	int32_t  last_failure; /* of the samples that can be about this change */
 	unsigned n_ended;      /* the latest samples that show a stop or a failure */
 	bool     was_idle;     /* some sample has shown no rebuild */
+	bool     was_repeated; /* an attempt has failed, or was cancelled, before the goal */
 	bool     is_current;   /* the pool's status is no longer that of an earlier rebuild */
 };
 

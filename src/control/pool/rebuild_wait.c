@@ -463,6 +463,8 @@ poll_pool(struct wait *w, struct pool *p)
 	verdict       = ctl_rebuild_judge(&p->progress, &p->sample);
 	p->idle_polls = verdict == p->verdict && objects == p->objects ? p->idle_polls + 1 : 0;
 	p->verdict    = verdict;
+	if (w->req->ret_was_repeated != NULL)
+		*w->req->ret_was_repeated |= p->progress.was_repeated;
 	switch (verdict) {
 	case CTL_REBUILD_RUNS:
 		if (p->idle_polls > BEGIN_POLLS && p->n_excluded > 0 && is_delayed(w, p))

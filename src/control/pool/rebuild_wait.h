@@ -35,6 +35,7 @@ struct ctl_rebuild_wait {
 	bool     is_for_all_pools; /* then a pool that is destroyed meanwhile is no failure */
 	uint32_t version_before;   /* ctl_pool_map_version(); 0: not known */
 	uint64_t timeout_ms;       /* 0: none */
+	bool    *ret_was_repeated; /* an attempt of some rebuild was seen to fail; may be NULL */
 	/* Gets a short description of the progress. May be NULL. */
 	void (*on_progress)(const char *text);
 };
