@@ -77,12 +77,11 @@ set_ranks(struct agent_fabric *f, const struct hw_ips *ranks)
 static void
 read_routes(struct agent_fabric *f)
 {
-	_cleanup_(hw_routes_fini) struct hw_routes routes = {0};
-	int                                        r;
+	int r;
 
 	f->routed.v.n     = 0;
 	f->routed_current = true;
-	r = hw_routes_read(&routes) ?: hw_routes_find_links(&routes, &f->ranks, &f->routed);
+	r                 = hw_routes_find_links(&f->ranks, &f->routed);
 	if (r == 0)
 		return;
 	f->routed.v.n = 0;

@@ -34,7 +34,7 @@ const struct agent_link *agent_links_find(const struct agent_links *links, const
 struct agent_link_watch;
 typedef void (*agent_link_watch_cb)(void *arg);
 
-/* Calls back whenever a link, an address or a route may have changed. */
+/* Calls back whenever a link, an address, a route or a routing rule may have changed. */
 int                      agent_link_watch_new(struct loop *loop, agent_link_watch_cb cb, void *arg,
 					      struct agent_link_watch **ret);
 struct agent_link_watch *agent_link_watch_free(struct agent_link_watch *w);

@@ -1,25 +1,29 @@
 /*
- * Reads the routes with one netlink dump. The kernel's own lookup would name only one interface, but
- * hosts with several ports have equal routes, or a table for each port. Rules are not read: each table
- * is taken to serve its interfaces.
+ * Asks the kernel as `ip route get` does, so its rules, tables and metrics decide. One answer names only
+ * one of several ports into a fabric, so the question is repeated for each address of this host.
  */
 #include "hw/routes.h"
 
 #include <arpa/inet.h>
-#include <linux/rtnetlink.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <string.h>
 
-#include "common/str.h"
+#include "hw/route_lookup_private.h"
 
-#define DUMP_BYTES 32768 /* the most that the kernel puts into one datagram */
+struct own_address {
+	int          index; /* of the interface */
+	struct hw_ip ip, mask;
+};
+
+struct search {
+	int fd;
+	VEC(struct own_address) addresses;
+	/* For the present peer: the interfaces in its network, and those that need a gateway. */
+	struct hw_link_indexes direct, routed;
+};
 
 /* ---- addresses ---- */
-
-static size_t
-ip_size(uint8_t family)
-{
-	return family == AF_INET ? sizeof(struct in_addr) : sizeof(struct in6_addr);
-}
 
 bool
 hw_ip_of_uri(const char *uri, struct hw_ip *ret)
@@ -52,132 +56,58 @@ is_link_local(const struct hw_ip *ip)
 }
 
 static bool
-covers(const struct hw_route *route, const struct hw_ip *ip)
+is_in_network(const struct own_address *own, const struct hw_ip *ip)
 {
-	const uint8_t *own   = route->destination.bytes;
-	size_t         whole = route->prefix_bits / 8U;
-	unsigned       rest  = route->prefix_bits % 8U;
-
-	return route->destination.family == ip->family && memcmp(own, ip->bytes, whole) == 0 &&
-	       (rest == 0 || (own[whole] ^ ip->bytes[whole]) >> (8 - rest) == 0);
+	for (size_t i = 0; i < sizeof(ip->bytes); i++)
+		if (((own->ip.bytes[i] ^ ip->bytes[i]) & own->mask.bytes[i]) != 0)
+			return false;
+	return own->ip.family == ip->family;
 }
 
-/* ---- reading ---- */
-
-static void
-copy_value(const struct rtattr *a, void *target, size_t size)
+/* Family 0 if it is no IP address. */
+static struct hw_ip
+ip_of(const struct sockaddr *a)
 {
-	if (RTA_PAYLOAD(a) == size)
-		memcpy(target, RTA_DATA(a), size);
-}
+	struct hw_ip ip = {0};
+	size_t       at;
 
-static int
-add_next_hops(struct hw_routes *routes, struct hw_route route, const struct rtattr *multipath)
-{
-	const struct rtnexthop *hop  = RTA_DATA(multipath);
-	int                     left = (int)RTA_PAYLOAD(multipath);
-
-	for (; left >= (int)sizeof(*hop) && RTNH_OK(hop, left); hop = RTNH_NEXT(hop)) {
-		route.index = hop->rtnh_ifindex;
-		left -= RTNH_ALIGN(hop->rtnh_len);
-		if (vec_push(&routes->v, route) < 0)
-			return -ENOMEM;
-	}
-	return 0;
+	if (a == NULL || (a->sa_family != AF_INET && a->sa_family != AF_INET6))
+		return ip;
+	ip.family = (uint8_t)a->sa_family;
+	at        = ip.family == AF_INET ? offsetof(struct sockaddr_in, sin_addr)
+					 : offsetof(struct sockaddr_in6, sin6_addr);
+	memcpy(ip.bytes, (const uint8_t *)a + at, hw_ip_size(&ip));
+	return ip;
 }
 
 static int
-add_route(struct hw_routes *routes, const struct nlmsghdr *header)
+read_addresses(struct search *s)
 {
-	const struct rtmsg  *m         = NLMSG_DATA(header);
-	const struct rtattr *multipath = NULL;
-	int                  left      = (int)RTM_PAYLOAD(header);
-	size_t               size      = ip_size(m->rtm_family);
-	struct hw_route      route     = {.table              = m->rtm_table,
-					  .destination.family = m->rtm_family,
-					  .prefix_bits        = m->rtm_dst_len,
-					  .is_local           = m->rtm_type == RTN_LOCAL};
+	struct ifaddrs *list;
+	int             r = 0;
 
-	if ((m->rtm_family != AF_INET && m->rtm_family != AF_INET6) || m->rtm_dst_len > size * 8 ||
-	    (m->rtm_flags & RTM_F_CLONED) != 0)
-		return 0;
-	for (const struct rtattr *a = RTM_RTA(m); RTA_OK(a, left); a = RTA_NEXT(a, left)) {
-		if (a->rta_type == RTA_TABLE) {
-			copy_value(a, &route.table, sizeof(route.table));
-		} else if (a->rta_type == RTA_DST) {
-			copy_value(a, route.destination.bytes, size);
-		} else if (a->rta_type == RTA_OIF) {
-			copy_value(a, &route.index, sizeof(route.index));
-		} else if (a->rta_type == RTA_MULTIPATH) {
-			multipath = a;
-		} else if (a->rta_type == RTA_PREFSRC) {
-			route.source.family = m->rtm_family;
-			copy_value(a, route.source.bytes, size);
-		}
+	if (getifaddrs(&list) != 0)
+		return errno > 0 ? -errno : -EIO;
+	for (const struct ifaddrs *a = list; r == 0 && a != NULL; a = a->ifa_next) {
+		struct own_address own = {.ip = ip_of(a->ifa_addr), .mask = ip_of(a->ifa_netmask)};
+
+		if (own.ip.family == 0 || (a->ifa_flags & IFF_UP) == 0)
+			continue;
+		own.index = (int)if_nametoindex(a->ifa_name);
+		r         = vec_push(&s->addresses, own);
 	}
-	if (m->rtm_type != RTN_UNICAST && !route.is_local)
-		route.index = 0;
-	return multipath != NULL ? add_next_hops(routes, route, multipath)
-				 : vec_push(&routes->v, route);
-}
-
-/* Returns 1 if more datagrams follow. */
-static int
-read_datagram(int fd, struct nlmsghdr *buffer, struct hw_routes *routes)
-{
-	ssize_t left = recv(fd, buffer, DUMP_BYTES, MSG_TRUNC);
-	int     r    = 0;
-
-	if (left < 0)
-		return errno == EINTR ? 1 : -errno;
-	if (left == 0 || left > DUMP_BYTES)
-		return -EMSGSIZE;
-	for (struct nlmsghdr *h = buffer; r == 0 && NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
-		if (h->nlmsg_type == NLMSG_DONE)
-			return 0;
-		if (h->nlmsg_type == NLMSG_ERROR)
-			return -EIO;
-		if (h->nlmsg_type == RTM_NEWROUTE &&
-		    h->nlmsg_len >= NLMSG_SPACE(sizeof(struct rtmsg)))
-			r = add_route(routes, h);
-	}
-	return r ?: 1;
-}
-
-int
-hw_routes_read(struct hw_routes *ret)
-{
-	const struct {
-		struct nlmsghdr header;
-		struct rtmsg    all_families;
-	} request                                = {.header = {.nlmsg_len   = sizeof(request),
-							       .nlmsg_type  = RTM_GETROUTE,
-							       .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP}};
-	_cleanup_(freep) struct nlmsghdr *buffer = malloc(DUMP_BYTES);
-	_cleanup_(closep) int fd     = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-	struct hw_routes      routes = {0};
-	int                   r      = 1;
-
-	if (fd < 0 || send(fd, &request, sizeof(request), 0) < 0)
-		return -errno;
-	if (buffer == NULL)
-		return -ENOMEM;
-	while (r > 0)
-		r = read_datagram(fd, buffer, &routes);
-	if (r < 0)
-		hw_routes_fini(&routes);
-	else
-		*ret = routes;
+	freeifaddrs(list);
 	return r;
 }
 
-void
-hw_routes_fini(struct hw_routes *routes)
+/* A link-local address can have a default route, but no router forwards its packets. */
+static bool
+can_send_to(const struct own_address *own, const struct hw_ip *peer)
 {
-	vec_fini(&routes->v);
+	return own->ip.family == peer->family && (is_link_local(peer) || !is_link_local(&own->ip));
 }
 
-/* ---- judging ---- */
+/* ---- interfaces ---- */
 
 bool
 hw_link_indexes_has(const struct hw_link_indexes *links, int index)
@@ -188,70 +118,99 @@ hw_link_indexes_has(const struct hw_link_indexes *links, int index)
 	return false;
 }
 
-/* Such an interface can have a default route, but no router forwards its packets. */
+static int
+add_link(struct hw_link_indexes *links, int index)
+{
+	return hw_link_indexes_has(links, index) ? 0 : vec_push(&links->v, index);
+}
+
+/* A default route without a gateway, such as a tunnel's, says nothing about the peer's network. */
 static bool
-has_only_link_local(const struct hw_routes *routes, int index, uint8_t family)
+is_direct(const struct hw_route *route)
 {
-	bool has_any = false;
-
-	vec_foreach (&routes->v, route) {
-		if (!route->is_local || route->index != index ||
-		    route->destination.family != family)
-			continue;
-		if (!is_link_local(&route->destination))
-			return false;
-		has_any = true;
-	}
-	return has_any;
+	return !route->has_gateway && route->prefix_bits > 0;
 }
 
 static int
-add_link(const struct hw_routes *routes, const struct hw_ip *peer, int index,
-	 struct hw_link_indexes *links)
+add_candidate(struct search *s, const struct hw_route *route, int index)
 {
-	if (index == 0 || hw_link_indexes_has(links, index) ||
-	    (!is_link_local(peer) && has_only_link_local(routes, index, peer->family)))
-		return 0;
-	return vec_push(&links->v, index);
+	return add_link(is_direct(route) ? &s->direct : &s->routed, index);
 }
 
-/* A host that takes part in routing has its address on another interface than its routes. */
-static int
-add_links_of(const struct hw_routes *routes, const struct hw_route *route, const struct hw_ip *peer,
-	     struct hw_link_indexes *links)
+/* Whether the route of a port is as good as the one that the kernel takes from `source`. */
+static bool
+is_as_good(const struct hw_route *route, const struct own_address *own,
+	   const struct hw_route *taken, const struct hw_ip *source)
 {
-	int r = add_link(routes, peer, route->index, links);
+	if (taken->is_local)
+		return is_direct(route);
+	if (route->prefix_bits != taken->prefix_bits || route->has_gateway != taken->has_gateway)
+		return false;
+	return is_direct(route) || is_in_network(own, source) ||
+	       (route->table == taken->table && route->metric == taken->metric);
+}
 
-	for (size_t i = 0; r == 0 && route->source.family != 0 && i < routes->v.n; i++)
-		if (routes->v.v[i].is_local && covers(&routes->v.v[i], &route->source))
-			r = add_link(routes, peer, routes->v.v[i].index, links);
+static int
+examine_address(struct search *s, const struct hw_ip *peer, const struct own_address *own,
+		const struct hw_route *taken, const struct hw_ip *source)
+{
+	struct hw_route_query from = {.to = peer, .from = &own->ip};
+	struct hw_route_query by   = {.to = peer, .index = own->index};
+	struct hw_route       route;
+	int                   r;
+
+	/* A host that takes part in routing has its address on another interface than its routes. */
+	if (hw_route_has_link(taken, own->index) || memcmp(&own->ip, source, sizeof(*source)) == 0)
+		return add_candidate(s, taken, own->index);
+	r = hw_route_lookup(s->fd, &from, &route);
+	if (r < 0)
+		return r;
+	if (hw_route_has_link(&route, own->index))
+		return add_candidate(s, &route, own->index);
+	r = hw_route_lookup(s->fd, &by, &route);
+	if (r < 0)
+		return r;
+	if (hw_route_has_link(&route, own->index) && is_as_good(&route, own, taken, source))
+		return add_candidate(s, &route, own->index);
+	return 0;
+}
+
+static int
+examine_peer(struct search *s, const struct hw_ip *peer, struct hw_link_indexes *links)
+{
+	const struct hw_link_indexes *best;
+	struct hw_route               taken;
+	struct hw_ip                  source;
+	int                           r;
+
+	s->direct.v.n = s->routed.v.n = 0;
+	r = hw_route_lookup(s->fd, &(struct hw_route_query){.to = peer}, &taken)
+		?: hw_route_source(s->fd, peer, &source);
+	vec_foreach (&s->addresses, own)
+		if (r == 0 && can_send_to(own, peer))
+			r = examine_address(s, peer, own, &taken, &source);
+	best = s->direct.v.n > 0 ? &s->direct : &s->routed;
+	vec_foreach (&best->v, index)
+		r = r ?: add_link(links, *index);
 	return r;
 }
 
-static bool
-is_most_specific(const struct hw_routes *matches, const struct hw_route *route)
+static void
+search_fini(struct search *s)
 {
-	vec_foreach (&matches->v, other)
-		if (other->table == route->table && other->prefix_bits > route->prefix_bits)
-			return false;
-	return true;
+	closep(&s->fd);
+	vec_fini(&s->addresses);
+	vec_fini(&s->direct.v);
+	vec_fini(&s->routed.v);
 }
 
 int
-hw_routes_find_links(const struct hw_routes *routes, const struct hw_ips *peers,
-		     struct hw_link_indexes *links)
+hw_routes_find_links(const struct hw_ips *peers, struct hw_link_indexes *links)
 {
-	_cleanup_(hw_routes_fini) struct hw_routes matches = {0};
+	_cleanup_(search_fini) struct search s = {.fd = hw_route_socket()};
+	int                                  r = s.fd < 0 ? s.fd : read_addresses(&s);
 
-	vec_foreach (&peers->v, peer) {
-		matches.v.n = 0;
-		vec_foreach (&routes->v, route)
-			if (covers(route, peer) && vec_push(&matches.v, *route) < 0)
-				return -ENOMEM;
-		vec_foreach (&matches.v, route)
-			if (is_most_specific(&matches, route) &&
-			    add_links_of(routes, route, peer, links) < 0)
-				return -ENOMEM;
-	}
-	return 0;
+	vec_foreach (&peers->v, peer)
+		r = r ?: examine_peer(&s, peer, links);
+	return r;
 }

@@ -156,9 +156,70 @@ class Links(AgentTest):
         ip("route replace 10.1.0.0/23 via 10.9.1.254")
         self.expect("fab1")
         ip("route add default via 10.9.0.254 table 1000")
+        self.expect("fab1")
+        ip("rule add from 10.9.0.1 table 1000")
+        self.addCleanup(ip, "rule delete table 1000")
         self.expect("fab0 fab1")
         ip("link set fab0 down", "link set fab1 down")
         self.expect("docker0 usb0")
+
+    def add_table(self, source: str, route: str) -> None:
+        """Gives the port with that address a routing table of its own."""
+        ip(f"route add {route} table 100", f"rule add from {source} table 100")
+        self.addCleanup(ip, "rule delete table 100")
+
+    def test_a_fallback_route_gets_no_clients(self) -> None:
+        ip("route add default via 10.9.0.254 metric 100", "route add default via 10.9.1.254 metric 200")
+        self.start("")
+        self.expect("fab0")
+        ip("route add default via 10.9.1.254 metric 50")
+        self.expect("fab1")
+        ip("route append default via 10.9.0.254 metric 50")
+        self.expect("fab0 fab1")
+
+    def test_ports_in_one_network_get_clients_whatever_their_metrics(self) -> None:
+        self.add_port("fab2", "10.9.0.2/24")
+        ip(*(f"route add default via {hop} metric {100 + i}"
+             for i, hop in enumerate(("10.9.0.254 dev fab0", "10.9.1.254", "10.9.0.254 dev fab2"))))
+        self.start("")
+        self.expect("fab0 fab2")
+        ip("route add 10.1.0.0/16 dev fab1 metric 100", "route add 10.1.0.0/16 dev fab2 metric 101")
+        self.expect("fab1 fab2")
+        ip("route add 10.0.0.0/8 dev fab0")
+        self.expect("fab1 fab2")
+
+    def test_a_port_in_the_network_of_the_ranks_beats_a_gateway_in_any_table(self) -> None:
+        self.add_port("fab2", "10.1.9.2/16")
+        self.add_table("10.9.1.1", "default via 10.9.1.254")
+        self.start("")
+        self.expect("fab2")
+        ip("route add 10.1.0.0/16 dev fab1 table 100")
+        self.expect("fab1 fab2")
+        ip("route add default via 10.9.0.254", "link delete fab2")
+        self.expect("fab1")
+
+    def test_a_tunnel_does_not_beat_a_gateway(self) -> None:
+        ip("route add default via 10.9.0.254", "route add default dev fab1 metric 100")
+        self.start("")
+        self.expect("fab0")
+        self.add_table("10.9.1.1", "default dev fab1")
+        self.expect("fab0 fab1")
+
+    def test_a_rule_for_the_ranks_beats_the_main_table(self) -> None:
+        ip("route add default via 10.9.0.254", "route add default via 10.9.1.254 table 100",
+           "rule add to 10.1.0.0/16 table 100")
+        self.addCleanup(ip, "rule delete table 100")
+        self.start("")
+        self.expect("fab1")
+        ip("route replace prohibit default table 100")
+        self.expect("fab0 fab1")
+
+    def test_a_rank_on_this_host_is_reached_by_the_ports_of_its_network(self) -> None:
+        self.add_port("fab2", "10.9.1.2/24")
+        ip("route add default via 10.9.0.254")
+        self.service.uri = lambda _: b"ofi+tcp://10.9.1.1:31416"
+        self.start("")
+        self.expect("fab1 fab2")
 
     def test_the_addresses_of_the_ranks_are_followed(self) -> None:
         self.start("")
@@ -174,6 +235,16 @@ class Links(AgentTest):
         self.service.uri = lambda _: b"ofi+tcp://[fd00::7]:31416"
         self.start("")
         self.expect("fab1")
+        self.add_port("fab2")
+        ip("address add fd00::2/64 dev fab2 nodad metric 300", "address add fd01::1/64 dev fab0 nodad",
+           "route add ::/0 via fe80::1 dev fab0 metric 200")
+        self.expect("fab1 fab2")
+        ip("route add ::/0 via fe80::1 dev fab1 metric 100", "route add ::/0 via fe80::1 dev fab2 metric 101")
+        self.service.uri = lambda _: b"ofi+tcp://[fd07::7]:31416"
+        ip("route add fd07::/64 via fe80::1 dev fab0")
+        self.expect("fab0")
+        ip("route delete fd07::/64")
+        self.expect("fab1 fab2")
 
     def test_included_interfaces_need_no_route(self) -> None:
         ip("route add default via 10.9.0.254")
