@@ -37,6 +37,30 @@ as_planned() {
 	dmg_json system drain --rank-hosts "$(address 3)" --dry-run | jq -e 'any(.response.problems[]; .pool == "three")'
 }
 
+@test "with racks above the hosts, both dmg programs get an rd_fac that a container can have" {
+	local i label
+	new_site 3 upstream 1
+	for i in 1 2 3; do
+		on $i config_set '/^fault_path:/d'
+		on $i config_line "fault_path: /rack$((i / 2))/box$i"
+	done
+	start_site ours
+	AGENT=$BUILD_DIR/bin/daos_agent start_agent
+	as_planned 2 three --meta-size 256M --data-size 2560MiB
+	as_planned 0 one --meta-size 256M --data-size 2560MiB --ranks 0
+	DMG=$UPSTREAM_BIN/dmg create_pool --ranks 0-1 theirs
+	[ "$(rd_fac_of theirs)" = 1 ]
+	head -c 4M /dev/urandom >"$H/value"
+	for label in three one theirs; do
+		daos container create --type POSIX $label box
+		daos filesystem copy --src "$H/value" --dst "daos://$label/box"
+		daos filesystem copy --src "daos://$label/box/value" --dst "$H/$label"
+		cmp "$H/value" "$H/$label"
+	done
+	DMG=$UPSTREAM_BIN/dmg run -1 create_pool -P rd_fac:3 wide
+	[[ $output == *'rd_fac:3 needs 4'* ]]
+}
+
 @test "upstream's server gets no change from a dry run" {
 	new_site 3 embedded
 	start_site upstream

@@ -382,7 +382,7 @@ create_add_record(void *arg)
 	r = complete_request(c, &c->op.fault);
 	if (r < 0)
 		return srv_op_fail_db(&c->op, r, &c->op.fault);
-	r = make_record(c, &record);
+	r = srv_pool_settle_rd_fac(c->s, c->req, &c->op.status) ?: make_record(c, &record);
 	if (r < 0)
 		return r;
 	r = sys_db_pool_add(c->op.db, &record, srv_op_on_commit, c);

@@ -2,6 +2,7 @@
  * What a request for a new pool becomes: its properties, its ranks and its bytes on each. A creation
  * sends the result to the engine. PoolCreatePlan only describes it, and locks and stores nothing.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/der.h"
@@ -321,13 +322,17 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *r
 /* ---- rd_fac ---- */
 
 /*
- * The tree is one word of flags, three for the root and for each domain, then the ranks. Both engines
- * count the domains of all levels.
+ * The tree is one word of flags, three for the root and for each domain, then the ranks. A domain
+ * begins with its level. A pool's map spreads the copies over those of level 1, which have the ranks.
  */
 static size_t
 count_domains(const Mgmt__PoolCreateReq *req)
 {
-	return (req->n_fault_domains - 1 - req->n_ranks) / 3 - 1;
+	size_t n = 0;
+
+	for (size_t at = 1; at + req->n_ranks < req->n_fault_domains; at += 3)
+		n += req->fault_domains[at] == 1;
+	return n;
 }
 
 static const Mgmt__PoolProperty *
@@ -346,6 +351,15 @@ srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f)
 	return given != NULL ? pool_prop_check_rd_fac(given->numval, count_domains(req), f) : 0;
 }
 
+static bool
+has_embedded_engine(const struct srv_pools *s)
+{
+	const struct har_instance *engine = srv_ready_engine(s);
+
+	return engine != NULL ? har_embedded_owns_storage(engine)
+			      : har_launch_is_embedded(s->cfg, &s->cfg->engines[0]);
+}
+
 static uint32_t
 resulting_rd_fac(const Mgmt__PoolCreateReq *req, bool is_embedded)
 {
@@ -356,16 +370,26 @@ resulting_rd_fac(const Mgmt__PoolCreateReq *req, bool is_embedded)
 	return is_embedded ? 0 : (uint32_t)MIN(count_domains(req) - 1, (size_t)POOL_RD_FAC_DEFAULT);
 }
 
-/* ---- PoolCreatePlan ---- */
-
-static bool
-has_embedded_engine(const struct srv_pools *s)
+int
+srv_pool_settle_rd_fac(const struct srv_pools *s, Mgmt__PoolCreateReq *req,
+		       struct rpc_status *failed)
 {
-	const struct har_instance *engine = srv_ready_engine(s);
+	struct fault f = FAULT_INIT;
+	char         value[16];
 
-	return engine != NULL ? har_embedded_owns_storage(engine)
-			      : har_launch_is_embedded(s->cfg, &s->cfg->engines[0]);
+	if ((req->fault_domains[0] & SYS_DOMAIN_HAS_PERFORMANCE_LEVELS) == 0)
+		return 0;
+	if (srv_pool_check_rd_fac(req, &f) < 0) {
+		rpc_status_from_daos_reason(failed, -DER_INVAL, f.description);
+		return -EREMOTEIO;
+	}
+	if (find_property(req, PROP_RD_FAC) != NULL || has_embedded_engine(s))
+		return 0;
+	(void)snprintf(value, sizeof(value), "%u", resulting_rd_fac(req, false));
+	return add_property(req, pool_prop_by_number(PROP_RD_FAC), value);
 }
+
+/* ---- PoolCreatePlan ---- */
 
 /* req is complete, so its ranks are members. */
 static int
@@ -417,7 +441,7 @@ make_plan(struct srv_pools *s, Mgmt__PoolCreateReq *req, struct rpc_status *fail
 		return r;
 	}
 	r = srv_pool_check_rd_fac(req, &f);
-	if (r < 0) /* as the engine would answer */
+	if (r < 0) /* as the creation would answer */
 		rpc_status_from_daos_reason(failed, -DER_INVAL, f.description);
 	return r;
 }

@@ -366,8 +366,14 @@ int srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, boo
 			      struct fault *f);
 /* For later choices: the engines have answered a complete request, whose record still exists. */
 int srv_pool_note_answer(struct srv_pools *s, const Mgmt__PoolCreateReq *req, bool is_refused);
-/* For a complete request: whether an engine accepts its rd_fac. */
+/* For a complete request: whether it has the fault domains for its rd_fac. */
 int srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f);
+/*
+ * For a complete request. An engine checks rd_fac and chooses its default, but counts the upper level
+ * of the paths too. Where there is one, this does both instead. *failed is set unless it returns -ENOMEM.
+ */
+int srv_pool_settle_rd_fac(const struct srv_pools *s, Mgmt__PoolCreateReq *req,
+			   struct rpc_status *failed);
 
 /* Checks and sorts the ranks that a request has. One without ranks gets all that are up. */
 int srv_pool_check_ranks(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f);
