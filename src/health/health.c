@@ -49,6 +49,7 @@ health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
 	health_check_shared_drives(&run);
 	health_check_pools(&run);
 	health_check_fault_domains(&run);
+	health_check_shared_domains(&run);
 	health_check_targets(&run);
 	health_apply_mutes(&run);
 	health_find_causes(&run);

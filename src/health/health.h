@@ -40,6 +40,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_MISSING, ERROR)                                                                     \
 	X(POOL_LABEL_MISMATCH, ERROR)                                                              \
 	X(FAULT_DOMAIN_CHANGED, WARN)                                                              \
+	X(FAULT_DOMAIN_SHARED, WARN)                                                               \
 	X(POOL_SHARD_MISSING, ERROR)                                                               \
 	X(POOL_REPLICA_MISSING, ERROR)                                                             \
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \

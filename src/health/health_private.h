@@ -457,6 +457,7 @@ bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
 void health_check_shared_drives(struct health_run *run);
+void health_check_shared_domains(struct health_run *run);
 void health_check_fault_domains(struct health_run *run);
 /* After the checks of ranks and pools, because it withholds some of their advice. */
 void health_check_targets(struct health_run *run);

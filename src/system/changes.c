@@ -164,6 +164,23 @@ asks_for_removed_rank(const struct sys_state *s, const struct sys_join_req *req,
 	return true;
 }
 
+/* All ranks change at once, or a new pool could take the host for two domains. */
+static int
+rename_host(struct sys_txn *t, const struct sys_join_req *req)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < sys_state_members(&t->scratch).n; i++) {
+		struct sys_member m = *sys_state_members(&t->scratch).v[i];
+
+		if (!sys_join_renames(req, &m))
+			continue;
+		m.fault_domain = TEXT(req->fault_domain);
+		r              = sys_txn_put_member(t, &m);
+	}
+	return r;
+}
+
 static int
 join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outcome *out)
 {
@@ -194,7 +211,9 @@ join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outc
 				"invalid fault domain: %s conflicts with an existing fault domain", req->fault_domain);
 		return 0;
 	}
-	if (r == 0 && !str_empty(out->former_domain))
+	if (r == 0 && out->renames_host)
+		r = rename_host(t, req);
+	else if (r == 0 && !str_empty(out->former_domain))
 		r = sys_txn_note_former_domain(t, out->rank, out->former_domain);
 	if (r == 0 && next != env.next_rank)
 		r = sys_txn_set_next_rank(t, next);

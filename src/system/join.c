@@ -30,6 +30,7 @@ struct parsed {
 	struct uuid                uuid;
 	struct fault_domain       *domain;
 	char                      *domain_text; /* that the member gets */
+	const char                *former_name; /* the host's domain, if its new name replaces that */
 };
 
 const char *
@@ -144,31 +145,77 @@ may_be_host_name(const struct sys_member *m)
 	return !m->has_configured_domain && strpbrk(m->fault_domain + 1, "/=") == NULL;
 }
 
-/*
- * A host's name is only its first fault domain, because pools keep the domains that they were
- * created with. The engines of one host share it, whenever they first join.
- */
-static const char *
-choose_domain(const struct sys_members *ms, const struct sys_join_req *req, const struct uuid *uuid)
+/* The engine's own record or else the newest of its host, if a host's name gave its domain. */
+static const struct sys_member *
+find_named(const struct sys_members *ms, const struct sys_join_req *req, const struct uuid *uuid)
 {
-	const struct sys_member *own;
+	const struct sys_member *own = sys_members_by_uuid(ms, uuid);
 
-	if (req->domain_source != SYS_DOMAIN_HOST_NAME)
-		return req->fault_domain;
-	own = sys_members_by_uuid(ms, uuid);
 	if (own != NULL && may_be_host_name(own))
-		return own->fault_domain;
+		return own;
 	for (size_t i = ms->n; i > 0; i--)
 		if (str_eq(ms->v[i - 1]->addr, req->addr) && may_be_host_name(ms->v[i - 1]))
-			return ms->v[i - 1]->fault_domain;
+			return ms->v[i - 1];
+	return NULL;
+}
+
+/* A name that would get the join refused is none. */
+static bool
+is_plain_name(const char *path)
+{
+	struct fault_domain *d        = NULL;
+	bool                 is_plain = path != NULL && fault_domain_parse(path, &d, NULL) == 0 &&
+			fault_domain_n_levels(d) == 1 && !fault_domain_has_labels(d) &&
+			!fault_domain_has_control_characters(d);
+
+	(void)fault_domain_free(d); /* always NULL */
+	return is_plain;
+}
+
+/* A new name never merges domains: hosts that boot before they get their names all have the same. */
+static bool
+may_take_name(const struct sys_members *ms, const struct sys_join_req *req)
+{
+	if (!req->is_host_unused || req->replace || !is_plain_name(req->fault_domain))
+		return false;
+	for (size_t i = 0; i < ms->n; i++)
+		if (str_eq(ms->v[i]->fault_domain, req->fault_domain) &&
+		    !str_eq(ms->v[i]->addr, req->addr))
+			return false;
+	return true;
+}
+
+/*
+ * Pools keep the domains that they were created with, so a host's domain follows its name only while
+ * no pool uses the host. The engines of one host share it, whenever they first join.
+ */
+static const char *
+choose_domain(const struct sys_members *ms, struct parsed *p)
+{
+	const struct sys_join_req *req = p->req;
+	const struct sys_member   *named =
+            req->domain_source == SYS_DOMAIN_HOST_NAME ? find_named(ms, req, &p->uuid) : NULL;
+
+	if (named == NULL || str_eq(named->fault_domain, req->fault_domain))
+		return req->fault_domain;
+	if (!may_take_name(ms, req))
+		return named->fault_domain;
+	p->former_name = named->fault_domain;
 	return req->fault_domain;
+}
+
+bool
+sys_join_renames(const struct sys_join_req *req, const struct sys_member *m)
+{
+	return str_eq(m->addr, req->addr) && may_be_host_name(m) &&
+	       !str_eq(m->fault_domain, req->fault_domain);
 }
 
 static int
 parse_domain(const struct sys_members *ms, struct parsed *p, struct sys_join_outcome *out)
 {
 	struct fault f    = FAULT_INIT;
-	const char  *text = choose_domain(ms, p->req, &p->uuid) ?: "";
+	const char  *text = choose_domain(ms, p) ?: "";
 	int          r;
 
 	if (strlen(text) > SYS_MAX_FAULT_DOMAIN)
@@ -675,6 +722,10 @@ sys_join_decide(const struct sys_join_env *env, const struct sys_join_req *req,
 		return r;
 	if (r < 0)
 		return 0; /* refused, out says why */
+	if (p.former_name != NULL) {
+		out->renames_host = true;
+		(void)snprintf(out->former_domain, sizeof(out->former_domain), "%s", p.former_name);
+	}
 	*ret        = m;
 	*ret_next   = next;
 	*ret_labels = TAKE_PTR(labels);

@@ -34,6 +34,7 @@ struct sys_join_req {
 	bool               had_rank; /* its storage got that rank in this system */
 
 	enum sys_domain_source domain_source;
+	bool                   is_host_unused; /* no pool can have a rank of that address */
 };
 
 enum sys_join_result {
@@ -70,6 +71,7 @@ struct sys_join_outcome {
 	enum sys_member_state prev_state; /* SYS_MEMBER_UNKNOWN for a new member */
 	struct fault          fault;      /* of a refusal, as sent to the peer */
 	char former_domain[SYS_MAX_FAULT_DOMAIN + 1]; /* "" unless the join has changed it */
+	bool renames_host; /* the change follows the host's name; see sys_join_renames() */
 };
 
 /* What a join is judged against. */
@@ -88,6 +90,8 @@ struct sys_join_env {
 int sys_join_decide(const struct sys_join_env *env, const struct sys_join_req *req,
 		    struct sys_join_outcome *out, struct sys_member *ret, uint32_t *ret_next,
 		    char **ret_labels);
+/* After an outcome with renames_host: whether this member must get the request's domain too. */
+bool sys_join_renames(const struct sys_join_req *req, const struct sys_member *m);
 /*
  * The rank a replacing join would take over, for the caller to ask the pools first (a rank still
  * enabled in one must not be replaced, fault 621). -ENOENT and others with f.

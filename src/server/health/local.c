@@ -452,8 +452,10 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	struct srv_health      *s     = probe->owner;
 	struct sys_db          *db    = srv_health_db(s);
 	struct host_message     m     = {.facts = HEALTH__HOST_FACTS__INIT};
+	_cleanup_(freep) char  *named = srv_host_present_domain(s->deps.host);
 
 	m.facts.hostname           = TEXT(s->deps.host->hostname);
+	m.facts.named_domain       = TEXT(named ?: "");
 	m.facts.control_address    = TEXT(s->deps.host->net.control_addr);
 	m.facts.knows_reservations = true;
 	m.facts.treats_pools       = true;

@@ -55,7 +55,7 @@ struct srv_host {
 /* Whether fault_path or fault_cb gives the fault domain. Otherwise the host's name does. */
 bool srv_host_has_configured_domain(const struct srv_host *host);
 /*
- * The fault domain for an engine without a rank, in fresh memory, or NULL for host->fault_domain. A
+ * The fault domain that the host's name gives now, in fresh memory, or NULL for host->fault_domain. A
  * host may have got its name only after the server's start.
  */
 char *srv_host_present_domain(const struct srv_host *host);

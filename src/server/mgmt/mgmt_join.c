@@ -144,7 +144,11 @@ report_domain(const struct srv_join *j, const struct sys_join_outcome *o)
 
 	if (m == NULL)
 		return;
-	if (!str_empty(o->former_domain))
+	if (o->renames_host)
+		text = str_format("the fault domain of rank %u and its host has changed from %s to %s, "
+				  "because the host has a new name and no pool uses it",
+				  o->rank, o->former_domain, m->fault_domain);
+	else if (!str_empty(o->former_domain))
 		text = str_format("the fault domain of rank %u has changed from %s to %s", o->rank,
 				  o->former_domain, m->fault_domain);
 	if (text != NULL) {
@@ -295,6 +299,27 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 	next_batch(s);
 }
 
+/* Only a join that brings a new name needs to know; for the others it is false. */
+static bool
+is_host_unused(const struct srv_join *j)
+{
+	const struct sys_db     *db = srv_db_get(j->s->database);
+	const struct sys_member *own;
+	struct sys_members       ms;
+
+	if (db == NULL || domain_source_extract(&j->req->base) != SYS_DOMAIN_HOST_NAME)
+		return false;
+	ms  = sys_db_members(db);
+	own = sys_members_by_rank(&ms, j->req->rank);
+	if (own != NULL && str_eq(own->fault_domain, j->req->srvfaultdomain))
+		return false;
+	for (size_t i = 0; i < ms.n; i++)
+		if (str_eq(ms.v[i]->addr, j->addr) &&
+		    srv_pools_may_use(j->s->pools, &ms.v[i]->rank, 1))
+			return false;
+	return true;
+}
+
 static void
 fill_request(const struct srv_join *j, struct sys_join_req *ret)
 {
@@ -315,6 +340,7 @@ fill_request(const struct srv_join *j, struct sys_join_req *ret)
 	    .check_mode        = q->check_mode,
 	    .replace           = q->replace,
 	    .domain_source     = (enum sys_domain_source)domain_source_extract(&q->base),
+	    .is_host_unused    = is_host_unused(j),
 	    .had_rank = rpc_call_system_id(j->call).system_id != 0 && !no_rank_extract(&q->base),
 	};
 }

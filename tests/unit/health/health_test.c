@@ -574,6 +574,31 @@ a_stop_must_be_safe_by_the_former_and_the_present_domains(void **state)
 	assert_string_equal(ids(), "FAULT_DOMAIN_CHANGED");
 }
 
+/* The hosts 6 and 7 are in one domain, and their names give these. */
+static const char *
+problems_with_names(const char *first, const char *second)
+{
+	for (unsigned rank = 12; rank < 16; rank++)
+		s.ranks[rank].fault_domain = TEXT("/image");
+	s.host_facts[6].named_domain = TEXT(first);
+	s.host_facts[7].named_domain = TEXT(second);
+	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	return ids();
+}
+
+static void
+hosts_that_share_a_domain_by_a_former_name_are_reported(void **state)
+{
+	s.host_facts[8].named_domain = TEXT("/renamed"); /* alone in its domain */
+	assert_string_equal(problems_with_names("", ""), "");
+	assert_string_equal(problems_with_names("/image", "/image"), "");
+	assert_string_equal(problems_with_names("/same", "/same"), "");
+	assert_string_equal(problems_with_names("/image", "/b"), "FAULT_DOMAIN_SHARED");
+	assert_string_equal(problems_with_names("/a", ""), "FAULT_DOMAIN_SHARED");
+	assert_string_equal(problems_with_names("/a", "/b"), "FAULT_DOMAIN_SHARED");
+}
+
 static void
 a_degraded_stop_needs_a_whole_pool_that_excludes(void **state)
 {
@@ -2907,6 +2932,7 @@ main(void)
 	    CASE(a_pool_is_held_also_if_it_would_tolerate_the_loss),
 	    CASE(a_hold_hides_no_failure),
 	    CASE(a_stop_must_be_safe_by_the_former_and_the_present_domains),
+	    CASE(hosts_that_share_a_domain_by_a_former_name_are_reported),
 	    CASE(conditions_follow_a_dead_host),
 	    CASE(the_rebuild_of_a_drain_is_a_result_of_the_maintenance),
 	    CASE(a_returned_host_gets_one_command),

@@ -684,6 +684,37 @@ only_an_edit_changes_a_fault_domain(void **state)
 }
 
 static void
+an_unused_host_takes_its_new_name(void **state)
+{
+	struct sys_join_req     known = request(0, UUID0, ADDR0, URI(1), "/renamed");
+	struct sys_join_req     fresh = request(NIL, UUID9, ADDR0, URI(1), "/renamed");
+	const char *const       kept[] = {table[1].fault_domain, "/a/b", "/a=b", "/a\nb", "/"};
+	struct sys_join_outcome o;
+
+	known.is_host_unused = fresh.is_host_unused = true;
+	assert_string_equal(domain_after(known, SYS_DOMAIN_HOST_NAME, &o), "/renamed");
+	assert_string_equal(o.former_domain, "/host1");
+	assert_true(o.renames_host);
+	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/renamed");
+	assert_true(o.renames_host);
+	assert_true(sys_join_renames(&fresh, &table[0]));
+	assert_false(sys_join_renames(&fresh, &table[1]));
+	assert_string_equal(domain_after(known, SYS_DOMAIN_CONFIGURED, &o), "/renamed");
+	assert_false(o.renames_host);
+
+	/* A replacement finds its rank by the former name. */
+	fresh.replace = true;
+	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/host1");
+	assert_int_equal(o.result, SYS_JOIN_REPLACED);
+
+	for (size_t i = 0; i < ARRAY_SIZE(kept); i++) {
+		known.fault_domain = kept[i];
+		assert_string_equal(domain_after(known, SYS_DOMAIN_HOST_NAME, &o), "/host1");
+		assert_false(o.renames_host);
+	}
+}
+
+static void
 only_a_known_fault_domain_may_have_control_characters(void **state)
 {
 	struct sys_join_req     known = request(0, UUID0, ADDR0, URI(1), "/a\nb");
@@ -719,6 +750,7 @@ main(void)
 	    cmocka_unit_test(a_replacement_needs_the_same_secondary_fabric),
 	    cmocka_unit_test(an_oversized_fault_domain_is_refused),
 	    cmocka_unit_test(only_an_edit_changes_a_fault_domain),
+	    cmocka_unit_test(an_unused_host_takes_its_new_name),
 	    cmocka_unit_test(only_a_known_fault_domain_may_have_control_characters),
 	    cmocka_unit_test(oversized_requests),
 	    cmocka_unit_test(addresses),

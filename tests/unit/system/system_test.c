@@ -247,6 +247,29 @@ join(struct fixture *x, unsigned first, unsigned n, uint32_t rank)
 }
 
 static void
+a_new_name_moves_all_ranks_of_the_host(void **state)
+{
+	struct fixture     *x = *state;
+	char                uuid[64];
+	struct sys_join_req req = {.rank          = DAOS_RANK_NIL,
+				   .uuid          = uuid,
+				   .addr          = "10.0.0.1:10001",
+				   .uri           = "ofi+tcp://10.0.0.1:31417",
+				   .fault_domain  = "/renamed",
+				   .domain_source = SYS_DOMAIN_HOST_NAME};
+
+	join(x, 0, 2, DAOS_RANK_NIL);
+	uuid_of(2, uuid, sizeof(uuid));
+	wait_answer(x, sys_db_join(x->db, &req, 1, on_join, x));
+	assert_string_equal(sys_db_member(x->db, 2)->fault_domain, "/host0");
+	req.is_host_unused = true;
+	wait_answer(x, sys_db_join(x->db, &req, 1, on_join, x));
+	assert_string_equal(sys_db_member(x->db, 0)->fault_domain, "/renamed");
+	assert_string_equal(sys_db_member(x->db, 1)->fault_domain, "/host1");
+	assert_string_equal(sys_db_member(x->db, 2)->fault_domain, "/renamed");
+}
+
+static void
 stop_covers_a_pending_join(void **state)
 {
 	struct fixture        *x = *state;
@@ -950,6 +973,7 @@ main(void)
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
 	const struct CMUnitTest tests[] = {
 	    CASE(stop_covers_a_pending_join),
+	    CASE(a_new_name_moves_all_ranks_of_the_host),
 	    CASE(batch_is_one_entry_and_one_map_version),
 	    CASE(repeated_join_gets_its_first_answer),
 	    CASE(refusal_in_a_batch_harms_no_other),
