@@ -23,6 +23,7 @@
 #include "server/mgmt/join_replace.h"
 #include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
 
