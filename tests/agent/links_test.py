@@ -208,7 +208,7 @@ class Links(AgentTest):
     def test_a_rule_for_the_ranks_beats_the_main_table(self) -> None:
         ip("route add default via 10.9.0.254", "route add default via 10.9.1.254 table 100",
            "rule add to 10.1.0.0/16 table 100")
-        self.addCleanup(ip, "rule delete table 100")
+        self.addCleanup(ip, "rule delete table 100", "route flush table 100")
         self.start("")
         self.expect("fab1")
         ip("route replace prohibit default table 100")
@@ -235,7 +235,7 @@ class Links(AgentTest):
         self.service.uri = lambda _: b"ofi+tcp://[fd00::7]:31416"
         self.start("")
         self.expect("fab1")
-        self.add_port("fab2")
+        self.add_port("fab2", "10.9.2.1/24")
         ip("address add fd00::2/64 dev fab2 nodad metric 300", "address add fd01::1/64 dev fab0 nodad",
            "route add ::/0 via fe80::1 dev fab0 metric 200")
         self.expect("fab1 fab2")

@@ -251,14 +251,15 @@ a_new_name_moves_all_ranks_of_the_host(void **state)
 {
 	struct fixture     *x = *state;
 	char                uuid[64];
-	struct sys_join_req req = {.rank          = DAOS_RANK_NIL,
+	struct sys_join_req req = {.rank          = 2,
 				   .uuid          = uuid,
 				   .addr          = "10.0.0.1:10001",
 				   .uri           = "ofi+tcp://10.0.0.1:31417",
 				   .fault_domain  = "/renamed",
 				   .domain_source = SYS_DOMAIN_HOST_NAME};
 
-	join(x, 0, 2, DAOS_RANK_NIL);
+	join(x, 0, 1, 0);
+	join(x, 1, 1, 1);
 	uuid_of(2, uuid, sizeof(uuid));
 	wait_answer(x, sys_db_join(x->db, &req, 1, on_join, x));
 	assert_string_equal(sys_db_member(x->db, 2)->fault_domain, "/host0");
