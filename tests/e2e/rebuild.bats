@@ -57,6 +57,7 @@ format_host() {
 	touch "$H/daos_server-1.backup"
 	run -0 on 1 ms rebuild -f
 	[[ $output == *"$H holds backups"* ]]
+	[[ ${output//$'\n'/ } == *'Leave out those that were in maintenance, drained,'* ]]
 	on 1 start_server
 	is_back tank
 	[ "$(rank_of 1)" = 0 ]

@@ -28,9 +28,10 @@
 	"and " CMD_NAME("daos_server ms restore") " also works afterwards."
 
 #define NEXT_STEPS                                                                                 \
-	"Start daos_server here first, then on all other hosts. The pools exclude no rank for "    \
-	"now, because the database cannot know which hosts are late. When all are back, "          \
-	"run: " CMD("dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'")
+	"Start daos_server here first, then on the other hosts. Leave out those that were in "     \
+	"maintenance, drained, excluded by an administrator or removed. The pools exclude no "     \
+	"rank for now, because the database cannot know which hosts are late. When the others "    \
+	"are back, run: " CMD("dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'")
 
 const struct cli_option ds_ms_rebuild_options[] = {
     DS_OPTION_CONFIG,
