@@ -489,7 +489,8 @@ avail_in_stopping(struct avail_step *s, struct avail_item *x)
 			return;
 		avail_append(s, x, &x->msg->error,
 			     "%s must not be shut down: the leader cannot reach it, and its ranks "
-			     "may still run; check the network between them",
+			     "may still run; check the network between them or, if health reports "
+			     "STORAGE_FAILED, follow \"A disk hangs\" in docs/troubleshooting.md",
 			     x->msg->name);
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else if (avail_report_request(s, x, "stopped")) {

@@ -41,6 +41,7 @@ static struct site {
 	struct avail_stored_pool stored[POOLS];
 	VEC(struct waiting) queue;
 	uint64_t verdict; /* the request for one; it needs the answers of the pools */
+	bool     is_host_silent;
 } w;
 
 static bool
@@ -153,6 +154,8 @@ take_request(const struct avail_request *r)
 		assert_int_equal(vec_push(&w.queue, waiting), 0);
 	} else if (r->kind == AVAIL_JUDGE) {
 		w.verdict = r->id;
+	} else if (r->kind == AVAIL_RANKS_STOP && w.is_host_silent) {
+		avail_ranks_changed(w.machine, r->id, NULL, &w.table.list.v[0].ranks);
 	} else if (r->kind == AVAIL_RANKS_STOP || r->kind == AVAIL_RANKS_RETIRE) {
 		w.members[RANK].state = SYS_MEMBER_STOPPED;
 		avail_ranks_changed(w.machine, r->id, NULL, &(struct rank_set)RANK_SET_INIT);
@@ -284,6 +287,17 @@ a_hold_outlasts_its_time_limits_while_pools_answer(void **state)
 }
 
 static void
+a_hold_of_a_silent_host_names_the_way_on_for_a_hung_disk(void **state)
+{
+	const Admin__Reservation *msg = reserve(ADMIN__RESERVATION__PHASE__DOWN);
+
+	w.is_host_silent = true;
+	await_stop(msg);
+	assert_non_null(strstr(msg->error, "host must not be shut down"));
+	assert_non_null(strstr(msg->error, "follow \"A disk hangs\""));
+}
+
+static void
 a_drain_outlasts_its_time_limit_while_pools_answer(void **state)
 {
 	const Admin__Reservation *msg = reserve(ADMIN__RESERVATION__PHASE__DRAINING);
@@ -334,6 +348,7 @@ main(void)
 	    TEST(a_hold_asks_its_pools_twice_and_no_others),
 	    TEST(all_pools_are_resumed_if_one_has_asked_during_the_pause),
 	    TEST(a_hold_outlasts_its_time_limits_while_pools_answer),
+	    TEST(a_hold_of_a_silent_host_names_the_way_on_for_a_hung_disk),
 	    TEST(a_drain_outlasts_its_time_limit_while_pools_answer),
 	    TEST(a_drain_that_fails_names_the_silent_pool),
 	    TEST(a_rank_that_has_returned_since_the_admission_counts_as_drained),
