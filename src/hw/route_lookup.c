@@ -28,6 +28,14 @@ hw_route_has_link(const struct hw_route *route, int index)
 	return false;
 }
 
+bool
+hw_route_is_same(const struct hw_route *a, const struct hw_route *b)
+{
+	return a->table == b->table && a->metric == b->metric && a->prefix_bits == b->prefix_bits &&
+	       a->has_gateway == b->has_gateway && a->n_links == b->n_links &&
+	       memcmp(a->links, b->links, a->n_links * sizeof(a->links[0])) == 0;
+}
+
 /* ---- the question ---- */
 
 static void

@@ -25,6 +25,7 @@ struct hw_route {
 
 size_t hw_ip_size(const struct hw_ip *ip);
 bool   hw_route_has_link(const struct hw_route *route, int index);
+bool   hw_route_is_same(const struct hw_route *a, const struct hw_route *b);
 
 /* The descriptor for the next two, which the caller closes, or a negative errno. */
 int hw_route_socket(void);

@@ -16,9 +16,15 @@ struct own_address {
 	struct hw_ip ip, mask;
 };
 
+struct examined_peer {
+	struct hw_ip    ip;
+	struct hw_route taken;
+};
+
 struct search {
 	int fd;
 	VEC(struct own_address) addresses;
+	VEC(struct examined_peer) examined;
 	/* For the present peer: the interfaces in its network, and those that need a gateway. */
 	struct hw_link_indexes direct, routed;
 };
@@ -175,17 +181,35 @@ examine_address(struct search *s, const struct hw_ip *peer, const struct own_add
 	return 0;
 }
 
+/* Thousands of ranks times the addresses would delay a client, so neighbours share their answer. */
+static bool
+has_examined_neighbour(const struct search *s, const struct hw_ip *peer,
+		       const struct hw_route *taken)
+{
+	size_t network_bytes = peer->family == AF_INET ? 3 : 8;
+
+	vec_foreach (&s->examined, other)
+		if (other->ip.family == peer->family &&
+		    memcmp(other->ip.bytes, peer->bytes, network_bytes) == 0 &&
+		    hw_route_is_same(&other->taken, taken))
+			return true;
+	return false;
+}
+
 static int
 examine_peer(struct search *s, const struct hw_ip *peer, struct hw_link_indexes *links)
 {
 	const struct hw_link_indexes *best;
 	struct hw_route               taken;
 	struct hw_ip                  source;
-	int                           r;
+	int r = hw_route_lookup(s->fd, &(struct hw_route_query){.to = peer}, &taken);
 
+	if (r < 0 || has_examined_neighbour(s, peer, &taken))
+		return r;
+	if (vec_push(&s->examined, ((struct examined_peer){*peer, taken})) < 0)
+		return -ENOMEM;
 	s->direct.v.n = s->routed.v.n = 0;
-	r = hw_route_lookup(s->fd, &(struct hw_route_query){.to = peer}, &taken)
-		?: hw_route_source(s->fd, peer, &source);
+	r = hw_route_source(s->fd, peer, &source);
 	vec_foreach (&s->addresses, own)
 		if (r == 0 && can_send_to(own, peer))
 			r = examine_address(s, peer, own, &taken, &source);
@@ -200,6 +224,7 @@ search_fini(struct search *s)
 {
 	closep(&s->fd);
 	vec_fini(&s->addresses);
+	vec_fini(&s->examined);
 	vec_fini(&s->direct.v);
 	vec_fini(&s->routed.v);
 }

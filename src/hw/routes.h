@@ -29,7 +29,8 @@ struct hw_link_indexes {
  * - each one with a route that is as specific. Through a gateway, it must also have the same metric,
  *   unless the interface is in the network of the source address.
  * If one of them is in the peer's network, those that need a gateway are left out. An interface that has
- * only link-local addresses leads only to such peers. 0 or a negative errno.
+ * only link-local addresses leads only to such peers. Peers in one /24 or /64 for which the kernel takes
+ * the same route count as one. 0 or a negative errno.
  */
 int  hw_routes_find_links(const struct hw_ips *peers, struct hw_link_indexes *links);
 bool hw_link_indexes_has(const struct hw_link_indexes *links, int index);

@@ -214,6 +214,12 @@ class Links(AgentTest):
         ip("route replace prohibit default table 100")
         self.expect("fab0 fab1")
 
+    def test_neighbouring_ranks_can_need_different_ports(self) -> None:
+        ip("route add 10.1.0.0/32 via 10.9.0.254", "route add 10.1.0.1/32 via 10.9.1.254")
+        self.add_strays()
+        self.start("")
+        self.expect("fab0 fab1")
+
     def test_a_rank_on_this_host_is_reached_by_the_ports_of_its_network(self) -> None:
         self.add_port("fab2", "10.9.1.2/24")
         ip("route add default via 10.9.0.254")
