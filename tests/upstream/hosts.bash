@@ -285,7 +285,7 @@ launch() {
 	# See tests/e2e/isolated for kallsyms.
 	# shellcheck disable=SC2016 # for the inner shell
 	STATE_DIRECTORY=${STATE_DIRECTORY-$H/run} PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH setsid nsenter --target "$HOST_NS" --net --mount --root --wd \
-		unshare --ipc --pid --fork --mount-proc --propagation unchanged \
+		unshare --ipc --uts --pid --fork --mount-proc --propagation unchanged \
 		sh -c 'mount --bind /dev/null /proc/kallsyms && { [ ! -e "$0" ] || mount --bind "$0" /proc/meminfo; } && exec "$@"' \
 		"$H/meminfo" env ${preload:+"LD_PRELOAD=$preload"} \
 		"$1/daos_server" start "${options[@]}" -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &

@@ -4,6 +4,7 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=hosts.bash
 . "$BATS_TEST_DIRNAME/hosts.bash"
 
+daos() { timeout 120 "$UPSTREAM_BIN/daos" "$@"; }
 rd_fac_of() { dmg_json pool get-prop "$1" rd_fac | jq -r '.response[0].value'; }
 
 # as_planned RD_FAC LABEL ARGUMENT...: the dry run prints that rd_fac, and the engine agrees with the dry run.
@@ -59,6 +60,27 @@ as_planned() {
 	done
 	DMG=$UPSTREAM_BIN/dmg run -1 create_pool -P rd_fac:3 wide
 	[[ $output == *'rd_fac:3 needs 4'* ]]
+}
+
+@test "renamed hosts with two engines leave their common domain, unless a pool uses one of their ranks" {
+	local i
+	ranks_at() { dmg_json system query --rank-hosts "$(address "$1")" | jq -r '[.response.members[].rank] | join(",")'; }
+	domains_at() { dmg_json system query --rank-hosts "$(address "$1")" | jq -r '[.response.members[].fault_domain] | unique | join(" ")'; }
+	restart() { dmg system stop --ranks "$1" --force && dmg system start --ranks "$1" --wait; }
+	is_shared() { dmg_json system health --refresh | jq -e 'any(.response.problems[]; .id == "FAULT_DOMAIN_SHARED")'; }
+	LAYOUT=ramdisk ENGINES=2 new_site 2 upstream 1
+	each_host config_set '/^fault_path:/d'
+	start_site ours
+	as_planned 0 early --size 256MiB --ranks "$(ranks_at 1 | cut -d, -f1)"
+	for i in 1 2; do nsenter --target "${HOSTS[i]}" --uts hostname node$i; done
+	is_shared
+	dmg system health || true
+
+	restart "$(ranks_at 1 | cut -d, -f2),$(ranks_at 2 | cut -d, -f1)"
+	[ "$(domains_at 1)" != /node1 ]
+	[ "$(domains_at 2)" = /node2 ]
+	run ! is_shared
+	as_planned 1 late --size 1GiB
 }
 
 @test "upstream's server gets no change from a dry run" {
