@@ -92,7 +92,7 @@ add_next_hops(struct hw_route *route, const struct rtattr *multipath)
 
 		for (const struct rtattr *a = RTNH_DATA(hop); RTA_OK(a, rest);
 		     a                      = RTA_NEXT(a, rest))
-			route->has_gateway |= a->rta_type == RTA_GATEWAY || a->rta_type == RTA_VIA;
+                        route->has_gateway |= a->rta_type == RTA_GATEWAY || a->rta_type == RTA_VIA;
 		if (route->n_links < HW_ROUTE_MAX_LINKS)
 			route->links[route->n_links++] = hop->rtnh_ifindex;
 		left -= RTNH_ALIGN(hop->rtnh_len);

@@ -209,7 +209,7 @@ examine_peer(struct search *s, const struct hw_ip *peer, struct hw_link_indexes 
 	if (vec_push(&s->examined, ((struct examined_peer){*peer, taken})) < 0)
 		return -ENOMEM;
 	s->direct.v.n = s->routed.v.n = 0;
-	r = hw_route_source(s->fd, peer, &source);
+	r                             = hw_route_source(s->fd, peer, &source);
 	vec_foreach (&s->addresses, own)
 		if (r == 0 && can_send_to(own, peer))
 			r = examine_address(s, peer, own, &taken, &source);

@@ -59,6 +59,8 @@ as_planned() {
 		cmp "$H/value" "$H/$label"
 	done
 	DMG=$UPSTREAM_BIN/dmg run -1 create_pool -P rd_fac:3 wide
+	[[ $output == *DER_INVAL* ]]
+	run -1 create_pool -P rd_fac:3 wide
 	[[ $output == *'rd_fac:3 needs 4'* ]]
 }
 
@@ -74,7 +76,6 @@ as_planned() {
 	as_planned 0 early --size 256MiB --ranks "$(ranks_at 1 | cut -d, -f1)"
 	for i in 1 2; do nsenter --target "${HOSTS[i]}" --uts hostname node$i; done
 	is_shared
-	dmg system health || true
 
 	restart "$(ranks_at 1 | cut -d, -f2),$(ranks_at 2 | cut -d, -f1)"
 	[ "$(domains_at 1)" != /node1 ]
