@@ -2,7 +2,7 @@
 #include "common/log.h"
 #include "common/marks.h"
 #include "server/poolhistory/poolhistory_private.h"
-#include "server/pools/pool_name.h"
+#include "server/request/pool_name.h"
 #include "system/former_domains.h"
 #include "system/reservation.h"
 

@@ -8,7 +8,7 @@
 #include "common/log.h"
 #include "server/eventlog/eventlog.h"
 #include "server/poolrecords/poolrecords_private.h"
-#include "server/pools/pool_name.h"
+#include "server/request/pool_name.h"
 #include "system/attr_message.h"
 
 #define RENAME_MS 10000 /* the pool is locked meanwhile */

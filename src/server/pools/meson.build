@@ -14,7 +14,6 @@ room_sources = files(
   'pool_leader.c',
   'pool_left.c',
   'pool_lock.c',
-  'pool_name.c',
   'pool_plan.c',
   'pool_prop.c',
   'pool_ranks.c',

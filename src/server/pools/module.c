@@ -41,12 +41,9 @@ static const struct rpc_method_handler record_handler = {"PoolImport", srv_pool_
 static const struct rpc_method_handler count_handler  = {"GetPoolHandles", srv_get_pool_handles};
 
 static const struct rpc_method_handler plan_handlers[] = {
-    {"PoolCreatePlan", srv_pool_create_plan},
-    {"PoolDestroyPlan", srv_pool_destroy_plan},
-    {"PoolExcludePlan", srv_pool_forward},
-    {"PoolExtendPlan", srv_pool_forward},
-    {"PoolReintegratePlan", srv_pool_forward},
-    {"PoolUpgradePlan", srv_pool_forward},
+    {"PoolCreatePlan", srv_pool_create_plan},  {"PoolDestroyPlan", srv_pool_destroy_plan},
+    {"PoolExcludePlan", srv_pool_forward},     {"PoolExtendPlan", srv_pool_forward},
+    {"PoolReintegratePlan", srv_pool_forward}, {"PoolUpgradePlan", srv_pool_forward},
     {"SystemDrainPlan", srv_system_drain},
 };
 

@@ -13,7 +13,7 @@
 #include "embedded/pool_ext.h"
 #include "rpc/message.h"
 #include "server/db/pause.h"
-#include "server/pools/pool_name.h"
+#include "server/request/pool_name.h"
 #include "server/pools/pool_private.h"
 #include "server/targets/targets.h"
 

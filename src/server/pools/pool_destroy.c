@@ -15,7 +15,7 @@
 #include "harness/embedded.h"
 #include "plan/plan.pb-c.h"
 #include "server/poolquery/poolquery.h"
-#include "server/pools/pool_name.h"
+#include "server/request/pool_name.h"
 #include "server/pools/pool_private.h"
 #include "system/reservation.h"
 

@@ -12,7 +12,7 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/ranks.h"
-#include "server/pools/pool_name.h"
+#include "server/request/pool_name.h"
 #include "server/pools/pool_private.h"
 
 #define CLEAN_AGAIN_MS 30000

@@ -1,5 +1,5 @@
 /* Names of pools in log lines. */
-#include "server/pools/pool_name.h"
+#include "server/request/pool_name.h"
 
 #include <stdio.h>
 
