@@ -100,7 +100,7 @@ cli_notice(const char *fmt, ...)
 	cli_warnings_add(strbuf_str(&text));
 	begin_report();
 	if (!put_wrapped(LOG_LEVEL_NOTICE, strbuf_str(&text)))
-		log_notice("%s", strbuf_str(&text));
+		cli_log_added_notice(strbuf_str(&text));
 }
 
 void
@@ -124,7 +124,7 @@ cli_print_problem(const char *text)
 	begin_report();
 	diag_error(&l, text, NULL, NULL);
 	if (log_is_json() || strbuf_error(&out) != 0)
-		log_notice("%s", text);
+		cli_log_added_notice(text);
 	else
 		log_lines(LOG_LEVEL_NOTICE, strbuf_str(&out));
 }

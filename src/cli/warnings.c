@@ -33,7 +33,7 @@ cli_without_label(const char *text)
 	return text;
 }
 
-/* A notice can arrive twice in a row: from its caller, and from the log. */
+/* A notice that repeats the last one is dropped. */
 static void
 add(const char *line, size_t len, bool is_error)
 {
@@ -119,10 +119,20 @@ cli_put_stderr(const char *text)
 		(void)marks_fputs(text, stderr); /* nothing else could report a failure */
 }
 
+static _Thread_local bool is_added; /* the message that this thread logs */
+
+void
+cli_log_added_notice(const char *text)
+{
+	is_added = true;
+	log_notice("%s", text);
+	is_added = false;
+}
+
 static void
 on_log_line(enum log_level level, const char *message, const char *line)
 {
-	if (message != NULL)
+	if (message != NULL && !is_added)
 		add(message, length_without_newline(message), level == LOG_LEVEL_ERROR);
 	hold(line);
 }

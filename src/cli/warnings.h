@@ -21,6 +21,8 @@ const char *cli_without_label(const char *text);
 void cli_warnings_add(const char *text);
 /* The same for an error. It is a warning only if the command still succeeds. */
 void cli_warnings_add_error(const char *text);
+/* Logs a notice that has been added already. */
+void cli_log_added_notice(const char *text);
 /* Collects each of these lines. An indented line continues the one before it. */
 void cli_warnings_add_lines(const char *lines);
 /* For a warning that is part of a command's text: with --json, prints it as a notice instead. */

@@ -37,6 +37,7 @@ agree() {
 	[[ $output == *'tank 0 '*OK*'tank 1 '*FAIL*"pool's last targets"*'nothing was changed'* ]]
 	dmg pool exclude tank --ranks 0-1 --force --dry-run
 	dmg_json pool exclude tank --ranks 1 --dry-run | jq -e '.response | .dry_run and .id == "tank" and .results[0].rank == 1'
+	dmg_json system stop --ranks 1 --dry-run | jq -e '[.response.warnings[] | select(test("maintenance enter"))] | length == 1'
 	agree 0 pool exclude tank --ranks 1
 	agree 1 pool exclude tank --ranks 0
 	dmg_json system reintegrate --ranks 1 --dry-run | jq -e '.response | .dry_run and .responses[0].id == "tank"'
