@@ -48,6 +48,22 @@ edits() {
 	done 7< <(edits)
 }
 
+@test "health names an address, a provider and a system's name that the host cannot start with" {
+	local text edit
+	new_system
+	cp "$H/conf/server.yml" "$H/original.yml"
+	while IFS='|' read -r -u 7 text edit; do
+		sed "$edit" "$H/original.yml" >"$H/conf/server.yml"
+		wait_until 10 has_obstacle "$text"
+		run -1 dmg system maintenance enter 127.0.0.1 --dry-run
+		[[ $output == *STOP_CANNOT_START* ]]
+	done 7<<-'TABLE'
+		no interface has control_addr 192.0.2.99|/^control_addr:/d; s/^port:.*/&\ncontrol_addr: 192.0.2.99/
+		has no RDMA device|s/^provider:.*/provider: ofi+verbs/
+		but name is other|/^name:/d; s/^port:.*/&\nname: other/
+	TABLE
+}
+
 @test "the command line counts, and so does what the unchanged file names" {
 	new_host
 	mkdir "$H/engine"

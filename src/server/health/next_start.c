@@ -4,6 +4,7 @@
  */
 #include "server/health/next_start.h"
 
+#include <arpa/inet.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,6 +17,7 @@
 #include "common/user_file.h"
 #include "config/compare.h"
 #include "config/start_rules.h"
+#include "hw/net_address.h"
 #include "security/security.h"
 #include "server/host/steps.h"
 
@@ -69,6 +71,33 @@ validate(struct cfg_server *cfg, struct fault *f)
 	return r == -EINVAL ? fault_plain(f, r, SRV_CONFIG_HAS_ERRORS) : r;
 }
 
+static int
+check_rdma_devices(const struct srv_host *host, struct fault *f)
+{
+	int r = cfg_server_fix_provider(host->cfg) == -ENOMEM ? -ENOMEM : 0;
+
+	for (size_t i = 0; r == 0 && i < host->cfg->n_engines; i++) {
+		const struct cfg_engine *e = &host->cfg->engines[i];
+		const struct hw_netif   *nif =
+		    hw_netifs_find(&host->ifs, e->fabric.fabric_iface ?: "");
+
+		r = nif != NULL ? srv_check_rdma_device(e, i, nif, f) : 0;
+	}
+	return r;
+}
+
+static int
+check_control_addr(const struct cfg_server *cfg, struct fault *f)
+{
+	struct sockaddr_in address = {.sin_family = AF_INET};
+
+	if (inet_pton(AF_INET, cfg->control_addr ?: "", &address.sin_addr) != 1 ||
+	    !hw_address_is_absent((const struct sockaddr *)&address))
+		return 0;
+	return fault_plain(f, -EADDRNOTAVAIL, "no interface has control_addr %s",
+			   cfg->control_addr);
+}
+
 /* A start waits for a link that is down. */
 static int
 prepare_host(struct cfg_server *cfg, struct fault *f)
@@ -80,7 +109,7 @@ prepare_host(struct cfg_server *cfg, struct fault *f)
 		nif->up        = true;
 		nif->coming_up = false;
 	}
-	r = r ?: srv_host_prepare(&host, f);
+	r = r ?: check_rdma_devices(&host, f) ?: srv_host_prepare(&host, f) ?: check_control_addr(cfg, f);
 	srv_net_fini(&host.net);
 	hw_netifs_fini(&host.ifs);
 	free(host.fault_domain);
@@ -146,14 +175,23 @@ check_certificates(struct rehearsal *x, struct fault *f)
 	return r;
 }
 
+/* The superblock of a running engine has the loaded name. */
+static int
+check_engine_of_file(const struct rehearsal *x, unsigned i, struct fault *f)
+{
+	if (!str_eq(x->file->name, x->loaded->name))
+		return fault_plain(f, -EINVAL,
+				   "its superblock belongs to system %s, but name is %s",
+				   x->loaded->name, x->file->name);
+	return har_launch_predict(x->file, x->question.engines[i], x->executable, f);
+}
+
 /* An engine that does not run now is no reason to keep its server running. */
 static int
 check_engines_of_file(const struct rehearsal *x, struct fault *f)
 {
 	for (unsigned i = 0; i < MIN(x->file->n_engines, x->question.n_engines); i++) {
-		int r = x->question.engines[i].pid == 0
-			    ? 0
-			    : har_launch_predict(x->file, x->question.engines[i], x->executable, f);
+		int r = x->question.engines[i].pid == 0 ? 0 : check_engine_of_file(x, i, f);
 
 		if (r < 0 && f->set)
 			fault_wrap(f, "engine %u", i);

@@ -22,23 +22,34 @@ check_fabric(struct srv_host *host, struct fault *f)
 	return srv_check_fabric(host->cfg, &host->ifs, f);
 }
 
+int
+srv_check_rdma_device(const struct cfg_engine *e, size_t index, const struct hw_netif *nif,
+		      struct fault *f)
+{
+	const char *provider = e->fabric.provider ?: "";
+
+	if (!str_starts(provider, "ofi+verbs") || cfg_env_get(&e->env_vars, "D_DOMAIN") != NULL ||
+	    hw_net_has_device(NULL, provider, nif->name))
+		return 0;
+	(void)fault_plain(f, -ENODEV,
+			  "engine %zu: fabric interface \"%s\" has no RDMA device for %s", index,
+			  nif->name, provider);
+	fault_resolve(
+	    f, "set a fabric_iface and provider that this lists: " CMD("daos_server network scan"));
+	return -ENODEV;
+}
+
 static int
 check_endpoint(const struct cfg_engine *e, size_t index, const struct hw_netif *nif,
 	       struct fault *f)
 {
 	const char *provider = e->fabric.provider;
-	bool        verbs    = str_starts(provider, "ofi+verbs");
+	int         r        = srv_check_rdma_device(e, index, nif, f);
 
-	if (verbs && cfg_env_get(&e->env_vars, "D_DOMAIN") == NULL &&
-	    !hw_net_has_device(NULL, provider, nif->name)) {
-		(void)fault_plain(f, -ENODEV,
-				  "engine %zu: fabric interface \"%s\" has no RDMA device for %s",
-				  index, nif->name, provider);
-		fault_resolve(f, "set a fabric_iface and provider that this lists: " CMD(
-				     "daos_server network scan"));
-		return -ENODEV;
-	}
-	if (nif->n_addrs > 0 || !(verbs || str_starts(provider, "ofi+tcp")))
+	if (r < 0)
+		return r;
+	if (nif->n_addrs > 0 ||
+	    !(str_starts(provider, "ofi+verbs") || str_starts(provider, "ofi+tcp")))
 		return 0;
 	(void)fault_plain(f, -EADDRNOTAVAIL,
 			  "engine %zu: fabric interface \"%s\" has no IPv4 address", index,

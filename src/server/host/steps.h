@@ -15,6 +15,9 @@ int srv_host_prepare(struct srv_host *host, struct fault *f);
  */
 int srv_host_check(struct cfg_server *cfg, void (*report)(const struct fault *f, void *arg),
 		   void              *arg);
+/* One of them, which a start leaves to the engine. Its configuration must not be completed yet. */
+int srv_check_rdma_device(const struct cfg_engine *e, size_t index, const struct hw_netif *nif,
+			  struct fault *f);
 
 /*
  * Adds a problem for each file or directory that the server would fail to open. Nothing is
