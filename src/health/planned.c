@@ -365,12 +365,12 @@ health_drain_refusal(const Health__Pool *pool, const struct rank_set *ranks)
 
 	if (status == NULL || !status->single_copy || str_eq(pool->state, "Destroying"))
 		return NULL;
+	if (health_ranks_among(status->used_ranks, ranks, &holders) == 0 &&
+	    !rank_set_empty(&holders))
+		return CANNOT_MOVE;
 	if (health_used_ranks(status, &used) < 0 ||
 	    health_used_among(status, ranks, &leaving) < 0 || rank_set_empty(&leaving))
 		return NULL;
-	if (health_ranks_among(status->used_ranks, &leaving, &holders) == 0 &&
-	    !rank_set_empty(&holders))
-		return CANNOT_MOVE;
 	return health_ranks_within(&used, &leaving)
 		   ? "these ranks have the pool's last targets in use"
 		   : NULL;

@@ -10,7 +10,7 @@ load reexec
 # The rows run in this order, on one system. When the state changes, leave_STATE and enter_STATE run, if they
 # exist. Hosts 1 to 3 are the replicas, host 4 only has a rank, and host 5 is not part of the system. $R1 to $R4 are
 # their ranks. A row with status 0 really runs, so it must leave a system that suits the next rows.
-# No row is without a quorum, for which both wait five minutes.
+# No row is without a quorum, or reintegrates a stopped rank into a named pool: those commands wait five minutes.
 rows() {
 	grep . <<-'TABLE'
 		installed    | 1 | files differ              | dmg bundle install --dir "$H/etc" "$H/ca/admin.bundle"
@@ -90,6 +90,9 @@ rows() {
 
 		running      | 0 |                           | dmg system rolling-restart --ranks "$R4"
 		running      | 0 |                           | dmg pool create --scm-size 32M --ranks "$R1" small
+		running      | 0 |                           | dmg pool exclude wide --ranks "$R3" --wait
+		running      | 1 | cannot move               | dmg system drain --ranks "$R3"
+		running      | 0 |                           | dmg pool reintegrate wide --ranks "$R3" --wait
 		running      | 0 |                           | dmg system extend --ranks "$R4" --pools wide --wait
 		running      | 0 |                           | dmg pool exclude wide --ranks "$R4" --wait
 		running      | 0 |                           | dmg pool reintegrate wide --ranks "$R4" --wait
@@ -100,7 +103,6 @@ rows() {
 		running      | 0 |                           | dmg system exclude --ranks "$R4"
 		running      | 1 | administratively excluded | dmg system drain --ranks "$R4"
 		running      | 1 | administratively excluded | dmg system stop --ranks "$R4"
-		running      | 1 | administratively excluded | dmg pool reintegrate wide --ranks "$R4"
 		running      | 1 | administratively excluded | dmg system reintegrate --ranks "$R4"
 		running      | 0 |                           | dmg system remove "$NET.4"
 		running      | 0 |                           | dmg pool destroy empty

@@ -306,6 +306,7 @@ do_rank(struct daosctl *c, struct rank_change *x, uint64_t end_ms, struct ctl_ar
 		opts.service  = &plan__plan_svc__descriptor;
 		opts.method   = x->op == DAOSCTL_POOL_EXCLUDE ? "PoolExcludePlan" : "PoolReintegratePlan";
 		opts.total_ms = PLAN_MS;
+		opts.is_disruptive = true;
 	}
 	r = ctl_ms_sync(c, &opts, &e);
 	pool_ext_clear(&m.base);

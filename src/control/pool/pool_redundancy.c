@@ -94,7 +94,7 @@ note_drain(struct daosctl *c, const char *pool, struct daosctl_rank_filter filte
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	_cleanup_(rank_set_fini) struct rank_set     ranks  = RANK_SET_INIT;
-	struct ctl_collection x     = {.context = c, .brief = true, .at_once = true, .ranks = &ranks};
+	struct ctl_collection x = {.context = c, .brief = true, .at_once = true, .ranks = &ranks};
 	Health__SystemFacts  *facts = NULL;
 	struct daosctl_error  unused;
 	int                   r = daosctl_load_hosts(c, &unused) ?: ctl_arena_new(&memory);

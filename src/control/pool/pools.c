@@ -164,6 +164,7 @@ ctl_system_reintegrate_plan(struct daosctl *c, struct daosctl_rank_filter filter
 	r       = ctl_ms_sync_all_pools(c,
 					(struct ctl_sync_opts){.service    = &plan__plan_svc__descriptor,
 							       .method     = "SystemDrainPlan",
+							       .is_disruptive = true,
 							       .req        = &m.base,
 							       .take       = take_drain,
 							       .arg        = ret,
