@@ -240,6 +240,32 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 		.summary = summary, .fix = steps, .pool = pool, .ranks = &loss->down});
 }
 
+/* Such files can have several shards in one fault domain, whatever their container's rd_fac. */
+static void
+report_default_class(struct health_run *run, const Health__Pool *pool,
+		     const struct health_pool_loss *loss)
+{
+	struct health_class_shortage s;
+	char                         summary[HEALTH_TEXT_SIZE];
+
+	if (!health_class_is_short(run, pool, &s))
+		return;
+	(void)snprintf(
+	    summary, sizeof(summary),
+	    "too few fault domains remain for the default class %s, so its files can be "
+	    "unavailable during the stop, and may not survive an exclusion of these ranks",
+	    s.class.name);
+	health_add_condition(
+	    run, HEALTH_STOP_CONTAINERS,
+	    (struct health_finding){
+		.summary = summary,
+		.fix =
+		    FIX(ENTER_MAINTENANCE,
+			"stop the hosts without an exclusion: " HARM_MAINTENANCE_ENTER_RANK_HOSTS),
+		.pool  = pool,
+		.ranks = &loss->down});
+}
+
 /* A container may have any rd_fac. The engine reports only its UUID. */
 static void
 report_containers(struct health_run *run, const Health__Pool *pool,
@@ -252,6 +278,7 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	assert(loss->failed_domains <= loss->tolerated_domains);
 	if (pool->status->has_containers && pool->status->containers == 0)
 		return;
+	report_default_class(run, pool, loss);
 	if (loss->failed_ranks > loss->failed_domains)
 		(void)snprintf(by_rank, sizeof(by_rank), " (%zu with rd_lvl rank)",
 			       loss->failed_ranks);

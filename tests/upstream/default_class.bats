@@ -40,6 +40,7 @@ write_default_files() {
 	prints 'tank \(2 of the 3 for EC_2P1\).*may not survive another failure' system maintenance enter "$NET.3" --drain
 	expect POOL_TOO_FEW_DOMAINS health
 	prints 'has only 2 of the 3 fault domains' pool query tank
+	dmg_json pool query tank | jq -e '.response.warnings[0] | test("has only 2 of the 3 fault domains")'
 	prints 'may not survive the exclusion' system exclude --ranks "$(ranks_on 2)" --dry-run
 	has_class tank EC_2P1 # libdaos counts the drained host too
 
@@ -60,6 +61,7 @@ write_default_files() {
 	dmg pool drain tank --ranks "$(ranks_on 3)" --wait
 	stop_writers
 	read_all
+	expect 'too few fault domains remain for the default class EC_2P1' ok-to-stop "$NET.2"
 	moves 4 dmg pool exclude tank --ranks "$(ranks_on 2)"
 	run -1 read_all
 	expect 'CONTAINERS_UNCHECKED.*may read wrong without an error' health

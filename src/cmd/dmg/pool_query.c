@@ -185,22 +185,29 @@ paint_state(struct strbuf *out, const char *state)
 
 /* The engine's word "normal", for which scripts wait, only means that no rebuild is due. */
 static void
-add_redundancy(struct daosctl *c, struct strbuf *out, const struct daosctl_pool *p)
+warn_of_reduced_redundancy(struct daosctl *c, const struct daosctl_pool *p)
 {
-	_cleanup_(strbuf_fini) struct strbuf lack  = STRBUF_INIT;
-	const char                          *state = p->rebuild->degraded ? "degraded" : "normal";
-	size_t                               from  = out->len;
+	_cleanup_(strbuf_fini) struct strbuf lack = STRBUF_INIT;
 
-	escape_addf(out, "- Data redundancy: %s\n", state);
-	paint_line(out, from, state);
-	if (!p->rebuild->degraded && p->disabled_targets > 0)
+	if (p->rebuild != NULL && !p->rebuild->degraded && p->disabled_targets > 0 &&
+	    daosctl_pool_get_values(p) == NULL)
 		ctl_warn_of_reduced_redundancy(c, p, DMG_NOTICE_QUERY_MS, &lack);
 	if (lack.len > 0)
 		cli_notice("%s", strbuf_str(&lack));
 }
 
 static void
-add_health(struct daosctl *c, struct strbuf *out, const struct daosctl_pool *p)
+add_redundancy(struct strbuf *out, const struct daosctl_pool *p)
+{
+	const char *state = p->rebuild->degraded ? "degraded" : "normal";
+	size_t      from  = out->len;
+
+	escape_addf(out, "- Data redundancy: %s\n", state);
+	paint_line(out, from, state);
+}
+
+static void
+add_health(struct strbuf *out, const struct daosctl_pool *p)
 {
 	const struct daosctl_pool_rebuild *r = p->rebuild;
 	size_t                             from;
@@ -223,7 +230,7 @@ add_health(struct daosctl *c, struct strbuf *out, const struct daosctl_pool *p)
 			    r->status);
 	paint_line(out, from, r->status == 0 ? r->state : r->derived_state);
 	if (!dmg_add_pool_values(out, p))
-		add_redundancy(c, out, p);
+		add_redundancy(out, p);
 }
 
 static void
@@ -289,7 +296,7 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 				"dmg pool upgrade") "` for "
 						    "details.\n",
 			    p->layout, p->newest_layout);
-	add_health(dmg_control(call), &out, p);
+	add_health(&out, p);
 	add_space(&out, p);
 	add_self_heal(&out, ctl_daos26_reported(c, p->self_heal),
 		      ctl_daos26_reported(c, p->system_self_heal));
@@ -340,6 +347,7 @@ dmg_pool_query(struct cli_call *call, void *args, struct cli_error *e)
 			print_without_space(call, a, e);
 		return r;
 	}
+	warn_of_reduced_redundancy(dmg_control(call), &pool);
 	r = call->json ? 0 : print_query(call, &pool, e);
 	if (a->health_only && !(pool.query_mask & DAOSCTL_POOL_DEAD_ENGINES) &&
 	    ctl_daos26_version(dmg_control(call), NULL) != NULL)
