@@ -100,7 +100,7 @@ withhold_return(struct health_run *run, const char *pool_uuid, const struct rank
 			enum advice_action action = item->steps[i].action;
 
 			if (action == ADVICE_START_RANKS || action == ADVICE_REINTEGRATE ||
-			    action == ADVICE_EXTEND_POOL)
+			    action == ADVICE_REOPEN_CONTAINERS || action == ADVICE_EXTEND_POOL)
 				withhold_from(run, item, i);
 		}
 	}

@@ -36,7 +36,7 @@ bats_require_minimum_version 1.5.0
 	dmg pool drain tank --ranks "$second"
 	wait_until 120 is_rebuilt tank 2
 	run dmg pool extend tank --ranks "$second"
-	[[ $status = 1 && $output == *"still excluded from the pool: ranks $second; to bring them back, run: dmg pool reintegrate --ranks $second "* ]]
+	[[ $status = 1 && $output == *"still excluded from the pool: ranks $second; to bring them back, begin with: dmg pool reintegrate --ranks $second "*--dry-run* ]]
 	run dmg pool extend tank --ranks "$first"
 	[[ $status = 1 && $output == *"not added: ranks $first"$'\n'* && $output == *DER_ALREADY* ]]
 	run dmg pool extend tank --ranks "$third"

@@ -159,8 +159,8 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 	if (enabled != NULL)
 		cli_notice("in the pool already, so not added: ranks %s", enabled);
 	if (disabled != NULL)
-		cli_notice("still excluded from the pool: ranks %s; to bring them back, run: " CMD(
-			       "dmg pool reintegrate --ranks " OPT_ARG " " ARG),
+		cli_notice("still excluded from the pool: ranks %s; to bring them back, begin with: " CMD(
+			       "dmg pool reintegrate --ranks " OPT_ARG " " ARG " --dry-run"),
 			   disabled, disabled, a->pool.s);
 	if (r == 0 && a->rebuild.is_wanted) {
 		int waited = await_extension(call, a, version, e);
