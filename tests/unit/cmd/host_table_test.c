@@ -97,8 +97,8 @@ test_racks_share_rows(void **state)
 	hosts[70].summary.pool_count           = 1;
 	hosts[71].summary.unchecked_pool_count = 2;
 	assert_int_equal(print_table(true), 2 + 16 + 2);
-	assert_row(
-	    "node[64-127]:1 128-255 joined /hall0/rack1/* - 1.0.0 100 GB-101 GB 100 GB-101 GB 1-5");
+	assert_row("node[64-127]:1 128-255 joined /hall0/rack1/* - 1.0.0 "
+		   "100 GB-101 GB 100 GB-101 GB 1 to 5");
 	assert_int_equal(print_table(false), 2 + HOSTS);
 }
 

@@ -49,6 +49,7 @@ static struct mock {
 	const struct sys_member *member_list[MOCK_HOSTS];
 	bool                     is_closed; /* the database */
 	bool                     is_not_leading;
+	const char              *call_path; /* NULL: none */
 	sys_done_cb              commit_cb;
 	void                    *commit_arg;
 	char                     steps[256];
@@ -166,7 +167,7 @@ advance_clock(uint64_t ms)
 
 MOCK(const char *, rpc_call_path, const struct rpc_call *c)
 {
-	return "";
+	return mock.call_path ?: "";
 }
 
 MOCK(uint64_t, srv_call_time_ms, const struct rpc_call *c)

@@ -286,6 +286,13 @@ erase_with_broken_peer(void)
 }
 
 static void
+plan_erase(void)
+{
+	mock.call_path = "/plan.PlanSvc/SystemErasePlan";
+	erase_system();
+}
+
+static void
 erase_follower(void)
 {
 	world.is_elected    = false;
@@ -330,6 +337,7 @@ static struct scenario scenarios[] = {
      .is_success = erase_succeeded},
     {HOST(erase_with_broken_peer), .effects = "reset record reset record signal save erase restart",
      .error = "except for replica peer", .is_success = erase_succeeded},
+    {HOST(plan_erase), .effects = ""},
     {HOST(erase_follower), .effects = "signal save erase restart"},
 };
 

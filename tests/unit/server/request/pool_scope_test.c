@@ -11,6 +11,7 @@
 #include "common/pool_prop.h"
 #include "common/str.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "plan/plan.pb-c.h"
 #include "rpc/policy.h"
 
 #define OWN       "aaaaaaaa-0000-4000-8000-000000000001"
@@ -65,9 +66,10 @@ check(const ProtobufCMessage *req)
 static int
 check_method(const char *method, const char *pool)
 {
+	const ProtobufCServiceDescriptor *service =
+	    str_ends(method, "Plan") ? &plan__plan_svc__descriptor : &mgmt__mgmt_svc__descriptor;
 	const ProtobufCMessageDescriptor *type =
-	    protobuf_c_service_descriptor_get_method_by_name(&mgmt__mgmt_svc__descriptor, method)
-		->input;
+	    protobuf_c_service_descriptor_get_method_by_name(service, method)->input;
 	const ProtobufCFieldDescriptor *id =
 	    protobuf_c_message_descriptor_get_field_by_name(type, "pool_id")
 		?: protobuf_c_message_descriptor_get_field_by_name(type, "id");
