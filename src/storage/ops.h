@@ -30,6 +30,7 @@ struct stor_fs_info {
 	bool     read_only;
 	bool     nosuid;
 	uint64_t magic; /* f_type */
+	uint64_t root_bytes; /* free for root beyond avail_bytes */
 };
 
 /* What libblkid finds on a device. Only a device with neither `type` nor `table` can be blank. */

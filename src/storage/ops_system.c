@@ -116,6 +116,7 @@ sys_fs_info(const struct stor_ops *o, const char *path, struct stor_fs_info *ret
 	    .read_only   = (v.f_flag & ST_RDONLY) != 0,
 	    .nosuid      = (v.f_flag & ST_NOSUID) != 0,
 	    .magic       = (uint64_t)(uint32_t)s.f_type,
+	    .root_bytes  = (uint64_t)(v.f_bfree - MIN(v.f_bavail, v.f_bfree)) * v.f_frsize,
 	};
 	return 0;
 }

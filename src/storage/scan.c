@@ -71,6 +71,57 @@ reclaimable(const struct stor_engine *e)
 	return padding_in(e->scm_mount, ".") + padding_in(e->scm_mount, "control_raft");
 }
 
+/* Upstream's engine empties that directory before it creates a pool. */
+static bool
+has_zombies(const struct stor_engine *e)
+{
+	_cleanup_(freep) char *path  = str_format("%s/ZOMBIES", e->scm_mount);
+	DIR                   *dir   = path != NULL ? opendir(path) : NULL;
+	bool                   found = false;
+
+	if (dir == NULL)
+		return false;
+	for (const struct dirent *d = readdir(dir); d != NULL && !found; d = readdir(dir))
+		found = d->d_name[0] != '.';
+	(void)closedir(dir); /* it was only read */
+	return found;
+}
+
+static bool
+is_mount_point(const struct stor_host *h, const char *path)
+{
+	_cleanup_(freep) char *above = str_format("%s/..", path);
+	struct stat            own, parent;
+
+	return above != NULL && h->ops->stat(h->ops, path, &own) == 0 &&
+	       h->ops->stat(h->ops, above, &parent) == 0 && own.st_dev != parent.st_dev;
+}
+
+int
+stor_scm_space(const struct stor_host *h, unsigned idx, struct stor_scm_space *ret)
+{
+	const struct stor_engine *e      = &h->engines[idx];
+	bool                      is_dir = e->scm_class == STOR_CLASS_DIR;
+	struct stor_fs_info       info;
+	uint64_t                  service_bytes;
+	int                       r;
+
+	if (!stor_service_bytes(e, &service_bytes))
+		return -EINVAL;
+	if (has_zombies(e))
+		return -EBUSY;
+	r = h->ops->fs_info(h->ops, e->scm_mount, &info);
+	if (r < 0)
+		return r;
+	*ret = (struct stor_scm_space){
+	    .total_bytes   = info.total_bytes,
+	    .free_bytes    = info.avail_bytes + reclaimable(e),
+	    .root_bytes    = is_dir && h->ops->is_root(h->ops) ? info.root_bytes : 0,
+	    .service_bytes = service_bytes,
+	    .is_shared     = is_dir && !is_mount_point(h, e->scm_mount)};
+	return 0;
+}
+
 /* The namespace an engine has its persistent memory from. */
 static int
 find_namespace(const struct stor_engine *e, const struct pbin_scm_scan_resp *pmem,

@@ -304,6 +304,20 @@ int  stor_scan_scm(const struct stor_host *h, const struct stor_scan_req *req,
 		   struct stor_scan_resp *ret, struct fault *f);
 void stor_scan_resp_fini(struct stor_scan_resp *r);
 
+struct stor_scm_space {
+	uint64_t total_bytes;
+	uint64_t free_bytes;
+	uint64_t root_bytes;    /* further ones of a directory that root can fill, if this is root */
+	uint64_t service_bytes; /* of one replica of a pool's service in upstream's engine */
+	bool     is_shared;     /* the mount is a directory of a file system that has other users */
+};
+
+/*
+ * BLOCKING. What the SCM of a running engine has left for pools. -EBUSY while the engine still has
+ * files of destroyed pools to delete, and -EINVAL if DAOS_MD_CAP is not a plain number.
+ */
+int stor_scm_space(const struct stor_host *h, unsigned idx, struct stor_scm_space *ret);
+
 /* ---- usable space (storage.md §7.3); pure ---- */
 
 struct stor_smd_dev {

@@ -377,3 +377,6 @@ int stor_vmd_check_recorded(const struct stor_host *h, const struct stor_engine 
 
 /* Fault 214 when available memory is below 90 % of the ramdisks' bytes. */
 int stor_check_ram_available(uint64_t ramdisk_bytes, uint64_t available_bytes, struct fault *f);
+
+/* usable.c: what upstream's engine takes for a replica of a pool's service; false if that is not known. */
+bool stor_service_bytes(const struct stor_engine *e, uint64_t *ret);

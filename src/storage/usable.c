@@ -8,6 +8,7 @@
 #include "storage_private.h"
 
 #define RDB_DEFAULT_BYTES   (1 * GIB)
+#define RDB_MIN_BYTES       (128 * MIB) /* the engine ignores a smaller DAOS_MD_CAP */
 #define CONTROL_PLANE_BYTES (16 * MIB)
 #define FS_OVERHEAD_BYTES   (1 * MIB)
 #define NOT_COUNTED         UINT64_MAX /* instead of a number of clusters */
@@ -19,6 +20,16 @@ rdb_size(const struct stor_engine *e, uint64_t *ret)
 	if (e->md_cap_set && !e->md_cap_valid)
 		return false;
 	*ret = e->md_cap_set ? e->md_cap_bytes : RDB_DEFAULT_BYTES;
+	return true;
+}
+
+bool
+stor_service_bytes(const struct stor_engine *e, uint64_t *ret)
+{
+	if (!rdb_size(e, ret))
+		return false;
+	if (*ret < RDB_MIN_BYTES)
+		*ret = RDB_DEFAULT_BYTES;
 	return true;
 }
 

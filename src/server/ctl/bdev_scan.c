@@ -12,8 +12,6 @@
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/smd.h"
 
-#define SYS_TARGET 1024 /* in device tables: the system's own stream, no target */
-
 struct device {
 	unsigned        engine;
 	Ctl__SmdDevice *smd; /* in the engine's answer */
@@ -100,22 +98,6 @@ add_device(struct srv_bdev_scan *scan, unsigned engine, size_t place, Ctl__SmdDe
 	d->out.rank               = har_instance_rank(har_harness_get(scan->s->harness, engine));
 }
 
-/* Distinct targets of a device, the system's own stream left out. */
-static unsigned
-count_targets(const Ctl__SmdDevice *smd)
-{
-	unsigned n = 0;
-
-	for (size_t k = 0; k < smd->n_tgt_ids; k++) {
-		bool seen = smd->tgt_ids[k] == SYS_TARGET;
-
-		for (size_t m = 0; m < k && !seen; m++)
-			seen = smd->tgt_ids[m] == smd->tgt_ids[k];
-		n += !seen;
-	}
-	return n;
-}
-
 static int
 compute_space(struct srv_bdev_scan *scan)
 {
@@ -132,7 +114,7 @@ compute_space(struct srv_bdev_scan *scan)
 		    .role_bits = d->smd->role_bits,
 		    .normal    = d->smd->ctrlr->dev_state == CTL__NVME_DEV_STATE__NORMAL,
 		    .rank      = d->out.rank,
-		    .n_targets = count_targets(d->smd),
+		    .n_targets = srv_smd_count_targets(d->smd),
 		};
 		stor_meta_request(scan->s->storage, d->engine,
 				  scan->req.scm_usable_bytes[d->engine], scan->req.mem_ratio,

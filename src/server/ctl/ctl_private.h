@@ -52,6 +52,9 @@ void srv_startup_cancel_wait(struct srv_ctl *s, struct srv_ctl_waiter *w);
 /* Formats what needs it, without a caller, and reports its end to the state machine. */
 void srv_auto_format(struct srv_ctl *s);
 
+/* Answers a HostStatus that asks for the space. */
+void srv_host_status_with_space(struct srv_ctl *s, struct rpc_call *call);
+
 /* ---- handlers ---- */
 void srv_collect_log(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_firmware_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

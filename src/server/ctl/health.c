@@ -169,5 +169,8 @@ reply_with_status(const Health__HostStatusResp *status, void *arg)
 void
 srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
-	srv_ctl_describe_host(arg, reply_with_status, call);
+	if (((const Health__HostStatusReq *)req)->with_space)
+		srv_host_status_with_space(arg, call);
+	else
+		srv_ctl_describe_host(arg, reply_with_status, call);
 }

@@ -11,6 +11,7 @@ room_sources = files(
   'ctl_scan.c',
   'ctl_smd.c',
   'ctl_smd_manage.c',
+  'ctl_space.c',
   'ctl_support.c',
   'format_report.c',
   'health.c',

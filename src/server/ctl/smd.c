@@ -14,6 +14,8 @@
 #include "server/engines/drives.h"
 #include "server/events/events.h"
 
+#define SYS_TARGET 1024 /* in device tables: the system's own stream, no target */
+
 struct engine_call {
 	struct srv_smd *q;
 	unsigned        idx;
@@ -262,6 +264,21 @@ srv_smd_free(struct srv_smd *q)
 	}
 	free(q);
 	return NULL;
+}
+
+unsigned
+srv_smd_count_targets(const Ctl__SmdDevice *smd)
+{
+	unsigned n = 0;
+
+	for (size_t k = 0; k < smd->n_tgt_ids; k++) {
+		bool seen = smd->tgt_ids[k] == SYS_TARGET;
+
+		for (size_t m = 0; m < k && !seen; m++)
+			seen = smd->tgt_ids[m] == smd->tgt_ids[k];
+		n += !seen;
+	}
+	return n;
 }
 
 int

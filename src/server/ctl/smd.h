@@ -40,6 +40,8 @@ int srv_smd_start(struct srv_ctl *s, const struct srv_smd_req *req, srv_smd_cb c
 /* After cb. Borrowed; what it points to may be moved out by setting it NULL. */
 struct srv_smd_engine *srv_smd_engine(struct srv_smd *q, unsigned idx);
 struct srv_smd        *srv_smd_free(struct srv_smd *q);
+/* Distinct targets of a device, the system's own stream left out. */
+unsigned srv_smd_count_targets(const Ctl__SmdDevice *smd);
 /* Fails a step because that engine has failed: with its DAOS error, or else with its fault. */
 int srv_smd_fail(const struct srv_smd *q, unsigned idx, struct srv_op *op);
 
