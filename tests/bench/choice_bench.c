@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "server/request/rank_choice.h"
+#include "server/request/rank_space.h"
 
 #define RANKS  2048
 #define POOLS  500
@@ -17,6 +17,7 @@ static const struct sys_member *table[RANKS];
 static char                     domains[RANKS][24];
 static struct sys_pool          pools[POOLS];
 static struct rank_set          extents[POOLS], usable;
+static struct srv_rank_space    space; /* of every rank */
 
 static void
 check(bool ok)
@@ -30,15 +31,22 @@ check(bool ok)
 static void
 choose(size_t n_pools, bool is_known, uint32_t *ret)
 {
-	const struct srv_rank_demand demand = {CHOSEN, {6e11, 94e11}};
-	struct srv_rank_choice       c;
+	const struct srv_space_request req = {{{6e11 / CHOSEN, 94e11 / CHOSEN}}, CHOSEN, 4};
+	const struct sys_members       all = {table, RANKS};
+	struct srv_rank_choice         c;
+	struct srv_space_view          view;
 
-	check(srv_rank_choice_init(&c, &(struct sys_members){table, RANKS}, &usable) == 0);
+	check(srv_rank_choice_init(&c, &all, &usable) == 0);
+	check(srv_space_view_init(&view, &all, &usable) == 0);
+	vec_foreach (&view.rows, row)
+		row->space = &space;
 	for (size_t i = 0; i < n_pools; i++) {
 		check(is_known || rank_set_parse(&extents[i], pools[i].ranks, NULL) == 0);
 		srv_rank_choice_add_pool(&c, &pools[i], &extents[i]);
+		srv_space_view_add_pool(&view, &pools[i], &extents[i]);
 	}
-	srv_rank_choice_make(&c, &demand, &(struct srv_refusals){0}, ret);
+	srv_space_choose(&view, &req, &c, &(struct srv_refusals){0}, ret);
+	srv_space_view_fini(&view);
 	srv_rank_choice_fini(&c);
 }
 
@@ -54,12 +62,20 @@ make_system(void)
 		table[rank]   = &members[rank];
 	}
 	check(rank_set_add_range(&usable, 0, RANKS - 1) == 0);
+	space = (struct srv_rank_space){
+	    .n_targets = 16, .scm_free_bytes = 2048 * GIB, .cluster_bytes = GIB};
+	for (int i = 0; i < 8; i++)
+		check(vec_push(&space.drives, (struct srv_drive_space){.has_data   = true,
+								       .n_targets  = 2,
+								       .free_bytes = 4096 * GIB}) ==
+		      0);
 	for (size_t i = 0; i < POOLS; i++) {
 		uint64_t size = (1 + i * 7 % 10) * GIB;
 
 		choose(i, true, ranks);
 		check(rank_set_add_array(&extents[i], ranks, CHOSEN) == 0);
-		pools[i] = (struct sys_pool){.ranks      = rank_set_wire_text(&extents[i]),
+		pools[i] = (struct sys_pool){.state      = SYS_POOL_READY,
+					     .ranks      = rank_set_wire_text(&extents[i]),
 					     .tier_bytes = {6 * size, 94 * size},
 					     .n_tiers    = SYS_POOL_TIERS};
 		check(pools[i].ranks != NULL);

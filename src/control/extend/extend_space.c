@@ -7,7 +7,7 @@
  */
 #include "control/extend/extend_space.h"
 
-#define WAL_MAX_BYTES (6 * GIB)
+#include "common/pool_shares.h"
 
 /* Indexed by roles. */
 static const char *const tier_names[] = {"nvme", "data",     "meta",     "data,meta",
@@ -33,16 +33,14 @@ count_targets(const struct ctl_rank_space *s)
 static uint64_t
 blob_bytes(const struct ctl_drive_space *d, uint64_t bytes)
 {
-	uint64_t cluster = MAX(d->cluster_bytes, 1);
-
-	return (bytes + cluster - 1) / cluster * cluster;
+	return pool_share_round_up(bytes, d->cluster_bytes);
 }
 
 static uint64_t
 metadata_bytes(const struct ctl_drive_space *d, uint64_t bytes)
 {
 	return ((d->roles & DAOSCTL_ROLE_META) != 0 ? blob_bytes(d, bytes) : 0) +
-	       ((d->roles & DAOSCTL_ROLE_WAL) != 0 ? blob_bytes(d, MIN(2 * bytes, WAL_MAX_BYTES))
+	       ((d->roles & DAOSCTL_ROLE_WAL) != 0 ? blob_bytes(d, pool_share_wal_bytes(bytes))
 						   : 0);
 }
 

@@ -4,12 +4,9 @@
 #include <string.h>
 
 #include "common/foreign_phrases.h"
+#include "common/pool_shares.h"
 #include "common/size.h"
 #include "server/pools/pool_private.h"
-
-/* What a target needs to work. */
-#define SCM_MIN_BYTES  (16 * MIB)
-#define NVME_MIN_BYTES (1 * GIB)
 
 static int
 too_small(struct fault *f, enum fault_code code, const char *tier, uint64_t min_target,
@@ -30,15 +27,15 @@ static int
 check_minimum(const struct srv_size_env *env, const Mgmt__PoolCreateReq *req, struct fault *f)
 {
 	uint64_t targets = (uint64_t)env->targets * req->n_ranks;
-	uint64_t scm = targets * SCM_MIN_BYTES, nvme = targets * NVME_MIN_BYTES;
+	uint64_t scm = targets * POOL_SCM_MIN_BYTES, nvme = targets * POOL_NVME_MIN_BYTES;
 	uint64_t total = scm + (req->tier_bytes[1] > 0 ? nvme : 0);
 
-	if (req->tier_bytes[0] < env->targets * SCM_MIN_BYTES)
-		return too_small(f, FAULT_SERVER_POOL_SCM_TOO_SMALL, "SCM", SCM_MIN_BYTES, total,
-				 scm);
-	if (req->tier_bytes[1] > 0 && req->tier_bytes[1] < env->targets * NVME_MIN_BYTES)
-		return too_small(f, FAULT_SERVER_POOL_NVME_TOO_SMALL, "NVMe", NVME_MIN_BYTES, total,
-				 nvme);
+	if (req->tier_bytes[0] < env->targets * POOL_SCM_MIN_BYTES)
+		return too_small(f, FAULT_SERVER_POOL_SCM_TOO_SMALL, "SCM", POOL_SCM_MIN_BYTES,
+				 total, scm);
+	if (req->tier_bytes[1] > 0 && req->tier_bytes[1] < env->targets * POOL_NVME_MIN_BYTES)
+		return too_small(f, FAULT_SERVER_POOL_NVME_TOO_SMALL, "NVMe", POOL_NVME_MIN_BYTES,
+				 total, nvme);
 	return 0;
 }
 

@@ -23,6 +23,8 @@ struct system {
 	size_t                   n_ranks;
 	struct rank_set          usable;
 	struct srv_refusals      refusals;
+	uint64_t                 capacity;  /* of each rank, if the choice knows it */
+	size_t                   n_domains; /* that a pool needs */
 };
 
 static uint64_t seed;
@@ -119,7 +121,15 @@ choose(struct system *s, size_t n, double scm, double nvme)
 	uint32_t               ranks[RANKS_MAX];
 
 	count_pools(s, &s->usable, &c);
-	srv_rank_choice_make(&c, &(struct srv_rank_demand){n, {scm, nvme}}, &s->refusals, ranks);
+	for (size_t i = 0, index = 0; s->capacity > 0 && i < s->n_ranks; i++) {
+		double shards = (double)(s->capacity - s->taken[i][0]) * (double)n / scm;
+
+		if (is_usable(s, i))
+			srv_rank_choice_set_space(&c, index++,
+						  shards < 1 ? SRV_FIT_NO : SRV_FIT_YES, shards);
+	}
+	srv_rank_choice_make(&c, &(struct srv_rank_demand){n, {scm, nvme}, s->n_domains},
+			     &s->refusals, ranks);
 	srv_rank_choice_fini(&c);
 	assert_int_equal(rank_set_add_array(&chosen, ranks, n), 0);
 	assert_int_equal(rank_set_count(&chosen), n);
@@ -386,9 +396,12 @@ struct fill_result {
 	double worst;
 };
 
-/* With `is_used`, other pools have taken up to half of each rank. */
+/*
+ * With `is_used`, other pools have taken up to half of each rank. With n_domains, the choice knows the
+ * space, and may spread a pool less evenly than the perfect one. What it gains by that does not count.
+ */
 static struct fill_result
-fill_systems(bool is_uniform, bool is_used)
+fill_systems(bool is_uniform, bool is_used, size_t n_domains)
 {
 	struct fill_result result = {.worst = 1};
 
@@ -405,8 +418,11 @@ fill_systems(bool is_uniform, bool is_used)
 			s.taken[i][0] = draw(capacity / 2);
 		while (could_fit(&s, n, capacity, possible + 1))
 			possible++;
-		made = fill(&s, n, capacity);
-		assert_true(made <= possible);
+		s.capacity  = n_domains > 0 ? capacity : 0;
+		s.n_domains = n_domains;
+		made        = fill(&s, n, capacity);
+		assert_true(made <= possible || n_domains > 0);
+		made = MIN(made, possible);
 		result.made += made * n;
 		result.possible += possible * n;
 		result.worst = MIN(result.worst, (double)made / (double)possible);
@@ -422,11 +438,22 @@ static void
 test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does(void **state)
 {
 	for (unsigned kind = 0; kind < 4; kind++) {
-		struct fill_result result = fill_systems(kind < 2, kind % 2 != 0);
+		struct fill_result result = fill_systems(kind < 2, kind % 2 != 0, 0);
 
 		/* With both kinds of inequality, the emptiest ranks are not always the best. */
 		assert_true(kind == 3 || result.made == result.possible);
 		assert_true(100 * result.made >= 95 * result.possible);
+	}
+}
+
+static void
+test_known_space_fills_even_the_worst_system(void **state)
+{
+	static const size_t needs[] = {1, 2, 3, 4, DOMAINS_MAX};
+
+	for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
+		print_message("with known space, %zu domains needed: ", needs[i]);
+		assert_true(fill_systems(false, true, needs[i]).worst >= 0.95);
 	}
 }
 
@@ -478,6 +505,7 @@ main(void)
 	    cmocka_unit_test(test_choices_compare_by_fault_domains_and_then_by_space),
 	    cmocka_unit_test(test_no_pool_lacks_a_fault_domain_that_it_could_have),
 	    cmocka_unit_test(test_equal_pools_fill_the_ranks_nearly_as_a_perfect_choice_does),
+	    cmocka_unit_test(test_known_space_fills_even_the_worst_system),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
