@@ -77,26 +77,37 @@ scans() { http_get /metrics "$NET.6" | awk '/^daos_rpc_requests_total.*(Scan|Smd
 	dmg system start --ranks 2 --wait=1m
 }
 
+# refused_ranks SIZE: the engines refuse a pool. Prints the ranks that it was given.
+refused_ranks() {
+	local ranks
+	ranks=$(dmg_json pool create --size "$1" --nranks 2 huge | jq -r .error | grep -oP 'DER_NOSPACE.* does not fit ranks \K[0-9,-]+')
+	echo "[${ranks/-/,}]"
+}
+
 @test "after the engines have refused the emptiest ranks, the same request gets others" {
 	local first
-	first=$(dmg_json pool create --size 900PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)
-	gets_others() {
-		run -1 dmg pool create --size 900PB --nranks 2 huge
-		[[ $output == *DER_NOSPACE* ]]
-		[ "$(dmg_json pool create --size 900PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)" != "$first" ]
-	}
+	first=$(refused_ranks 900PB)
+	gets_others() { refused_ranks 900PB | grep -Fvx -e "$first" -e '[]'; }
 	wait_until 20 gets_others
 	[ "$(ranks_of small --nranks 2)" = "$first" ]
 }
 
 @test "ranks that have refused a pool do not get every larger one" {
 	local first size=800
-	first=$(dmg_json pool create --size ${size}PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)
+	first=$(refused_ranks ${size}PB)
+	[ "$first" != '[]' ]
 	larger_gets_others() {
-		run -1 dmg pool create --size $((size++))PB --nranks 2 huge
-		[ "$(dmg_json pool create --size ${size}PB --nranks 2 huge --dry-run | jq -c .response.tgt_ranks)" != "$first" ]
+		size=$((size + 1))
+		refused_ranks ${size}PB | grep -Fvx -e "$first" -e '[]'
 	}
 	wait_until 20 larger_gets_others
+}
+
+@test "a dry run does not promise the space of one file system to several ranks" {
+	local half
+	half=$(($(df --output=avail -B1 "$H" | tail -n 1) / 2))
+	dmg_json pool create --scm-size "$half" --ranks 0 tank --dry-run | jq -e '.response.space == "enough"'
+	dmg_json pool create --scm-size "$half" tank --dry-run | jq -e '.response.space == "uncertain"'
 }
 
 @test "a dry run is refused as its creation is" {

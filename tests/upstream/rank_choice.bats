@@ -37,6 +37,54 @@ as_planned() {
 	dmg_json system drain --rank-hosts "$(address 3)" --dry-run | jq -e 'any(.response.problems[]; .pool == "three")'
 }
 
+passes() { dmg pool create "$@" --dry-run >/dev/null 2>&1; }
+
+# agrees_at_limit OPTION FROM TO ARGUMENT...: the largest size in MiB that a dry run passes is the engine's limit, within 4 MiB.
+agrees_at_limit() {
+	local good=$2 bad=$3 size
+	while ((bad - good > 1)); do
+		size=$(((good + bad) / 2))
+		if passes "$1" "${size}MiB" "${@:4}" limit; then good=$size; else bad=$size; fi
+	done
+	echo "$1: the dry run passes $good MiB"
+	dmg_json pool create "$1" "${bad}MiB" "${@:4}" limit | jq -e '.cause == "no-space"'
+	dmg pool create "$1" "$((good - 4))MiB" "${@:4}" limit
+	dmg pool destroy limit
+}
+
+@test "on hosts of two sizes, pools get the ranks with space, and the dry run knows the engine's limits" {
+	local host slot small large i size plan job=(--size 7GiB --tier-ratio '8,92' --nranks 2)
+	new_site 4 upstream 1
+	for host in 1 2; do
+		for slot in ssd0 ssd1; do new_drive $host $slot 6G; done
+	done
+	start_site ours
+	ranks_on() { dmg_json system query --rank-hosts "$NET.$1:10001" | jq -c '[.response.members[].rank] | sort'; }
+	small=$(ranks_on '[1-2]') large=$(ranks_on '[3-4]')
+	create_pool --ranks "${small//[][]/}" old
+	DATA_SIZE=6GiB create_pool --ranks "${large//[][]/}" new
+	DATA_SIZE=4GiB create_pool --ranks "${small//[][]/}" older
+
+	for i in 1 2 3; do
+		as_planned 1 "job$i" "${job[@]}"
+		[ "$(dmg_json pool query "job$i" -e | jq -c .response.enabled_ranks)" = "$large" ]
+		dmg pool destroy "job$i"
+	done
+	[ "$(DMG=$UPSTREAM_BIN/dmg dmg_json pool create "${job[@]}" theirs | jq -c '.response.tgt_ranks | sort')" = "$large" ]
+	dmg pool destroy theirs
+
+	run -1 dmg pool create --size 120GiB --tier-ratio 2,98 --nranks 2 huge
+	size=$(grep -m1 -oP -- 'fits with --size \K\w+' <<<"$output")
+	dmg pool create --size "$size" --tier-ratio 2,98 --nranks 2 huge
+	dmg pool destroy huge
+
+	agrees_at_limit --data-size 2048 65536 --meta-size 256MiB --ranks "${large//[][]/}"
+	mount -o remount,size=1G "$H/3/scm0"
+	agrees_at_limit --meta-size 256 2048 --data-size 2GiB --ranks "${large//[][]/}"
+	passes --size 100% --ranks "${large//[][]/}" all && plan=0 || plan=1
+	run "-$plan" dmg pool create --size 100% --ranks "${large//[][]/}" all
+}
+
 @test "upstream's server gets no change from a dry run" {
 	new_site 3 embedded
 	start_site upstream

@@ -29,7 +29,7 @@ const struct cli_page dmg_pool_help[] = {
 	 "their metadata on SSDs. By default the pool spans all available ranks, and belongs "
 	 "to you. A notice names the hosts that are left out because of a maintenance.\n"
 	 "With --nranks, the pool gets as many fault domains as possible, equally many ranks "
-	 "from each, and then the ranks of which other pools have taken the least.\n"
+	 "from each, and then the ranks with the most free space.\n"
 	 "With upstream's engine, all ranks of a pool need the same number of targets. "
 	 "--nranks chooses such ranks, and a mixture is refused.\n"
 	 "The property rd_fac is the number of failed hosts that the pool's containers "

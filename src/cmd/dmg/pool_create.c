@@ -176,6 +176,16 @@ print_pool(struct cli_call *call, const struct daosctl_pool_created *p, struct c
 
 /* ---- the dry run ---- */
 
+static const char *
+describe_space(const Plan__PoolPlan *plan)
+{
+	if (str_eq(plan->space, "uncertain"))
+		return "\nNothing was changed.\n";
+	if (str_eq(plan->space, "enough"))
+		return "\nNothing was changed, and the ranks have enough free space.\n";
+	return "\nNothing was changed, and the free space of the ranks was not checked.\n";
+}
+
 static int
 print_members(struct cli_call *call, const Plan__PoolPlan *plan, struct cli_error *e)
 {
@@ -192,8 +202,7 @@ print_members(struct cli_call *call, const Plan__PoolPlan *plan, struct cli_erro
 		cli_table_cell(t, 1, "%s", m->addr);
 		cli_table_cell(t, 2, "%s", m->fault_domain);
 	}
-	return dmg_print_table(
-	    call, t, "\nNothing was changed, and the free space of the ranks was not checked.\n", e);
+	return dmg_print_table(call, t, describe_space(plan), e);
 }
 
 static int
@@ -319,6 +328,17 @@ warn_of_drains(const Plan__PoolPlan *plan)
 		cli_notice("%s", strbuf_str(&warning));
 }
 
+static void
+warn_of_doubts(const Plan__PoolPlan *plan)
+{
+	_cleanup_(freep) char *ranks = dmg_ranks_text(plan->uncertain_ranks, plan->n_uncertain_ranks);
+
+	if (plan->n_uncertain_ranks > 0)
+		cli_notice("the creation can fail for little free space or a faulty drive on "
+			   "ranks %s; see " CMD("dmg storage query usage"),
+			   ranks ?: "of the pool");
+}
+
 static int
 explain_failure(struct cli_call *call, const struct dmg_pool_create_args *a,
 		const struct daosctl_pool_create_req *req, int r, const struct daosctl_error *error,
@@ -338,13 +358,18 @@ dry_run(struct cli_call *call, const struct dmg_pool_create_args *a,
 {
 	_cleanup_(ctl_reply_freep) ProtobufCMessage *plan = NULL;
 	struct daosctl_error                         error;
+	Plan__PoolPlan                               shown;
 	int r = ctl_pool_create_plan(dmg_control(call), req, &plan, &error);
 
 	if (r != 0)
 		return explain_failure(call, a, req, r, &error, e);
 	warn_of_request(a);
 	warn_of_drains((const Plan__PoolPlan *)plan);
-	cli_print_envelope(call, show_message_json, plan, NULL);
+	warn_of_doubts((const Plan__PoolPlan *)plan);
+	shown = *(const Plan__PoolPlan *)plan;
+	if (str_empty(shown.space))
+		shown.space = TEXT("unchecked");
+	cli_print_envelope(call, show_message_json, &shown.base, NULL);
 	return call->json ? 0 : print_plan(call, (const Plan__PoolPlan *)plan, e);
 }
 

@@ -7,6 +7,7 @@
 #include "server/engines/engines.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pool_private.h"
+#include "server/space/space.h"
 #include "server/targets/targets.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
@@ -41,12 +42,9 @@ static const struct rpc_method_handler record_handler = {"PoolImport", srv_pool_
 static const struct rpc_method_handler count_handler  = {"GetPoolHandles", srv_get_pool_handles};
 
 static const struct rpc_method_handler plan_handlers[] = {
-    {"PoolCreatePlan", srv_pool_create_plan},
-    {"PoolDestroyPlan", srv_pool_destroy_plan},
-    {"PoolExcludePlan", srv_pool_forward},
-    {"PoolExtendPlan", srv_pool_forward},
-    {"PoolReintegratePlan", srv_pool_forward},
-    {"PoolUpgradePlan", srv_pool_forward},
+    {"PoolCreatePlan", srv_pool_create_plan},  {"PoolDestroyPlan", srv_pool_destroy_plan},
+    {"PoolExcludePlan", srv_pool_forward},     {"PoolExtendPlan", srv_pool_forward},
+    {"PoolReintegratePlan", srv_pool_forward}, {"PoolUpgradePlan", srv_pool_forward},
     {"SystemDrainPlan", srv_system_drain},
 };
 
@@ -81,6 +79,12 @@ on_group_updated(void *arg)
 	srv_pool_check_left(arg);
 }
 
+static const struct rank_set *
+known_ranks(const struct sys_pool *pool, void *arg)
+{
+	return srv_pool_known_ranks(arg, pool);
+}
+
 int
 srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 {
@@ -101,8 +105,12 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 
 	s->poolquery = deps->poolquery;
 	s->targets   = srv_targets_new(s->loop, s->client);
+	s->space =
+	    srv_space_new(&(struct srv_space_deps){s->loop, s->client, s->targets, known_ranks, s});
 
-	r = s->targets != NULL ? srv_pools_init(s) : -ENOMEM;
+	r = s->targets != NULL && s->space != NULL ? srv_pools_init(s) : -ENOMEM;
+	if (r == 0)
+		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_space_doubt_all, s->space);
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_pool_forget_extents, s);
 	if (r == 0)
@@ -174,6 +182,7 @@ srv_pools_free(struct srv_pools *s)
 	if (s == NULL)
 		return NULL;
 	vec_fini(&s->refusals.ranks);
+	(void)srv_space_free(s->space);
 	(void)srv_targets_free(s->targets);
 	free(s);
 	return NULL;

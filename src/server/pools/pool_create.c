@@ -15,6 +15,7 @@
 #include "server/db/pause.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
+#include "server/space/space.h"
 #include "server/targets/targets.h"
 
 /* What is known of the pool with the request's UUID. It decides which steps apply. */
@@ -29,17 +30,18 @@ enum progress {
 };
 
 struct srv_create {
-	struct srv_op         op;
-	struct srv_pools     *s;
-	Mgmt__PoolCreateReq  *req;
-	const char           *prefix; /* of a limited caller, or NULL; it lives as long as the call */
-	struct uuid           pool;
+	struct srv_op        op;
+	struct srv_pools    *s;
+	Mgmt__PoolCreateReq *req;
+	const char *prefix; /* of a limited caller, or NULL; it lives as long as the call */
+	struct uuid pool;
 	struct srv_queue_entry turn;
 	bool                   has_lock;
 	uint64_t               term; /* in which it began */
 	enum progress          progress;
 	bool                   is_chosen; /* the leader has chosen among the ranks */
-	struct rpc_status      refusal;   /* to report once the record is removed */
+	struct srv_space_check space;
+	struct rpc_status      refusal; /* to report once the record is removed */
 	Mgmt__PoolCreateResp  *resp;
 };
 
@@ -189,11 +191,11 @@ srv_pool_return_creations(void *arg)
 }
 
 static int
-create_ask_targets(void *arg)
+create_ask_ranks(void *arg)
 {
 	struct srv_create *c = arg;
 
-	return srv_pool_step_ask_targets(c->s, &c->op);
+	return srv_pool_step_ask_ranks(c->s, &c->op, c->req, &c->space);
 }
 
 static int
@@ -361,9 +363,9 @@ create_check_strays(void *arg)
 		return srv_scope_refuse(c->prefix, &c->op.status, "another pool has the UUID %s",
 					c->pool.s);
 	if (r == -EAGAIN)
-		return srv_op_fail_daos(&c->op, -DER_AGAIN,
-					"a host has not reported its pools; see " CMD_NAME(
-					    "dmg system health"));
+		return srv_op_fail_daos(
+		    &c->op, -DER_AGAIN,
+		    "a host has not reported its pools; see " CMD_NAME("dmg system health"));
 	return r;
 }
 
@@ -422,6 +424,17 @@ explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp
 		(void)srv_pool_check_rd_fac(req, f); /* f tells */
 }
 
+/* Only the leader can say what would fit, but an engine's reason is better than a doubt. */
+static void
+explain_lack_of_space(const struct srv_space_check *space, const Mgmt__PoolCreateResp *resp,
+		      struct fault *f)
+{
+	if (resp->status != -DER_NOSPACE || space->fit == SRV_FIT_YES)
+		return;
+	if (space->fit == SRV_FIT_NO || str_empty(f->description))
+		(void)fault_plain(f, -EREMOTEIO, "%s", strbuf_str(&space->reason));
+}
+
 static int
 create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 {
@@ -442,7 +455,10 @@ create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 		c->progress = POOL_REFUSED;
 		if (c->is_chosen && resp->status != -DER_INVAL) /* other ranks may take it */
 			(void)srv_pool_note_answer(c->s, c->req, true); /* only a hint is lost */
+		if (resp->status != -DER_INVAL)
+			srv_space_doubt(c->s->space, c->req->ranks, c->req->n_ranks);
 		explain_refusal(c->req, resp, &why);
+		explain_lack_of_space(&c->space, resp, &why);
 		rpc_status_from_daos_reason(&c->refusal, resp->status, why.description);
 		return SRV_STEP_NEXT;
 	}
@@ -524,8 +540,8 @@ static const struct srv_step create_steps[] = {
     {"enter the queue", SRV_NEEDS_NOTHING, .start = create_enter_queue},
     {"get its turn", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_await_turn,
      .done = create_await_turn_done, .cancel = create_leave_queue},
-    {"learn the ranks' targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_ask_targets,
-     .done = srv_targets_step_ask_done},
+    {"learn the ranks' targets and space", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER,
+     .start = create_ask_ranks, .done = srv_targets_step_ask_done},
     {"lock the UUID", SRV_NEEDS_LEADER, .start = create_lock},
     {"read the record", SRV_NEEDS_LEADER, .start = create_read_record},
 
@@ -612,6 +628,7 @@ create_fini(void *arg)
 	mgmt__pool_create_req__free_unpacked(c->req, NULL);
 	mgmt__pool_create_resp__free_unpacked(c->resp, NULL);
 	rpc_status_fini(&c->refusal);
+	srv_space_check_fini(&c->space);
 	rank_set_fini(&c->turn.ranks);
 }
 

@@ -8,6 +8,7 @@
 #include "common/ranks.h"
 #include "health/pool_probe.h"
 #include "server/pools/pool_private.h"
+#include "server/space/space.h"
 #include "system/former_domains.h"
 
 /* The index of the pool's entry, or else of the first one after it. */
@@ -78,6 +79,7 @@ srv_pool_note_extension(struct srv_pools *s, const struct uuid *pool, const uint
 {
 	struct srv_pool_extent *x = find_or_add(s, pool);
 
+	srv_space_doubt(s->space, ranks, n); /* a rank that returns may or may not have its shard */
 	if (x != NULL && rank_set_add_array(&x->ranks, ranks, n) < 0)
 		x->is_whole = x->has_all_shards = false;
 }

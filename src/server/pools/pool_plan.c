@@ -12,10 +12,14 @@
 #include "rpc/caller.h"
 #include "rpc/message.h"
 #include "server/pools/pool_private.h"
+#include "server/space/space.h"
 #include "server/targets/targets.h"
 
 #define PROP_LABEL  1
 #define PROP_RD_FAC 11
+#define PROP_SVC_RF 19
+
+#define SVC_RF_DEFAULT 2
 
 /* ---- properties ---- */
 
@@ -117,22 +121,61 @@ find_usable_ranks(const struct srv_pools *s, struct rank_set *ret, struct fault 
 	return s->admit(SRV_POOL_PLACE_ANYWHERE, ret, f, s->admit_arg);
 }
 
-/* srv_pool_size() refuses sizes that make no sense. */
-static struct srv_rank_demand
-demand_of(const Mgmt__PoolCreateReq *req)
+static struct srv_size_env
+size_env(const struct cfg_server *cfg)
 {
-	struct srv_rank_demand demand = {.n_ranks = req->num_ranks};
+	struct srv_size_env env = {.has_engines = cfg->n_engines > 0};
 
-	for (size_t t = 0; t < SYS_POOL_TIERS; t++) {
-		double bytes = 0;
-
-		if (t < req->n_tier_bytes)
-			bytes = (double)req->tier_bytes[t] * req->num_ranks;
-		else if (t < req->n_tier_ratio)
-			bytes = (double)req->total_bytes * req->tier_ratio[t];
-		demand.bytes[t] = srv_tier_share(t, bytes, req->mem_ratio);
+	if (env.has_engines) {
+		env.has_bdevs = cfg_engine_has_bdevs(&cfg->engines[0]);
+		env.md_on_ssd = cfg_engine_md_on_ssd(&cfg->engines[0]);
+		env.targets   = (uint32_t)cfg->engines[0].targets;
 	}
-	return demand;
+	return env;
+}
+
+/* As srv_pool_size() divides it, which refuses sizes that make no sense. */
+static double
+shard_bytes(const struct srv_pools *s, const Mgmt__PoolCreateReq *req, size_t tier, size_t n_ranks)
+{
+	double ratio = tier == 0;
+
+	if (tier < req->n_tier_bytes)
+		return (double)req->tier_bytes[tier];
+	if (size_env(s->cfg).has_bdevs && tier < req->n_tier_ratio)
+		ratio = req->tier_ratio[tier];
+	return ratio > 0 && ratio <= 1 ? (double)req->total_bytes * ratio / (double)n_ranks : 0;
+}
+
+static bool has_embedded_engine(const struct srv_pools *s);
+
+static uint64_t
+number_of(const Mgmt__PoolCreateReq *req, uint32_t property, uint64_t otherwise)
+{
+	const Mgmt__PoolProperty *p = find_property(req, property);
+
+	return p != NULL && p->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL ? p->numval
+									       : otherwise;
+}
+
+/* A lack of space must not lower the default rd_fac in silence, so that counts as if it were given. */
+static struct srv_space_request
+space_request_of(const struct srv_pools *s, const Mgmt__PoolCreateReq *req, size_t n_ranks)
+{
+	bool     is_embedded = has_embedded_engine(s);
+	uint64_t rd_fac      = number_of(req, PROP_RD_FAC, is_embedded ? 0 : POOL_RD_FAC_DEFAULT);
+	uint64_t svc_rf      = number_of(
+            req, PROP_SVC_RF, req->num_svc_reps > 0 ? (req->num_svc_reps - 1) / 2 : SVC_RF_DEFAULT);
+	struct srv_space_request wanted = {
+	    .shard       = {.mem_ratio   = req->mem_ratio,
+			    .has_replica = !is_embedded && n_ranks / 2 <= svc_rf},
+	    .n_ranks     = n_ranks,
+	    .n_domains   = (size_t)MIN(rd_fac, UINT32_MAX) + 1,
+	    .total_bytes = req->total_bytes};
+
+	for (size_t t = 0; t < SYS_POOL_TIERS; t++)
+		wanted.shard.bytes[t] = shard_bytes(s, req, t, n_ranks);
+	return wanted;
 }
 
 /* Every record counts: a pool has its space from the start of its creation until it is destroyed. */
@@ -158,38 +201,43 @@ count_pools(struct srv_pools *s, const struct rank_set *ranks, struct srv_rank_c
 
 /* The best choice so far. */
 struct selection {
-	struct srv_rank_demand  demand;
-	uint32_t               *ranks; /* NULL: none */
-	struct srv_choice_merit merit;
+	struct srv_space_request wanted;
+	uint32_t                *ranks; /* NULL: none */
+	struct rank_set          among;
+	struct srv_choice_merit  merit;
 };
 
 static void
 selection_fini(struct selection *best)
 {
 	free(best->ranks);
+	rank_set_fini(&best->among);
 }
 
 static int
 select_among(struct srv_pools *s, const struct rank_set *candidates, struct selection *best)
 {
 	_cleanup_(srv_rank_choice_fini) struct srv_rank_choice choice = {0};
+	_cleanup_(srv_space_view_fini) struct srv_space_view   view   = {0};
 	_cleanup_(freep) uint32_t                             *ranks  = NULL;
 	struct srv_choice_merit                                merit;
 	int                                                    r;
 
-	if (rank_set_count(candidates) < best->demand.n_ranks)
+	if (rank_set_count(candidates) < best->wanted.n_ranks)
 		return 0;
-	ranks = calloc(best->demand.n_ranks, sizeof(*ranks));
+	ranks = calloc(best->wanted.n_ranks, sizeof(*ranks));
 	r     = ranks != NULL ? count_pools(s, candidates, &choice) : -ENOMEM;
+	r     = r ?: srv_space_get_view(s->space, srv_db_get(s->database), candidates, &view);
 	if (r < 0)
 		return r;
-	merit = srv_rank_choice_make(&choice, &best->demand, &s->refusals, ranks);
+	merit = srv_space_choose(&view, &best->wanted, &choice, &s->refusals, ranks);
 	if (best->ranks != NULL && !srv_choice_is_better(merit, best->merit))
 		return 0;
 	free(best->ranks);
 	best->ranks = TAKE_PTR(ranks);
 	best->merit = merit;
-	return 0;
+	rank_set_fini(&best->among);
+	return rank_set_copy(&best->among, candidates);
 }
 
 /* Chooses once for each number of targets. */
@@ -223,27 +271,37 @@ list_targets(const struct srv_pools *s, const struct rank_set *ranks,
 
 /* Where the numbers of targets differ, a rank with an unknown one is the last resort. */
 static int
-choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__PoolCreateReq *req,
-		  bool *ret_is_chosen, struct fault *f)
+select_ranks(struct srv_pools *s, const struct rank_set *usable, struct selection *best,
+	     struct fault *f)
 {
 	_cleanup_(health_target_counts_fini) struct health_target_counts counts = {0};
-	_cleanup_(selection_fini) struct selection best = {.demand = demand_of(req)};
-	int                                        r    = list_targets(s, usable, &counts);
+	int r = list_targets(s, usable, &counts);
 
 	if (r < 0)
 		return r;
 	if (health_targets_are_mixed(&counts))
-		r = select_by_targets(s, &counts, false, &best);
+		r = select_by_targets(s, &counts, false, best);
 	else
-		r = select_among(s, usable, &best);
-	if (r == 0 && best.ranks == NULL)
-		r = select_by_targets(s, &counts, true, &best);
-	if (r < 0)
+		r = select_among(s, usable, best);
+	if (r == 0 && best->ranks == NULL)
+		r = select_by_targets(s, &counts, true, best);
+	if (r == 0 && best->ranks == NULL) /* no number has enough ranks */
+		r = health_targets_check_creation(&counts, f);
+	return r;
+}
+
+static int
+choose_some_ranks(struct srv_pools *s, const struct rank_set *usable, Mgmt__PoolCreateReq *req,
+		  bool *ret_is_chosen, struct fault *f)
+{
+	_cleanup_(selection_fini) struct selection best = {
+	    .wanted = space_request_of(s, req, req->num_ranks)};
+	int r = select_ranks(s, usable, &best, f);
+
+	if (r < 0 || best.ranks == NULL)
 		return r;
-	if (best.ranks == NULL) /* no number has enough ranks */
-		return health_targets_check_creation(&counts, f);
 	*ret_is_chosen = true;
-	return srv_set_ranks(&req->ranks, &req->n_ranks, best.ranks, best.demand.n_ranks);
+	return srv_set_ranks(&req->ranks, &req->n_ranks, best.ranks, best.wanted.n_ranks);
 }
 
 int
@@ -276,19 +334,6 @@ choose_ranks(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen,
 	return r ?: srv_pool_check_ranks(req, &usable, f);
 }
 
-static struct srv_size_env
-size_env(const struct cfg_server *cfg)
-{
-	struct srv_size_env env = {.has_engines = cfg->n_engines > 0};
-
-	if (env.has_engines) {
-		env.has_bdevs = cfg_engine_has_bdevs(&cfg->engines[0]);
-		env.md_on_ssd = cfg_engine_md_on_ssd(&cfg->engines[0]);
-		env.targets   = (uint32_t)cfg->engines[0].targets;
-	}
-	return env;
-}
-
 int
 srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *ret_is_chosen,
 			  struct fault *f)
@@ -316,6 +361,122 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *r
 	if (r < 0)
 		return r;
 	return srv_pool_size(&env, req, f);
+}
+
+/* ---- free space ---- */
+
+/* Empty if the request is refused for its ranks, which a later step reports. */
+static int
+find_candidates(const struct srv_pools *s, const Mgmt__PoolCreateReq *req, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set usable = RANK_SET_INIT;
+	int r = find_usable_ranks(s, &usable, &(struct fault)FAULT_INIT);
+
+	if (r < 0)
+		return r == -ENOMEM ? r : 0;
+	if (req->n_ranks == 0)
+		return req->num_ranks <= rank_set_count(&usable) ? rank_set_copy(ret, &usable) : 0;
+	for (size_t i = 0; i < req->n_ranks; i++)
+		if (!rank_set_has(&usable, req->ranks[i]))
+			return 0;
+	return rank_set_add_array(ret, req->ranks, req->n_ranks);
+}
+
+static bool
+leaves_ranks_to_leader(const Mgmt__PoolCreateReq *req)
+{
+	return req->n_ranks == 0 && req->num_ranks > 0;
+}
+
+/*
+ * An old figure alone must neither refuse a pool, nor cost it a fault domain, nor pass a dry run. So
+ * the hosts of such ranks are asked again.
+ */
+static int
+renew_space(struct srv_pools *s, struct srv_op *op, const struct rank_set *candidates,
+	    const struct selection *best, const struct srv_space_check *check)
+{
+	_cleanup_(srv_space_view_fini) struct srv_space_view view  = {0};
+	_cleanup_(rank_set_fini) struct rank_set             ranks = RANK_SET_INIT;
+	int                                                  r     = 0;
+
+	if (check->is_dry_run)
+		r = rank_set_add_array(&ranks, best->ranks, best->wanted.n_ranks);
+	if (r == 0 && (best->merit.fit != SRV_FIT_YES || best->merit.is_narrowed))
+		r = srv_space_get_view(s->space, op->db, candidates, &view);
+	vec_foreach (&view.rows, row)
+		if (r == 0 && srv_space_row_fit(row, &best->wanted.shard) != SRV_FIT_YES)
+			r = rank_set_add(&ranks, row->rank);
+	return r ?: srv_space_step_ask(s->space, op, &ranks, check->epoch, true);
+}
+
+static int
+judge_space(struct srv_pools *s, const struct selection *best, struct srv_space_check *check)
+{
+	_cleanup_(srv_space_view_fini) struct srv_space_view view     = {0};
+	_cleanup_(rank_set_fini) struct rank_set             chosen   = RANK_SET_INIT;
+	size_t                                               n_shared = 0;
+	int r = rank_set_add_array(&chosen, best->ranks, best->wanted.n_ranks);
+
+	check->fit = best->merit.fit;
+	if (check->fit == SRV_FIT_YES && !check->is_dry_run)
+		return r;
+	r = r ?: srv_space_get_view(s->space, srv_db_get(s->database), &best->among, &view);
+	check->is_known = true;
+	vec_foreach (&view.rows, row)
+		n_shared += row->space != NULL && row->space->scm_is_shared &&
+			    rank_set_has(&chosen, row->rank);
+	vec_foreach (&view.rows, row) {
+		if (r < 0 || !rank_set_has(&chosen, row->rank))
+			continue;
+		check->is_known &= row->space != NULL;
+		if (!srv_space_row_is_safe(row, &best->wanted.shard, n_shared))
+			r = vec_push(&check->doubtful, row->rank);
+	}
+	r = r ?: srv_space_explain(&view, &best->wanted, &chosen, &check->reason);
+	return r ?: strbuf_error(&check->reason);
+}
+
+/* Makes the choice that srv_pool_complete_request() will make. */
+static int
+check_space(struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req,
+	    const struct rank_set *candidates, struct srv_space_check *check)
+{
+	size_t n_ranks = leaves_ranks_to_leader(req) ? req->num_ranks : rank_set_count(candidates);
+	_cleanup_(selection_fini) struct selection best = {.wanted =
+							       space_request_of(s, req, n_ranks)};
+	int r = select_ranks(s, candidates, &best, &(struct fault)FAULT_INIT);
+
+	if (r == -ENOMEM)
+		return r;
+	if (best.ranks == NULL)
+		return SRV_STEP_NEXT;
+	return renew_space(s, op, candidates, &best, check) ?: judge_space(s, &best, check);
+}
+
+int
+srv_pool_step_ask_ranks(struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req,
+			struct srv_space_check *check)
+{
+	_cleanup_(rank_set_fini) struct rank_set candidates = RANK_SET_INIT;
+	int                                      r          = 0;
+
+	check->epoch = check->epoch ?: srv_space_epoch(s->space);
+	if (check->is_dry_run || leaves_ranks_to_leader(req))
+		r = find_candidates(s, req, &candidates);
+	/* Each of these returns 0 only if it need not wait. */
+	r = r ?: srv_space_step_ask(s->space, op, &candidates, check->epoch, false);
+	r = r ?: srv_pool_step_ask_targets(s, op);
+	if (r != 0 || rank_set_empty(&candidates))
+		return r;
+	return check_space(s, op, req, &candidates, check);
+}
+
+void
+srv_space_check_fini(struct srv_space_check *check)
+{
+	vec_fini(&check->doubtful);
+	strbuf_fini(&check->reason);
 }
 
 /* ---- rd_fac ---- */
@@ -369,7 +530,8 @@ has_embedded_engine(const struct srv_pools *s)
 
 /* req is complete, so its ranks are members. */
 static int
-reply_with_plan(const struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req)
+reply_with_plan(const struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req,
+		const struct srv_space_check *space)
 {
 	_cleanup_(freep) Plan__PlannedRank **rows = srv_make_rows(req->n_ranks, sizeof(**rows));
 	Plan__PoolPlan                       plan = PLAN__POOL_PLAN__INIT;
@@ -398,6 +560,12 @@ reply_with_plan(const struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCr
 	plan.rd_fac      = resulting_rd_fac(req, plan.single_copy);
 	plan.members     = rows;
 	plan.n_members   = req->n_ranks;
+
+	plan.space = space->is_known ? TEXT("enough") : TEXT("unchecked");
+	if (space->doubtful.n > 0)
+		plan.space = TEXT("uncertain");
+	plan.uncertain_ranks   = space->doubtful.v;
+	plan.n_uncertain_ranks = space->doubtful.n;
 	return srv_op_reply(op, &plan.base);
 }
 
@@ -441,27 +609,34 @@ struct dry_run {
 	struct srv_op        op;
 	struct srv_pools    *s;
 	Mgmt__PoolCreateReq *req;
+
+	struct srv_space_check space;
 };
 
 static int
-dry_run_ask_targets(void *arg)
+dry_run_ask_ranks(void *arg)
 {
 	struct dry_run *x = arg;
 
-	return x->req != NULL ? srv_pool_step_ask_targets(x->s, &x->op) : -ENOMEM;
+	return x->req != NULL ? srv_pool_step_ask_ranks(x->s, &x->op, x->req, &x->space) : -ENOMEM;
 }
 
 static int
 dry_run_reply(void *arg)
 {
 	struct dry_run *x = arg;
+	int             r = make_plan(x->s, x->req, &x->op.status);
 
-	return make_plan(x->s, x->req, &x->op.status) ?: reply_with_plan(x->s, &x->op, x->req);
+	if (r < 0)
+		return r;
+	if (x->space.fit == SRV_FIT_NO)
+		return srv_op_fail_daos(&x->op, -DER_NOSPACE, strbuf_str(&x->space.reason));
+	return reply_with_plan(x->s, &x->op, x->req, &x->space);
 }
 
 static const struct srv_step dry_run_steps[] = {
-    {"learn the ranks' targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = dry_run_ask_targets,
-     .done = srv_targets_step_ask_done},
+    {"learn the ranks' targets and space", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER,
+     .start = dry_run_ask_ranks, .done = srv_targets_step_ask_done},
     {"reply", SRV_NEEDS_LEADER, .start = dry_run_reply},
 };
 
@@ -471,6 +646,7 @@ dry_run_fini(void *arg)
 	struct dry_run *x = arg;
 
 	mgmt__pool_create_req__free_unpacked(x->req, NULL);
+	srv_space_check_fini(&x->space);
 }
 
 static const struct srv_op_type dry_run_type = {
@@ -497,7 +673,8 @@ srv_pool_create_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 	x = srv_op_for_call(s->runner, &dry_run_type, call);
 	if (x == NULL)
 		return;
-	x->s   = s;
-	x->req = rpc_message_copy(msg);
+	x->s                = s;
+	x->req              = rpc_message_copy(msg);
+	x->space.is_dry_run = true;
 	srv_op_start(&x->op);
 }

@@ -20,6 +20,7 @@
 #include "server/request/message.h"
 #include "server/request/pool_scope.h"
 #include "server/request/rank_choice.h"
+#include "server/request/space_advice.h"
 
 /* Of one dRPC that pool services are given, and of what the leader starts by itself. */
 #define SRV_POOL_TIME_MS   (5 * 60 * 1000ULL)
@@ -65,11 +66,12 @@ struct srv_pools {
 	struct srv_poolquery    *poolquery;
 
 	struct srv_targets *targets;
+	struct srv_space   *space;
 
 	VEC(struct srv_pool_lock) locks;
-	struct srv_pool_watch    *watches;
-	struct srv_queue          creates;
-	struct srv_refusals       refusals;
+	struct srv_pool_watch *watches;
+	struct srv_queue       creates;
+	struct srv_refusals    refusals;
 	VEC(struct srv_eviction *) evictions; /* being collected, or under way */
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
@@ -91,8 +93,8 @@ struct srv_pools {
 	void               *find_strays_arg;
 	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents; /* by UUID */
-	srv_label_released_fn on_label_released;
-	void *on_label_released_arg;
+	srv_label_released_fn    on_label_released;
+	void                    *on_label_released_arg;
 	struct srv_pool_recorder recorder;
 };
 
@@ -162,7 +164,7 @@ struct srv_pool_opts {
 	struct rpc_call *caller; /* that cb answers: gone, it ends what only reads. May be NULL */
 	srv_pool_cb      cb;
 	void            *arg;
-	bool             locks; /* the pool, also if the method does not need that */
+	bool             locks;      /* the pool, also if the method does not need that */
 	bool             is_dry_run; /* of a PoolExclude or a PoolReintegrate */
 };
 /*
@@ -265,7 +267,7 @@ int srv_pool_forecast(struct srv_pools *s, const struct srv_pool_opts *o,
 
 struct srv_destroy_opts {
 	struct uuid pool;
-	const char *sys; /* as the request has it, copied; NULL: the system's name */
+	const char *sys;    /* as the request has it, copied; NULL: the system's name */
 	const char *prefix; /* that the pool's label must have, borrowed until cb; NULL: any */
 	bool        force;
 	bool        recursive;
@@ -350,6 +352,23 @@ void srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *req,
 /* A loop_fn on the module, for a pause: the clients of the queued creations repeat them. */
 void srv_pool_return_creations(void *arg);
 
+/* What the leader knows about the space for a request. */
+struct srv_space_check {
+	bool         is_dry_run; /* the caller sets it */
+	uint64_t     epoch;
+	enum srv_fit fit;
+	bool         is_known;  /* in a dry run: of all ranks of the pool */
+	VEC(uint32_t) doubtful; /* ranks */
+	struct strbuf reason;   /* with advice, unless the pool fits */
+};
+
+void srv_space_check_fini(struct srv_space_check *check);
+/*
+ * As the next function, for a new pool that is not complete yet. For a dry run and for a choice of ranks,
+ * it also learns their space, and fills *check when it ends. It refuses nothing.
+ */
+int srv_pool_step_ask_ranks(struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req,
+			    struct srv_space_check *check);
 /* Starts a step that learns the ranks' numbers of targets: see srv_targets_step_ask(). */
 int  srv_pool_step_ask_targets(struct srv_pools *s, struct srv_op *op);
 void srv_pool_create_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

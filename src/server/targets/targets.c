@@ -100,6 +100,13 @@ store(struct srv_targets *s, const struct entry *fresh)
 }
 
 int
+srv_targets_note(struct srv_targets *s, uint32_t rank, uint64_t incarnation, uint32_t targets)
+{
+	return store(s,
+		     &(struct entry){.rank = rank, .targets = targets, .incarnation = incarnation});
+}
+
+int
 srv_targets_list(const struct srv_targets *s, const struct sys_db *db, const uint32_t *ranks,
 		 size_t n, struct health_target_counts *out)
 {

@@ -21,6 +21,9 @@ struct srv_targets *srv_targets_free(struct srv_targets *s);
 int srv_targets_step_ask(struct srv_targets *s, struct srv_op *op);
 int srv_targets_step_ask_done(void *arg, const struct srv_outcome *outcome);
 
+/* Records the answer to another HostStatus request; 0 targets if there was none. -ENOMEM. */
+int srv_targets_note(struct srv_targets *s, uint32_t rank, uint64_t incarnation, uint32_t targets);
+
 /* Adds those of the ranks that are members to *out, which borrows from the database. -ENOMEM. */
 int srv_targets_list(const struct srv_targets *s, const struct sys_db *db, const uint32_t *ranks,
 		     size_t n, struct health_target_counts *out);
