@@ -185,6 +185,29 @@ has_forgotten() { ! remembers "$1"; }
 	run ! on 4 engines_ready 1
 }
 
+@test "hosts whose new list names none of the replicas join, also if all restart at once" {
+	local i
+	new_hosts 5 1
+	each_host start_server --auto-format
+	await_ranks 5
+	for i in 2 3 4 5; do
+		on $i wait_until 20 remembers 1
+		on $i stop_server KILL
+		on $i list_replicas 2 3 4
+	done
+	for i in 5 4 3 2; do on $i start_server; done
+	for i in 2 3 4 5; do on $i wait_until 30 engines_ready 1; done
+	on 4 stop_server KILL # it has stored the replicas under its new list by now, or not yet
+	on 4 start_server
+	on 4 wait_until 30 engines_ready 1
+	on 2 wait_until 20 all_joined 5
+	run ! grep 'ms restore' "$H"/?/log/server.log
+
+	for i in 2 3 4; do on 2 dmg system replica add "$NET.$i"; done
+	on 2 dmg system remove "$NET.1"
+	on 2 wait_until 30 dmg system health
+}
+
 @test "a host that was down while the replicas changed is told by the leader" {
 	new_hosts 3 1
 	on 2 list_replicas 1 2 4

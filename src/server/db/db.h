@@ -131,6 +131,11 @@ int srv_db_transfer(struct srv_db *s, const char *address, sys_done_cb cb, void 
  */
 int srv_db_remove_replica(struct srv_db *s, const char *address, sys_done_cb cb, void *arg,
 			  struct fault *f);
+/*
+ * The replicas that a leader has named to this host, also under an earlier configuration. They are
+ * polled while this replica has no copy, so it finds the leader if its list names only new replicas.
+ */
+void srv_db_set_learned_replicas(struct srv_db *s, const char (*replicas)[SYS_ADDR_SIZE], size_t n);
 /* Fills ret with up to max replicas that failed their latest poll, borrowed. Returns how many. */
 size_t srv_db_silent_replicas(const struct srv_db *s, const char **ret, size_t max);
 /* Whether the raft group, *ret, was changed by command or has a host that is not configured. */

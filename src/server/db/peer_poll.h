@@ -20,6 +20,9 @@ struct srv_poll {
 	loop_fn                    done;
 	void                      *arg;
 
+	char   learned[SRV_GROUP_MAX][SYS_ADDR_SIZE]; /* see srv_db_set_learned_replicas() */
+	size_t n_learned;
+
 	struct srv_poll_memory result;
 };
 

@@ -21,6 +21,12 @@ struct file_work {
 };
 
 static void
+tell_database(struct srv_discovery *s, const struct srv_learned *learned)
+{
+	srv_db_set_learned_replicas(s->deps.database, learned->replicas, learned->n_replicas);
+}
+
+static void
 apply(struct srv_discovery *s, const struct srv_learned *learned)
 {
 	struct srv_net *net = &s->deps.host->net;
@@ -28,6 +34,7 @@ apply(struct srv_discovery *s, const struct srv_learned *learned)
 	int             r;
 
 	s->known.learned = *learned;
+	tell_database(s, learned);
 	for (size_t i = 0; i < learned->n_replicas; i++)
 		replicas[i] = learned->replicas[i];
 	r = ctl_client_set_learned_hosts(s->deps.client, replicas, learned->n_replicas);
@@ -78,6 +85,10 @@ take_file(struct srv_discovery *s, const struct file_work *w)
 		r = srv_learned_parse(w->text, net->configured.v, net->configured.n, &learned);
 	if (r == 0 && learned.system_id == srv_discovery_host_id(s))
 		apply(s, &learned);
+	else if (r == -ESTALE && net->is_replica &&
+		 srv_learned_parse_stale(w->text, &learned) == 0 &&
+		 learned.system_id == srv_discovery_host_id(s))
+		tell_database(s, &learned); /* its new list may name only hosts that wait like it */
 	else if (r == -ESTALE)
 		log_info("mgmt_svc_replicas has changed, so the replicas in %s are not used",
 			 w->path);
@@ -168,6 +179,8 @@ has_storage(const struct srv_discovery *s)
 void
 srv_known_advance(struct srv_discovery *s)
 {
+	if (!har_harness_has_rank(s->harness) && s->known.loaded)
+		tell_database(s, &(struct srv_learned){0});
 	if (s->known.learned.system_id != 0 && !har_harness_has_rank(s->harness)) {
 		apply(s, &(struct srv_learned){0}); /* erased or formatted */
 		s->known.unsaved = false;

@@ -84,8 +84,9 @@ take_value(char **rest, const char *key)
 	return line != NULL && str_starts(line, key) ? line + strlen(key) : none;
 }
 
-int
-srv_learned_parse(const char *text, char *const *configured, size_t n, struct srv_learned *ret)
+static int
+parse(const char *text, char *const *configured, size_t n, struct srv_learned *ret,
+      bool *ret_is_stale)
 {
 	_cleanup_(strbuf_fini) struct strbuf expected = STRBUF_INIT;
 	_cleanup_(freep) char               *copy     = strdup(text);
@@ -104,8 +105,28 @@ srv_learned_parse(const char *text, char *const *configured, size_t n, struct sr
 			return -EINVAL;
 	if (m.system_id == 0 || rest == NULL || !str_ends(rest, "\n"))
 		return -EINVAL;
-	if (!str_eq(rest, strbuf_str(&expected)))
-		return -ESTALE;
+	*ret          = m;
+	*ret_is_stale = !str_eq(rest, strbuf_str(&expected));
+	return 0;
+}
+
+int
+srv_learned_parse(const char *text, char *const *configured, size_t n, struct srv_learned *ret)
+{
+	struct srv_learned m;
+	bool               is_stale;
+	int                r = parse(text, configured, n, &m, &is_stale);
+
+	if (r < 0 || is_stale)
+		return r ?: -ESTALE;
 	*ret = m;
 	return 0;
+}
+
+int
+srv_learned_parse_stale(const char *text, struct srv_learned *ret)
+{
+	bool is_stale;
+
+	return parse(text, NULL, 0, ret, &is_stale);
 }

@@ -23,3 +23,5 @@ void srv_learned_format(const struct srv_learned *m, char *const *configured, si
 			struct strbuf *b);
 /* -ESTALE: it was written under another configured list. -EINVAL: damaged, or of another version. */
 int srv_learned_parse(const char *text, char *const *configured, size_t n, struct srv_learned *ret);
+/* The same, whatever the configuration was when the file was written. */
+int srv_learned_parse_stale(const char *text, struct srv_learned *ret);
