@@ -2,7 +2,9 @@
 #include "agent/connection_private.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
+#include "common/log.h"
 #include "drpc/blob.h"
 #include "rpc/message.h"
 
@@ -33,6 +35,42 @@ agent_connection_fini(struct agent_connection *c)
 	c->client = ctl_client_free(c->client);
 	c->io     = rpc_io_free(c->io);
 	c->loop   = loop_free(c->loop);
+}
+
+/* The pool handles that the agent tracks belong to one system. */
+static int
+take_access_points(struct agent_connection *c, const struct cfg_agent *cfg,
+		   const struct cfg_agent *edited, struct fault *f)
+{
+	if (!str_eq(edited->name, cfg->name))
+		return fault_plain(f, -EINVAL, "name has changed, which needs a restart");
+	return ctl_client_set_hosts(c->client, (const char *const *)edited->hosts.v,
+				    edited->hosts.n, f);
+}
+
+void
+agent_connection_reload(struct agent_connection *c, const struct cfg_agent *cfg, const char *path)
+{
+	_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	_cleanup_(freep) char                           *summary  = NULL;
+	struct cfg_agent                                *edited   = NULL;
+	struct fault                                     f        = FAULT_INIT;
+	struct stat                                      st;
+	int                                              r;
+
+	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return; /* a pipe was read once, and would now block the loop */
+	r = cfg_agent_load(path, &edited, &problems);
+	if (r == 0)
+		r = take_access_points(c, cfg, edited, &f);
+	else
+		summary = cfg_problems_summary(&problems, NULL);
+	if (r == 0)
+		log_info("reloaded access_points from %s", path);
+	else
+		log_error("the previous access_points stay in use: %s",
+			  summary ?: (f.set ? f.description : strerror(-r)));
+	(void)cfg_agent_free(edited); /* always NULL */
 }
 
 struct pending {

@@ -33,6 +33,7 @@ static const int handled_signals[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2}
 
 struct agent {
 	const struct cfg_agent   *cfg;
+	const char               *config_path; /* NULL: there is no file */
 	struct sec_tls           *tls;
 	struct agent_connection   connection;
 	struct loop_signal       *signals[ARRAY_SIZE(handled_signals)];
@@ -142,6 +143,8 @@ reload(struct agent *a)
 
 	if (r < 0)
 		log_error("cannot reopen log_file: %s", strerror(-r));
+	if (a->config_path != NULL)
+		agent_connection_reload(&a->connection, a->cfg, a->config_path);
 	if (a->tls != NULL && sec_tls_reload(a->tls, &f) < 0) {
 		log_error("the previous certificates stay in use: %s", f.description);
 		return;
@@ -265,9 +268,10 @@ agent_hold_signals(bool hold)
 }
 
 int
-agent_run(const struct cfg_agent *cfg, struct sec_tls *tls, struct fault *f)
+agent_run(const struct cfg_agent *cfg, const char *config_path, struct sec_tls *tls,
+	  struct fault *f)
 {
-	_cleanup_(agent_fini) struct agent a    = {.cfg = cfg, .tls = tls};
+	_cleanup_(agent_fini) struct agent a = {.cfg = cfg, .config_path = config_path, .tls = tls};
 	_cleanup_(freep) char             *path = str_format("%s/" SOCKET_NAME, cfg->runtime_dir);
 	int                                r;
 

@@ -12,9 +12,11 @@
 void agent_hold_signals(bool hold);
 /*
  * Serves local clients until SIGTERM or SIGINT. `tls` is NULL when certificates are off. Returns 0,
- * or a negative errno with a fault if the agent cannot start.
+ * or a negative errno with a fault if the agent cannot start. SIGHUP reads access_points again from
+ * `config_path`, unless that is NULL.
  */
-int agent_run(const struct cfg_agent *cfg, struct sec_tls *tls, struct fault *f);
+int agent_run(const struct cfg_agent *cfg, const char *config_path, struct sec_tls *tls,
+	      struct fault *f);
 
 /* Adds the problems that the config module cannot see: patterns and the socket path. 0 or -ENOMEM. */
 int agent_check_config(const struct cfg_agent *cfg, struct cfg_problems *problems);

@@ -422,7 +422,9 @@ advise_service(const struct plan *p)
 			      "reexec names the key and changes nothing");
 	else
 		bundle_notify(p->opts->notice,
-			      "if daos_agent runs, restart it to apply the new configuration");
+			      "if daos_agent runs, reload it to apply access_points and the "
+			      "certificates. Other keys need a restart, which closes the pool "
+			      "handles on this host");
 }
 
 int

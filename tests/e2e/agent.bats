@@ -147,6 +147,27 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	[[ $output == *DER_CONTROL_INCOMPAT* ]]
 }
 
+@test "a reload takes the new access_points of the same system, and keeps the old ones after an error" {
+	new_system
+	dmg pool create --scm-size=64MB tank
+	start_agent
+	kill -TERM "$EXTRA_PIDS"
+	wait "$EXTRA_PIDS"
+	cp "$H/conf/agent.yml" "$H/good.yml"
+	sed -i "s/^hostlist:.*/hostlist: ['127.0.0.1:$(free_port)']/" "$H/conf/control.yml"
+	start_agent
+	# reload_with SED_SCRIPT LOG_TEXT
+	reload_with() {
+		sed "$1" "$H/good.yml" >"$H/conf/agent.yml"
+		kill -HUP "$EXTRA_PIDS"
+		wait_until 20 grep -q "$2" "$H/log/agent.out"
+	}
+	reload_with 's/^name:.*/name: other/' 'previous access_points stay in use: name has changed'
+	reload_with '' 'reloaded access_points'
+	reload_with 's/^access_points:.*/access_points: []/' 'previous access_points stay in use: .*is empty'
+	kv cont create tank box
+}
+
 @test "config check reports every problem with its line, and start the first" {
 	printf '%s\n' 'acces_points: [a]' 'telemetry_enabled: true' 'credential_config: {cache_expiration: soon}' >"$FILE"
 	run daos_agent config check -o "$FILE"

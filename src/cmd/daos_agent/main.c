@@ -73,7 +73,7 @@ start(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return r;
 	open_files_raise_limit();
-	r = agent_run(s.cfg, s.tls, &f);
+	r = agent_run(s.cfg, s.path, s.tls, &f);
 	return r < 0 ? da_fail(e, r, &f) : 0;
 }
 
@@ -188,7 +188,7 @@ static const struct cli_app app = {
     .summary = "daos_agent runs on every DAOS client host. It tells local processes how to reach "
 	       "the system, signs their credentials and evicts the pool handles that they leave "
 	       "behind. SIGUSR1 evicts all pool handles, SIGUSR2 refreshes the caches, and SIGHUP "
-	       "reloads the certificates and reopens the log.",
+	       "reloads access_points and the certificates, and reopens the log.",
     .globals = globals,
     .globals_size = sizeof(struct da_globals),
     .commands     = commands,
