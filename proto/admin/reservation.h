@@ -21,6 +21,13 @@ reservation_is_removal(const Admin__Reservation *r)
 	return r->kind == ADMIN__RESERVATION__KIND__REMOVAL;
 }
 
+/* The leader chooses when its ranks stop. A client of release 0.3.0 asks for that itself. */
+static inline bool
+reservation_removes_in_steps(const Admin__Reservation *r)
+{
+	return reservation_is_removal(r) && r->drive;
+}
+
 /* Maintenance or a removal: the host's server and storage may be gone too. */
 static inline bool
 reservation_takes_host(const Admin__Reservation *r)

@@ -5,11 +5,13 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "common/hostlist.h"
 #include "common/name_list.h"
 #include "health/fix_commands.h"
 #include "health/health_private.h"
 #include "health/overlaps.h"
 #include "health/pool_usage.h"
+#include "health/removal_steps.h"
 
 struct request {
 	const Health__SystemFacts *facts;
@@ -57,8 +59,12 @@ add_note_take(struct request *x, char *text)
 bool
 health_note_is_warning(const char *note)
 {
-	static const char *const progress[] = {"Drain: ", "Hold: ", "During the maintenance, ",
-					       "Moving the leadership ", "Stopping ranks "};
+	static const char *const progress[] = {"Drain: ",
+					       "Hold: ",
+					       "During the maintenance, ",
+					       "Moving the leadership ",
+					       "Stopping ranks ",
+					       HEALTH_STEP_NOTE};
 
 	for (size_t i = 0; i < ARRAY_SIZE(progress); i++)
 		if (str_starts(note, progress[i]))
@@ -289,6 +295,35 @@ announce(struct request *x)
 				     "dmg pool list") " shows the state of each pool"));
 }
 
+/* It lasts as long as the admission. */
+static const char *
+hosts_text(struct request *x, const struct rank_set *ranks)
+{
+	struct hostset *set  = NULL;
+	const char     *text = NULL;
+	int             r    = hostset_new(&set);
+
+	for (size_t i = 0; r == 0 && i < x->facts->n_ranks; i++)
+		if (rank_set_has(ranks, x->facts->ranks[i]->rank))
+			r = hostset_insert(set, x->facts->hosts[x->facts->ranks[i]->host]->address,
+					   NULL);
+	if (r == 0)
+		text = own_take(x, hostset_text(set));
+	hostset_free(set);
+	return text ?: "?";
+}
+
+static void
+announce_steps(struct request *x, const struct health_removal *removal)
+{
+	size_t n = removal->steps.n;
+
+	for (size_t i = 0; n > 1 && i < n; i++)
+		add_note_take(x, str_format(HEALTH_STEP_NOTE "%zu of %zu: remove %s (ranks %s)",
+					    i + 1, n, hosts_text(x, &removal->steps.v[i]),
+					    ranks_text(x, &removal->steps.v[i])));
+}
+
 static void
 warn_of_engines(struct request *x)
 {
@@ -424,6 +459,20 @@ note_failed_storage(struct request *x)
 	}
 }
 
+/* The leader judges each step of such a removal. Between two steps, a pool may seem to forbid it. */
+static bool
+is_removal_under_way(const struct request *x)
+{
+	for (size_t i = 0; i < x->facts->n_hosts; i++) {
+		const Admin__Reservation *r = x->reserved[i];
+
+		if (x->chosen[i] &&
+		    (r == NULL || !reservation_removes_in_steps(r) || !reservation_is_drained(r)))
+			return false;
+	}
+	return reservation_is_removal(&x->like);
+}
+
 /* A refusal has no notes, since they read like progress. */
 static bool
 judge(struct request *x)
@@ -431,11 +480,17 @@ judge(struct request *x)
 	struct health_report *report  = &x->out->report;
 	enum health_purpose   purpose = health_purpose_of(&x->like);
 
-	check(x, health_may_stop(x->facts, x->chosen, purpose, report));
+	_cleanup_(health_removal_fini) struct health_removal removal = {0};
+
+	if (purpose == HEALTH_FOR_REMOVAL)
+		check(x, health_may_remove(x->facts, x->chosen, &removal, report));
+	else
+		check(x, health_may_stop(x->facts, x->chosen, purpose, report));
 	vec_foreach (&report->problems, p)
 		if (!health_reason_passes(&x->like, p))
 			return refuse_with_reasons(x, purpose);
 	announce(x);
+	announce_steps(x, &removal);
 	warn_of_classes(x);
 	warn_of_engines(x);
 	for (size_t i = 0; i < report->problems.n; i++)
@@ -560,7 +615,7 @@ health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req,
 		(void)refuse_take(
 		    &x, EINVAL, strdup("the request is neither for maintenance nor for a removal"));
 	} else if (choose_hosts(&x) && choose_treatment(&x)) {
-		if (judge(&x))
+		if (is_removal_under_way(&x) || judge(&x))
 			grant(&x);
 	}
 	ret->decision.notes   = ret->notes.v;

@@ -24,6 +24,9 @@ int  health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req
 		  struct health_admission *ret);
 void health_admission_fini(struct health_admission *a);
 
+/* How the notes begin that forecast the steps of a removal. */
+#define HEALTH_STEP_NOTE "Planned step "
+
 /* Whether a note of a decision does more than describe the work. Older leaders word them alike. */
 bool health_note_is_warning(const char *note);
 

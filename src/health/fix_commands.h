@@ -37,6 +37,7 @@
 #define RUN_POOL_SET_PROP_SELF_HEAL     CMD("dmg pool set-prop {pool} 'self_heal:exclude;rebuild'")
 #define RUN_POOL_SET_PROP_REINTEGRATION CMD("dmg pool set-prop {pool} reintegration:data_sync")
 #define RUN_POOL_SET_PROP_NO_EXCLUDE    CMD("dmg pool set-prop {pool} self_heal:rebuild")
+#define RUN_POOL_SET_PROP_SVC_RF        CMD("dmg pool set-prop {pool} svc_rf:1")
 #define RUN_POOL_UPGRADE_WAIT           CMD("dmg pool upgrade {pool} --wait")
 #define RUN_STORAGE_FORMAT_WAIT         CMD("dmg storage format --wait")
 #define RUN_STORAGE_FORMAT              CMD("dmg storage format -l {hosts}")

@@ -365,7 +365,11 @@ struct health_stop {
 	bool                is_question; /* ok-to-stop: like a hold, but nothing is reserved */
 	bool is_final;  /* no later check follows, so pools that are in progress count too */
 	bool is_notice; /* a drain is judged also where the pool's space is not known */
+	struct health_removal *removal; /* gets the steps of a removal; NULL: all stop at once */
 };
+
+/* In removal_steps.c. Sets stop->removal, or adds a reason for each service that allows no steps. */
+void health_plan_removal(struct health_run *run, const struct health_stop *stop);
 
 /* Whether the pool is judged for this stop. Nothing needs one that is being destroyed. */
 bool health_stop_judges(const struct health_stop *stop, const Health__Pool *pool);

@@ -7,6 +7,7 @@
 
 #include "health/health_private.h"
 #include "health/planned.h"
+#include "health/removal_steps.h"
 #include "health/verdict.h"
 
 /* ---- a step of a rolling restart ---- */
@@ -176,7 +177,7 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 
 static int
 judge(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose purpose,
-      bool is_final, struct health_report *ret)
+      bool is_final, struct health_removal *removal, struct health_report *ret)
 {
 	_cleanup_(health_stop_fini) struct health_stop stop = {0};
 	struct health_run                              run;
@@ -186,6 +187,7 @@ judge(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose p
 		return r;
 	health_stop_init(&stop, &run, hosts, purpose);
 	stop.is_final = is_final;
+	stop.removal  = removal;
 	check_purpose(&run, &stop);
 	return health_run_finish(&run, ret);
 }
@@ -194,14 +196,30 @@ int
 health_may_stop(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose purpose,
 		struct health_report *ret)
 {
-	return judge(facts, hosts, purpose, false, ret);
+	return judge(facts, hosts, purpose, false, NULL, ret);
 }
 
 int
 health_may_stop_now(const Health__SystemFacts *facts, const bool *hosts,
 		    enum health_purpose purpose, struct health_report *ret)
 {
-	return judge(facts, hosts, purpose, true, ret);
+	return judge(facts, hosts, purpose, true, NULL, ret);
+}
+
+int
+health_may_remove(const Health__SystemFacts *facts, const bool *hosts,
+		  struct health_removal *ret_steps, struct health_report *ret)
+{
+	*ret_steps = (struct health_removal){0};
+	return judge(facts, hosts, HEALTH_FOR_REMOVAL, false, ret_steps, ret);
+}
+
+int
+health_may_remove_now(const Health__SystemFacts *facts, const bool *hosts,
+		      struct health_removal *ret_steps, struct health_report *ret)
+{
+	*ret_steps = (struct health_removal){0};
+	return judge(facts, hosts, HEALTH_FOR_REMOVAL, true, ret_steps, ret);
 }
 
 enum health_override

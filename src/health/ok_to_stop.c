@@ -372,7 +372,8 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 	bool excludes = excludes_ranks(run, pool, stop);
 
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
-	if ((loss.stop_affects_service || excludes) && !loss.service_has_quorum)
+	if ((loss.stop_affects_service || excludes) && !loss.service_has_quorum &&
+	    stop->removal == NULL)
 		report_service(run, pool, &loss, stop);
 	if (status != NULL && (loss.stop_affects_data || excludes) &&
 	    !health_check_upgrade_stop(run, pool))
@@ -461,6 +462,8 @@ check_pools(struct health_run *run, const struct health_stop *stop)
 	for (size_t i = 0; i < facts->n_pools; i++)
 		if (health_stop_judges(stop, facts->pools[i]))
 			check_pool(run, facts->pools[i], stop);
+	if (stop->removal != NULL)
+		health_plan_removal(run, stop);
 }
 
 bool

@@ -38,7 +38,17 @@ enum step {
 };
 
 /* The last one is asked only of a pool with an old layout. */
-enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, SERVICE_RANKS, UPGRADE, PROPERTIES };
+enum {
+	RD_FAC,
+	SPACE_RB,
+	SELF_HEAL,
+	LABEL,
+	REINTEGRATION,
+	SERVICE_RANKS,
+	SVC_RF,
+	UPGRADE,
+	PROPERTIES
+};
 
 struct health_pool_probe {
 	enum step            step;
@@ -82,9 +92,9 @@ health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service
 		      struct health_pool_probe **ret)
 {
 	/* The leader compares the label and the service ranks with its record. */
-	static const char *const names[PROPERTIES] = {"rd_fac",        "space_rb",      "self_heal",
-						      "label",         "reintegration", "svc_list",
-						      "upgrade_status"};
+	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb",      "self_heal",
+						       "label",  "reintegration", "svc_list",
+						       "svc_rf", "upgrade_status"};
 	struct health_pool_probe *p = calloc(1, sizeof(*p) + n * sizeof(*service_ranks));
 
 	if (p == NULL)
@@ -492,6 +502,8 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 		} else if (prop->number == p->properties[RD_FAC].number) {
 			p->details.rd_fac = (uint32_t)prop->numval;
 			found |= 1U << RD_FAC;
+		} else if (prop->number == p->properties[SVC_RF].number) {
+			p->status.wanted_service_replicas = 2 * (uint32_t)prop->numval + 1;
 		}
 		if (p->status.single_copy) {
 			/* The embedded engine heeds only this flag. */

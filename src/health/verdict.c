@@ -6,6 +6,7 @@
 
 #include "common/crc.h"
 #include "health/fix_commands.h"
+#include "health/removal_steps.h"
 #include "health/steps.h"
 
 enum health_purpose
@@ -75,6 +76,19 @@ health_describe_reason(struct strbuf *why, const struct health_problem *p)
 		    p->summary);
 }
 
+static int
+apply_rule(const Health__SystemFacts *facts, const Admin__Reservation *r, const bool *hosts,
+	   struct health_report *ret)
+{
+	_cleanup_(health_removal_fini) struct health_removal unused = {0};
+
+	if (reservation_removes_in_steps(r))
+		return health_may_remove_now(facts, hosts, &unused, ret);
+	if (reservation_is_plan(r))
+		return health_may_stop(facts, hosts, health_purpose_of(r), ret);
+	return health_may_stop_now(facts, hosts, health_purpose_of(r), ret);
+}
+
 /* With only_start, the only reasons are ranks that could not start again. */
 static int
 check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, const bool *hosts,
@@ -82,9 +96,7 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 {
 	_cleanup_(health_report_fini) struct health_report report = {0};
 	const struct health_problem                       *found  = NULL;
-	int                                                err    = reservation_is_plan(r)
-									? health_may_stop(facts, hosts, health_purpose_of(r), &report)
-									: health_may_stop_now(facts, hosts, health_purpose_of(r), &report);
+	int err = apply_rule(facts, r, hosts, &report);
 
 	vec_foreach (&report.problems, p)
 		if ((!only_start || health_prevents_start(p)) && !health_reason_passes(r, p) &&
@@ -94,6 +106,10 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 		return err < 0 ? err : HEALTH_REACHED;
 	health_describe_reason(why, found);
 	strbuf_addf(why, "; " MARK_FIX "%s", found->fix);
+	/* A service needs time to replace the replicas of the previous step. */
+	if (str_eq(found->id, "STOP_POOL_SERVICE") && reservation_removes_in_steps(r) &&
+	    reservation_is_drained(r))
+		return HEALTH_STALLED;
 	/* A replica lags, and a pool does not answer, for a moment after a change of leader. */
 	return str_eq(found->id, "STOP_UNKNOWN") || str_eq(found->id, "STOP_MS_QUORUM")
 		   ? HEALTH_STALLED
@@ -240,6 +256,39 @@ find_reservation(const Health__SystemFacts *facts, const char *name)
 	return NULL;
 }
 
+/* The hosts that are about to stop for the same purpose as those of r. */
+static void
+flag_requested(const Health__SystemFacts *facts, const Admin__Reservation *const *reserved,
+	       const Admin__Reservation *r, bool *hosts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Admin__Reservation *other = reserved[i];
+
+		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
+			   reservation_is_requested(other);
+	}
+}
+
+static int
+choose_removal_step(const Health__SystemFacts *facts, const Admin__Reservation *removal,
+		    struct rank_set *ranks)
+{
+	_cleanup_(freep) bool *hosts = calloc(facts->n_hosts + 1, sizeof(*hosts));
+	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
+	_cleanup_(health_report_fini) struct health_report   report = {0};
+	_cleanup_(health_removal_fini) struct health_removal plan   = {0};
+	int                                                  r;
+
+	if (hosts == NULL || reserved == NULL)
+		return -ENOMEM;
+	flag_requested(facts, reserved, removal, hosts);
+	r = health_may_remove_now(facts, hosts, &plan, &report);
+	rank_set_fini(ranks);
+	if (r == 0 && plan.steps.n > 0)
+		r = rank_set_copy(ranks, &plan.steps.v[0]);
+	return r ?: plan.is_early;
+}
+
 int
 health_choose_step(const Health__SystemFacts *facts, const char *name, struct rank_set *ranks)
 {
@@ -248,6 +297,8 @@ health_choose_step(const Health__SystemFacts *facts, const char *name, struct ra
 	struct health_step_rules                         rules = {.max_steps = 1};
 	int                                              r;
 
+	if (plan != NULL && reservation_removes_in_steps(plan))
+		return choose_removal_step(facts, plan, ranks);
 	if (plan == NULL || plan->max_hosts == 0)
 		return 0;
 	rules.max_hosts = plan->max_hosts;
@@ -272,11 +323,6 @@ health_judge_stop(const Health__SystemFacts *facts, const char *name, const stru
 		return -ENOENT;
 	if (reservation_is_plan(r))
 		return judge_step(facts, r, reserved, next, hosts, why);
-	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Admin__Reservation *other = reserved[i];
-
-		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
-			   reservation_is_requested(other);
-	}
+	flag_requested(facts, reserved, r, hosts);
 	return check_reasons(facts, r, hosts, false, why);
 }

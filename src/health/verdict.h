@@ -27,7 +27,8 @@ int health_judge_stop(const Health__SystemFacts *facts, const char *name,
 		      const struct rank_set *next, struct strbuf *why);
 /*
  * Call it before that. If the reservation is a plan with max_hosts, it reduces *ranks, those that have
- * yet to restart, to the next step. Errors as for health_evaluate().
+ * yet to restart, to the next step. For a removal, *ranks become those of its next step, or none if
+ * all may go; it returns 1 if that step is early (removal_steps.h). Errors as for health_evaluate().
  */
 int health_choose_step(const Health__SystemFacts *facts, const char *name, struct rank_set *ranks);
 /* The options of dmg that continue a plan as it began, each after a space: " --drain". */

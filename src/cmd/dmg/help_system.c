@@ -122,6 +122,9 @@ const struct cli_page dmg_system_help[] = {
 	 "Moves the hosts' data to the other ranks, takes the hosts out of the replicas, "
 	 "stops their ranks and removes them. It refuses if a pool cannot do without them. "
 	 "Remove a dead host after its pools have rebuilt.\n"
+	 "Several hosts are drained together, and stop in as many steps as the pools' services "
+	 "need. The command forecasts these steps. The leader goes on if dmg is interrupted, and "
+	 "the same command follows it again.\n"
 	 "The ranks are gone for good: the hosts can join again only after a format that "
 	 "destroys what is on their storage.",
      .examples = "dmg system remove node4 --dry-run\n"

@@ -274,6 +274,25 @@ count_remaining_voters(const struct ctl_work *w)
 	return shrinks ? voters : 0;
 }
 
+/* Whether a host that stays may have a removed one in its mgmt_svc_replicas. */
+static bool
+may_list_removed_hosts(const struct ctl_work *w)
+{
+	for (size_t i = 0; i < w->facts->n_hosts; i++) {
+		const Health__HostFacts *host = w->facts->hosts[i]->facts;
+
+		if (w->chosen[i])
+			continue;
+		if (host == NULL || host->n_configured_replicas == 0)
+			return true;
+		for (size_t k = 0; k < host->n_configured_replicas; k++)
+			vec_foreach (&w->addresses, address)
+				if (str_eq(*address, host->configured_replicas[k]))
+					return true;
+	}
+	return false;
+}
+
 static void
 advise_on_replicas(struct ctl_work *w, size_t voters)
 {
@@ -282,6 +301,8 @@ advise_on_replicas(struct ctl_work *w, size_t voters)
 		    w, "One replica remains, and management stops with it: add two with " CMD_NAME(
 			   "dmg system replica add") ". mgmt_svc_replicas and access_points "
 						     "can stay as they are until then");
+	else if (voters % 2 != 0 && !may_list_removed_hosts(w))
+		ctl_work_warn(w, "Check that no client has these hosts in access_points");
 	else if (voters % 2 != 0)
 		ctl_work_warn(
 		    w, "Update mgmt_svc_replicas on all servers, and access_points on all clients");
@@ -328,7 +349,7 @@ int
 daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *req,
 		      struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
 {
-	_cleanup_(ctl_work_fini) struct ctl_work w      = {.c = c, .e = e};
+	_cleanup_(ctl_work_fini) struct ctl_work w      = {.c = c, .e = e, .follows_removal = true};
 	int                                      r      = begin(&w, req, ret_reasons);
 	size_t                                   voters = r == 0 ? count_remaining_voters(&w) : 0;
 
@@ -354,6 +375,9 @@ describe_removal(struct ctl_work *w)
 		ctl_work_say(w, "Would drain pool%s %s", n == 1 ? "" : "s", strbuf_str(&pools));
 	if (!rank_set_empty(&w->ranks))
 		ctl_work_say(w, "Would stop and remove ranks %s", ranks);
+	for (size_t i = 0; i < w->decision->n_notes; i++)
+		if (str_starts(w->decision->notes[i], HEALTH_STEP_NOTE))
+			ctl_work_say(w, "%s", w->decision->notes[i]);
 	for (size_t i = 0; i < w->facts->n_hosts; i++)
 		if (w->chosen[i] && w->facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
 			ctl_work_say(w, "Would remove the replica %s", w->facts->hosts[i]->address);
@@ -367,7 +391,7 @@ int
 ctl_removal_check(struct daosctl *c, const struct daosctl_maintenance_req *req,
 		  struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
 {
-	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e};
+	_cleanup_(ctl_work_fini) struct ctl_work w = {.c = c, .e = e, .follows_removal = true};
 	int r = check_only(&w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons)
 		    ?: ctl_work_poll(&w, false);
 

@@ -417,7 +417,8 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 		     struct ctl_exit_result *ret, struct daosctl_error *e)
 {
 	_cleanup_(exit_work_fini) struct exit_work x = {
-	    .w = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg}};
+	    .w = {
+		.c = c, .e = e, .on_step = req->on_step, .arg = req->arg, .follows_removal = true}};
 	const char *hosts = req->hosts ?: "";
 	int r = req->force ? ctl_work_begin(&x.w, hosts, false) : begin_after_boot(&x.w, hosts);
 

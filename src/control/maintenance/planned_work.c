@@ -171,6 +171,43 @@ ctl_work_require_driver(struct ctl_work *w)
 	return ctl_error_set(w->e, -EOPNOTSUPP, HEALTH_REPLICA_TOO_OLD);
 }
 
+static bool
+are_being_removed(const Health__SystemFacts *facts, const bool *hosts)
+{
+	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
+	bool                                        found    = false;
+
+	for (size_t i = 0; reserved != NULL && i < facts->n_ranks; i++) {
+		size_t host = facts->ranks[i]->host;
+
+		if (!hosts[host])
+			continue;
+		if (reserved[host] == NULL || !reservation_is_removal(reserved[host]) ||
+		    reservation_is_ending(reserved[host]))
+			return false;
+		found = true;
+	}
+	return found;
+}
+
+/* A mistyped name is still refused, unless the command begins nothing for the other hosts. */
+static int
+select_hosts(struct ctl_work *w, struct ctl_host_list *list)
+{
+	struct daosctl_error ignored;
+	bool                *known;
+	int                  r = ctl_host_list_select(list, w->facts, false, &w->chosen, w->e);
+
+	if (r != -ENOENT || !w->follows_removal ||
+	    ctl_host_list_select(list, w->facts, true, &known, &ignored) != 0 ||
+	    !are_being_removed(w->facts, known))
+		return r;
+	w->chosen = known;
+	ctl_work_warn(w, "Some of %s are not in the system; the removal of the others has begun",
+		      ctl_host_list_label(list));
+	return 0;
+}
+
 static int
 choose_hosts(struct ctl_work *w, const char *hosts)
 {
@@ -178,7 +215,7 @@ choose_hosts(struct ctl_work *w, const char *hosts)
 	struct ctl_host_list      *list  = NULL;
 	int                        r = ctl_host_list_new(w->c, w->facts_memory, hosts, &list, w->e);
 
-	r = r ?: ctl_host_list_select(list, facts, false, &w->chosen, w->e);
+	r = r ?: select_hosts(w, list);
 	if (r != 0)
 		return r;
 	if (w->c->work_hosts != NULL)

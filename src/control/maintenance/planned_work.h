@@ -15,6 +15,8 @@ struct ctl_work {
 	struct ctl_arena     *memory; /* lasts as long as the work */
 	VEC(char *) addresses;        /* of the hosts that it is about; in memory */
 	struct rank_set ranks;        /* of those hosts */
+	/* The list of an unfinished removal may be given again, although some hosts are gone. */
+	bool follows_removal;
 
 	/* The latest view of the system. */
 	struct ctl_arena    *facts_memory;

@@ -284,6 +284,41 @@ needs_check(const Admin__Reservation *msg)
 	return !msg->force;
 }
 
+/* Whether a step of a removal runs that was chosen without this host's verdict. */
+static bool
+awaits_removal_step(const struct avail_step *s, struct avail_item *x)
+{
+	vec_foreach (&s->items, other) {
+		Admin__Reservation__State state = other->msg->state;
+
+		if (!reservation_removes_in_steps(other->msg) || !avail_is_stopping(other->msg) ||
+		    state == AVAIL_STATE(DRAINING_POOLS) || state == AVAIL_STATE(CHECKING))
+			continue;
+		if (other->state == AVAIL_STATE(CHECKING) &&
+		    other->progress->request == x->progress->request)
+			continue;
+		x->progress->moved_ms     = s->in->now_ms;
+		x->progress->awaited_step = true;
+		return true;
+	}
+	return false;
+}
+
+/* One step runs at a time, because each is chosen on the services that the previous one has left. */
+static enum avail_verdict
+may_remove_now(struct avail_step *s, struct avail_item *x)
+{
+	struct avail_progress *p = x->progress;
+	enum avail_verdict     verdict =
+            awaits_removal_step(s, x) ? AVAIL_WAIT : avail_may_stop(s, x, &x->ranks);
+
+	if (verdict != AVAIL_GO || rank_set_empty(&p->chosen) ||
+	    health_ranks_within(&x->ranks, &p->chosen))
+		return verdict;
+	p->verdict = AVAIL_WAIT;
+	return AVAIL_WAIT;
+}
+
 void
 avail_in_checking(struct avail_step *s, struct avail_item *x)
 {
@@ -294,7 +329,10 @@ avail_in_checking(struct avail_step *s, struct avail_item *x)
 
 	if (awaits_creation(s, x))
 		return;
-	verdict = checks ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
+	if (reservation_removes_in_steps(x->msg))
+		verdict = may_remove_now(s, x);
+	else
+		verdict = checks ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
 	if (verdict == AVAIL_WAIT)
 		return;
 	if (verdict == AVAIL_REFUSE) {
@@ -304,7 +342,7 @@ avail_in_checking(struct avail_step *s, struct avail_item *x)
 	assert(verdict == AVAIL_GO);
 	if (!reservation_is_drain(x->msg))
 		avail_move_because(x, AVAIL_STATE(FLUSHING), reason);
-	else if (x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
+	else if (reservation_removes_in_steps(x->msg))
 		avail_move_because(x, AVAIL_STATE(RESIGNING), reason);
 	else
 		avail_move_because(x, AVAIL_STATE(STOPPING), reason);

@@ -202,6 +202,7 @@ enum avail_verdict {
 	AVAIL_WAIT,   /* a rebuild runs */
 	AVAIL_UNSURE, /* a refusal, if it lasts */
 	AVAIL_REFUSE,
+	AVAIL_EARLY, /* a pool's service is growing; the same as AVAIL_GO, if that lasts */
 };
 /* Precedes a verdict, with the ranks that it is about. Returns 0 or -ENOMEM. */
 int  avail_step_chosen(struct avail *a, uint64_t id, const struct rank_set *ranks);

@@ -41,6 +41,7 @@ struct avail_progress {
 	uint64_t map_poll;       /* the latest AVAIL_POLL_MAP that was counted */
 	unsigned quiet_polls;    /* see avail_count_quiet_poll() */
 	bool     awaited_pool;   /* its ranks were among avail_input.creating */
+	bool     awaited_step;   /* of a removal */
 
 	enum avail_restart restart; /* see pool_leaders.c */
 	unsigned           restarts;

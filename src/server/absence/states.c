@@ -313,12 +313,16 @@ forget_verdict(struct avail_step *s, uint64_t request)
 enum avail_verdict
 avail_may_stop(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
 {
-	struct avail_progress *p = x->progress;
-	uint64_t limit = x->state == AVAIL_STATE(CHECKING) ? CHECK_MS : s->in->times.change_ms;
+	struct avail_progress *p             = x->progress;
+	bool                   is_last_check = x->state == AVAIL_STATE(CHECKING);
+	uint64_t limit = is_last_check && !p->awaited_step ? CHECK_MS : s->in->times.change_ms;
 
 	if (p->answered && p->request_epoch == s->a->epoch) {
 		if (p->verdict == AVAIL_UNSURE && s->in->now_ms - p->moved_ms >= limit)
 			return AVAIL_REFUSE;
+		if (p->verdict == AVAIL_EARLY &&
+		    (!is_last_check || s->in->now_ms - p->moved_ms >= limit))
+			return AVAIL_GO;
 		if (p->verdict == AVAIL_GO || p->verdict == AVAIL_REFUSE)
 			return p->verdict;
 		if (p->verdict == AVAIL_WAIT)

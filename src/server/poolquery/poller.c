@@ -136,6 +136,8 @@ keep_status(struct srv_polled_pool *pool, const Health__PoolStatus *map)
 		status->self_heal_off  = old->self_heal_off;
 		status->excludes       = old->excludes;
 		status->delays_rebuild = old->delays_rebuild;
+
+		status->wanted_service_replicas = old->wanted_service_replicas;
 	}
 	status->has_containers = false; /* clients create them unseen */
 	health__pool_status__free_unpacked(pool->status, NULL);

@@ -184,7 +184,7 @@ facts_judge(struct world *w, unsigned slot, unsigned *ranks)
 	int                                      r;
 
 	describe_system(w, &facts);
-	must(health_choose_step(&facts.system, slot_name(slot), &next) == 0);
+	must(health_choose_step(&facts.system, slot_name(slot), &next) >= 0);
 	*ranks = 0;
 	rank_set_foreach(&next, rank) *ranks |= BIT(rank);
 	r = health_judge_stop(&facts.system, slot_name(slot), &next, &why);
