@@ -78,7 +78,8 @@ separate_networks() {
 	local i pid
 	ip link add br0 type bridge || skip "needs bridges"
 	ip link set br0 up
-	for i in 1 2 3 4; do
+	for i in "$HOSTS"/host?; do
+		i=${i: -1}
 		sed -i "s/^127.0.0.\(.\) host/192.0.2.\1 host/" "$HOSTS/host$i/etc/hosts"
 		pid=$$
 		if [ "$i" != 1 ]; then
