@@ -39,8 +39,8 @@ dmg() {
 
 systemctl() {
 	case $* in
-	'restart daos_server') on "$HOST" stop_server && start_host ours "$HOST" ;;
-	'disable --now daos_server') shut_down "$HOST" ;;
+	'restart daos_server') on "$HOST" stop_server 2>/dev/null && start_host ours "$HOST" ;;
+	'disable --now daos_server') shut_down "$HOST" 2>/dev/null ;;
 	'reload daos_agent') kill -HUP "$AGENT_PID" ;;
 	*) return 1 ;;
 	esac
@@ -141,8 +141,8 @@ survives_loss_of() {
 	old_site 1
 	follow 1 2 3 4 5
 	grep -q 'Planned step 3 of 3' "$H/step.out"
-	wait_until 120 dmg system health
-	timeout 60 df "$H/RP_2G1" 2>&1 | note
+	grep -q 'too few fault domains would remain for the default class' "$H/step.out"
+	wait_until 120 reports_only POOL_TOO_FEW_DOMAINS
 	survives_loss_of 4
 }
 
@@ -163,6 +163,6 @@ survives_loss_of() {
 	dmg storage format --replace -l host4 --wait
 	dmg pool reintegrate tank --ranks "$rank" --wait | note
 	[ -n "$is_done" ] || follow 5
-	wait_until 120 dmg system health --ignore CONTAINERS_UNCHECKED
+	wait_until 120 dmg system health --ignore CONTAINERS_UNCHECKED,POOL_TOO_FEW_DOMAINS
 	survives_loss_of 5
 }
