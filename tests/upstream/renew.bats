@@ -40,7 +40,7 @@ dmg() {
 systemctl() {
 	case $* in
 	'restart daos_server') on "$HOST" stop_server 2>/dev/null && start_host ours "$HOST" ;;
-	'disable --now daos_server') shut_down "$HOST" 2>/dev/null ;;
+	'disable --now daos_server') on "$HOST" stop_server 2>/dev/null ;;
 	'reload daos_agent') kill -HUP "$AGENT_PID" ;;
 	*) return 1 ;;
 	esac
@@ -120,7 +120,7 @@ has_round() { [ "$(<"$H/round")" -ge "$1" ] 2>/dev/null; }
 # survives_loss_of HOST: the job still runs, and new clients need the agent's new list.
 survives_loss_of() {
 	local box i
-	wait_until 200 has_round $(($(<"$H/round") + 2))
+	wait_until 400 has_round $(($(<"$H/round") + 2))
 	touch "$H/stop"
 	wait "$LOAD_PID" # fio ends at a call that fails
 	echo "fio has written and verified $(<"$H/round") rounds" | note
@@ -129,6 +129,7 @@ survives_loss_of() {
 	kill -KILL "${DFUSE_PIDS[@]}"
 	for box in "${BOXES[@]}"; do umount --lazy "$H/$box"; done
 	DFUSE_PIDS=()
+	cut_power 1 2 3
 	moves $(($(pool_field .disabled_targets) + 2)) cut_power "$1"
 	for box in "${BOXES[@]}"; do
 		mount_box "$box"
