@@ -1,6 +1,7 @@
 /* Follows the column `applies` of the field table. An engine's variables are judged one by one. */
 #include "config/changed_keys.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -22,6 +23,8 @@ static const char *const restart_variables[] = {
 struct walk {
 	bool           for_restart; /* it lists those keys, or else the others */
 	struct strbuf *out;
+	unsigned       stopped;    /* a bit for each such engine */
+	bool           is_stopped; /* the one that is being compared */
 };
 
 static bool
@@ -82,6 +85,32 @@ compare_variables(const struct walk *w, const struct cfg_field *f, const struct 
 	return 0;
 }
 
+/* A tier's first drive, and its last one, decide about hugepages, which only a start allocates. */
+int
+cfg_engine_has_other_drives(const struct cfg_engine *a, const struct cfg_engine *b)
+{
+	bool differs = false;
+
+	if (a->n_storage != b->n_storage)
+		return 0;
+	for (size_t t = 0; t < a->n_storage; t++) {
+		const struct cfg_tier *x = &a->storage[t], *y = &b->storage[t];
+
+		for (size_t i = 0; i < cfg_tier_schema.n; i++) {
+			const struct cfg_field *f = &cfg_tier_schema.fields[i];
+			int                     r = cfg_field_differs(f, x, y);
+
+			if (r < 0)
+				return r;
+			if (r > 0 && (f->type != CFG_TYPE_BDEV_LIST || x->bdev_list.n == 0 ||
+				      y->bdev_list.n == 0))
+				return 0;
+			differs = differs || r > 0;
+		}
+	}
+	return differs;
+}
+
 static int compare_map(const struct walk *w, const struct cfg_schema *schema, const void *a,
 		       const void *b, const char *prefix);
 
@@ -91,10 +120,12 @@ compare_engines(const struct walk *w, const struct cfg_server *a, const struct c
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < a->n_engines; i++) {
-		char prefix[32];
+		struct walk engine = *w;
+		char        prefix[32];
 
+		engine.is_stopped = i < CHAR_BIT * sizeof(w->stopped) && (w->stopped >> i & 1U) != 0;
 		(void)snprintf(prefix, sizeof(prefix), "engines[%zu].", i);
-		r = compare_map(w, &cfg_engine_schema, &a->engines[i], &b->engines[i], prefix);
+		r = compare_map(&engine, &cfg_engine_schema, &a->engines[i], &b->engines[i], prefix);
 	}
 	return r;
 }
@@ -116,6 +147,11 @@ compare_field(const struct walk *w, const struct cfg_field *f, const void *a, co
 		return compare_map(w, f->schema, (const char *)a + f->offset,
 				   (const char *)b + f->offset, inner);
 	}
+	r = f->type == CFG_TYPE_TIERS && w->is_stopped ? cfg_engine_has_other_drives(a, b) : 0;
+	if (r > 0 && !w->for_restart)
+		add_key(w->out, prefix, "storage (bdev_list)");
+	if (r != 0)
+		return MIN(r, 0);
 	if ((f->applies == CFG_AT_RESTART) != w->for_restart)
 		return 0;
 	r = cfg_field_differs(f, a, b);
@@ -136,15 +172,17 @@ compare_map(const struct walk *w, const struct cfg_schema *schema, const void *a
 }
 
 int
-cfg_server_restart_keys(const struct cfg_server *a, const struct cfg_server *b, struct strbuf *out)
+cfg_server_restart_keys(const struct cfg_server *a, const struct cfg_server *b, unsigned stopped,
+			struct strbuf *out)
 {
-	return compare_map(&(struct walk){true, out}, &cfg_server_schema, a, b, "");
+	return compare_map(&(struct walk){true, out, stopped}, &cfg_server_schema, a, b, "");
 }
 
 int
-cfg_server_reexec_keys(const struct cfg_server *a, const struct cfg_server *b, struct strbuf *out)
+cfg_server_reexec_keys(const struct cfg_server *a, const struct cfg_server *b, unsigned stopped,
+		       struct strbuf *out)
 {
-	return compare_map(&(struct walk){false, out}, &cfg_server_schema, a, b, "");
+	return compare_map(&(struct walk){false, out, stopped}, &cfg_server_schema, a, b, "");
 }
 
 /* Loading hands the other keys that both levels have down to the engines. */

@@ -41,7 +41,7 @@ struct drive_check {
 	char                        text[HEALTH_TEXT_SIZE]; /* of the fix's longest step */
 
 	/* What any of the pools does with the rank. */
-	bool is_used, is_rebuilding, has_last_copies;
+	bool is_used, is_rebuilding, is_draining, has_last_copies;
 	bool lacks_status;      /* of one that may use it, so its leader is not known */
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
 
@@ -80,6 +80,10 @@ examine_pools(struct drive_check *c)
 				      health_leads_refill(pool->status, c->device->rank);
 		if (health_pool_uses(c->run, pool->status, &rank)) {
 			c->is_used = true;
+			c->is_draining |=
+			    pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY &&
+			    pool->history != NULL &&
+			    health_ranks_overlap(c->run, pool->history->drained_ranks, &rank);
 			c->lacks_other_ranks |= health_exceeds_redundancy(pool, &loss) &&
 						!health_ranks_within(&loss.down, &rank);
 		}
@@ -194,7 +198,7 @@ step_for_hotplug(struct drive_check *c)
 
 /* ---- by a format ---- */
 
-/* Stopping the server would kill them. */
+/* A maintenance would stop them too. */
 static bool
 has_other_ranks_in_service(const struct drive_check *c)
 {
@@ -221,14 +225,6 @@ is_fatal(const struct drive_check *c)
 			return true;
 	}
 	return false;
-}
-
-/* Its storage opens the system database, so no leader can allow its format. */
-static bool
-is_first_engine_of_only_replica(const struct drive_check *c)
-{
-	return c->host->role == HEALTH__HOST__ROLE__VOTER && c->run->n_voters == 1 &&
-	       c->host->facts->n_engines > 0 && c->host->facts->engines[0]->rank == c->device->rank;
 }
 
 /* Whether a reservation, such as the wait after a power failure, keeps the rank in its pools. */
@@ -259,6 +255,12 @@ step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
 						KEEP_DRIVE RUN_START_RANKS "; " HEALTH_AGAIN);
 	if (reserved != NULL && reservation_is_drain(reserved))
 		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
+	if (has_other_ranks_in_service(c) && c->is_draining)
+		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
+	if (has_other_ranks_in_service(c))
+		return (struct health_step)STEP(
+		    DRAIN_POOL, "the engine needs a format for a new drive, so first move the data "
+				"off its rank: " RUN_DRAIN_WAIT "; if that is refused, see " BY_FORMAT);
 	return (struct health_step)STEP(
 	    ENTER_MAINTENANCE,
 	    c->hotplug != HEALTH_GATE_GO
@@ -288,37 +290,47 @@ step_to_rebuild(const struct drive_check *c, const Admin__Reservation *reserved)
 	return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 }
 
+static const Health__Engine *
+engine_of(const struct drive_check *c)
+{
+	for (size_t i = 0; i < c->host->facts->n_engines; i++)
+		if (c->host->facts->engines[i]->rank == c->device->rank)
+			return c->host->facts->engines[i];
+	return NULL;
+}
+
+static struct health_step
+step_to_empty(struct drive_check *c, const Admin__Reservation *reserved)
+{
+	const Health__Engine *engine = engine_of(c);
+
+	if (engine == NULL)
+		return (struct health_step)STEP(INSPECT, "follow " BY_FORMAT);
+	health_format_fix(
+	    c->text, sizeof(c->text),
+	    "no pool uses the rank; %s%sput a new drive in %.100s, and for another address see "
+	    BY_FORMAT "; then empty the engine, which erases its drives: " CMD_HARM(
+		REPLACE_RANKS, "dmg storage format --replace -l {host} --engine-idx %u --wait")
+	    "; then: %s" RUN_REINTEGRATE,
+	    engine->can_be_emptied ? "" : "upgrade the servers (docs/upgrade.md); ",
+	    c->runs ? "stop it: " HARM_STOP "; " : "", c->slot, engine->index,
+	    reserved != NULL ? RUN_MAINTENANCE_EXIT_HOST "; " : "");
+	return (struct health_step)STEP(DISCARD_ENGINE, c->text);
+}
+
 static struct health_step
 step_for_format(struct drive_check *c)
 {
 	const Admin__Reservation *reserved =
 	    c->rank != NULL ? health_host_reservation(c->run->facts, c->rank->host) : NULL;
 
-	if (is_first_engine_of_only_replica(c))
-		return (struct health_step)STEP(
-		    ADD_REPLICA,
-		    "the engine takes a new drive only with a format, which needs another replica: "
-		    "first follow \"Add replicas\" in docs/replicas.md; without other hosts, "
-		    "see " BY_FORMAT,
-		    .hosts = "?");
 	if (c->is_used)
 		return is_fatal(c) ? step_to_rebuild(c, reserved) : step_to_drain(c, reserved);
 	if (c->is_rebuilding)
 		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
 	if (c->rank != NULL && str_eq(c->rank->state, "adminexcluded"))
 		return (struct health_step)STEP(CLEAR_EXCLUDE, RUN_CLEAR_EXCLUDE "; " HEALTH_AGAIN);
-	if (has_other_ranks_in_service(c))
-		return (struct health_step)STEP(
-		    ENTER_MAINTENANCE, "the server must stop, so first move the data of its other "
-				       "engines, and stop them: " HARM_MAINTENANCE_ENTER_HOST_DRAIN
-				       "; if that is refused, see " BY_FORMAT);
-	health_format_fix(
-	    c->text, sizeof(c->text),
-	    "no pool uses the rank; for one host at a time, stop daos_server on {host}, put a new "
-	    "drive in %s, delete the file %.200s, and start daos_server; then format the engine, "
-	    "which erases its drives: " HARM_STORAGE_FORMAT_REPLACE_HOST_WAIT,
-	    c->slot, c->device->superblock);
-	return (struct health_step)STEP(DISCARD_ENGINE, c->text);
+	return step_to_empty(c, reserved);
 }
 
 /* ---- the finding ---- */

@@ -43,6 +43,7 @@
 #define RUN_STORAGE_QUERY_LIST_DEVICES  CMD("dmg storage query list-devices")
 #define RUN_BACKUP                      CMD("dmg system backup FILE")
 #define RUN_CLEAR_EXCLUDE               CMD("dmg system clear-exclude --ranks {ranks}")
+#define RUN_DRAIN_WAIT                  CMD("dmg system drain --ranks {ranks} --wait")
 #define RUN_HEALTH_REFRESH              CMD("dmg system health --refresh")
 #define RUN_HEALTH_VERBOSE              CMD("dmg system health --verbose")
 #define RUN_HEALTH                      CMD("dmg system health")

@@ -118,6 +118,7 @@ const struct rpc_policy rpc_policies[] = {
 	CTL(StorageNvmeRebind,          ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_nvme_rebind")),
 	CTL(StorageScan,                READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 
+	ADDRESS(CheckEmptying,          SERVER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	ADDRESS(CheckReplacement,       SERVER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_address")),
 	ADDRESS(SetUuid,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_uuid")),

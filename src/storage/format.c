@@ -10,6 +10,7 @@
 #include "format_plan.h"
 #include "format_row.h"
 #include "ramdisk.h"
+#include "storage/drivers.h"
 
 /* What has happened to one engine. */
 struct outcome {
@@ -200,7 +201,7 @@ format_engines(struct run *run, struct stor_format_plan *plan)
 	if (r == 0)
 		stor_nvme_erase(h, run->erasures.v, run->erasures.n);
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
-		r = finish_engine(run, &plan->engines[i]);
+		r = plan->engines[i].is_left_out ? 0 : finish_engine(run, &plan->engines[i]);
 	for (unsigned i = 0; i < h->n_engines; i++)
 		free(run->outcomes[i].bdevs);
 	vec_fini(&run->erasures);
@@ -214,8 +215,12 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 	_cleanup_(stor_format_plan_fini) struct stor_format_plan plan = {0};
 	struct run run        = {.exec = {.host = h, .req = req}};
 	bool       is_changed = false;
-	int        r          = stor_format_plan(h, req, STOR_PLAN_FORMAT, &plan, f);
+	int        r;
 
+	/* The server has not seen a new drive at its start. The plan refuses one that stays unfit. */
+	if (req->empties_engine)
+		(void)stor_engine_prepare_drives(h, req->engine_idx, &(struct fault)FAULT_INIT);
+	r = stor_format_plan(h, req, STOR_PLAN_FORMAT, &plan, f);
 	if (r < 0)
 		return r;
 	r = stor_exec_plan(&run.exec, &plan.metadata, f);

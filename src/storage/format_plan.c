@@ -14,6 +14,7 @@
 #include "leftovers.h"
 #include "names.h"
 #include "ramdisk.h"
+#include "storage/drivers.h"
 
 struct planner {
 	const struct stor_host       *h;
@@ -137,7 +138,7 @@ plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	struct stor_facts facts;
 	int               r;
 
-	facts = stor_inventory_scm(x->h, e, &p->state, &why);
+	facts = stor_inventory_scm(x->h, e, &p->state, x->req->empties_engine, &why);
 	if (x->req->reformat && (!needs || stor_names_exist(e->scm_mount, STOR_NAME_ANY)))
 		facts.content = MAX(facts.content, STOR_HOLDS_OWNED); /* more than pools can go */
 	/* The lock may be that of the engine which the format will stop. */
@@ -146,6 +147,8 @@ plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	r = pass_gate(x, e, e->scm_mount, facts, &why, &p->scm, f);
 	p->destroys =
 	    x->destroys_metadata || facts.is_erased || facts.content != STOR_HOLDS_NOTHING;
+	if (r == 0 && x->req->empties_engine && fs_exists(e->superblock))
+		r = stor_plan_add(&p->scm, STOR_STEP_RANK_RELEASE, e, NULL, e->superblock);
 	if (r == 0 && is_remade)
 		r = stor_scm_provider(e->scm_class)->plan(x->h, e, &p->state, &p->scm, f);
 	if (r == 0 && !x->req->reformat && p->is_unformatted &&
@@ -154,6 +157,17 @@ plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	if (r == 0 && !is_remade && e->scm_class == STOR_CLASS_RAM)
 		r = stor_ram_plan_reuse(x->h, e, &p->state, &p->scm);
 	return r;
+}
+
+/* A new drive gets its driver only in the format itself, and upstream's helper cannot see it before. */
+static bool
+awaits_driver(const struct planner *x, const struct stor_engine *e)
+{
+	for (size_t k = 0; is_preview(x) && k < e->n_bdevs; k++)
+		for (size_t i = 0; e->bdevs[k].class == STOR_CLASS_NVME && i < e->bdevs[k].n_devices; i++)
+			if (stor_drive_is_unprepared(x->h, e->bdevs[k].devices[i]))
+				return true;
+	return false;
 }
 
 /* Whether it can be formatted. A running engine keeps its devices busy, and its drives out of reach. */
@@ -167,6 +181,8 @@ check_device(const struct planner *x, struct stor_engine_plan *p, const struct s
 
 	if (t->class != STOR_CLASS_NVME) {
 		r = stor_bdev_provider(t->class)->check(x->h, t, device, &why);
+	} else if (x->req->empties_engine && (is_running || awaits_driver(x, p->e))) {
+		r = stor_check_drives_present(x->h, p->e->idx, &why);
 	} else if (!is_running && !p->has_checked_drives &&
 		   (x->mode == STOR_PLAN_FORMAT || x->mode == STOR_PLAN_PREVIEW)) {
 		p->has_checked_drives = true;
@@ -222,6 +238,7 @@ plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 {
 	const struct stor_engine *e          = p->e;
 	bool                      superblock = false;
+	bool                      takes_data = x->req->reformat || x->req->empties_engine;
 	int                       r          = stor_superblock_exists(x->h, e, &superblock, f);
 
 	if (r < 0)
@@ -229,10 +246,10 @@ plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	if (p->state.foreign)
 		return stor_scm_refuse_foreign(e, &p->state, f);
 	/* With control metadata, a stopped engine lacks its ramdisk. */
-	p->is_unformatted = x->req->reformat || !(superblock || p->state.mountable);
+	p->is_unformatted = takes_data || !(superblock || p->state.mountable);
 	if (!p->is_unformatted && !stor_scm_needs_format(&p->state))
 		return 0;
-	if (x->req->running[e->idx] && !(x->req->reformat && is_preview(x)))
+	if (x->req->running[e->idx] && !(takes_data && is_preview(x)))
 		return fault_plain(f, -EBUSY,
 				   "instance %u: can't format storage of running instance", e->idx);
 	r = plan_scm(x, p, f); /* also for a cache, because its start would fail alike */
@@ -280,9 +297,10 @@ check_request(const struct planner *x, struct fault *f)
 		n_need += needs;
 		n_blank += (needs && h->meta_path == NULL) ||
 			   (!x->req->running[i] && stor_lacks_rank(h, e));
-		ram_bytes += e->scm_class == STOR_CLASS_RAM ? e->scm_size_bytes : 0;
+		if (e->scm_class == STOR_CLASS_RAM && !x->plan->engines[i].is_left_out)
+			ram_bytes += e->scm_size_bytes;
 	}
-	if (x->req->replace && n_blank == 0) {
+	if (x->req->replace && !x->req->empties_engine && n_blank == 0) {
 		r = fault_plain(f, -EINVAL,
 				"format replace option only valid if at least one engine requires "
 				"format but no engines need format");
@@ -310,6 +328,8 @@ stor_format_plan(const struct stor_host *h, const struct stor_format_req *req,
 	struct fault   ignored = FAULT_INIT;
 	int            r       = 0;
 
+	assert(!req->empties_engine ||
+	       (req->replace && !req->reformat && req->engine_idx < h->n_engines));
 	*ret = (struct stor_format_plan){0};
 	f    = f ?: &ignored;
 	if (h->n_engines > 0 && (mode != STOR_PLAN_OFFLINE || h->meta_device == NULL))
@@ -317,6 +337,8 @@ stor_format_plan(const struct stor_host *h, const struct stor_format_req *req,
 	/* The inventory of one engine reads the SCM of the others, so all are mounted first. */
 	for (unsigned i = 0; i < h->n_engines; i++) {
 		struct stor_engine_plan *p = &ret->engines[i];
+
+		p->is_left_out = req->empties_engine && i != req->engine_idx;
 
 		p->e   = &h->engines[i];
 		p->err = (!is_preview(&x) ? stor_scm_look_inside
@@ -328,6 +350,10 @@ stor_format_plan(const struct stor_host *h, const struct stor_format_req *req,
 	for (unsigned i = 0; i < h->n_engines; i++) {
 		struct stor_engine_plan *p = &ret->engines[i];
 
+		if (p->is_left_out) {
+			*p = (struct stor_engine_plan){.e = p->e, .is_left_out = true};
+			continue;
+		}
 		p->err = p->err ?: plan_engine(&x, p, &p->refusal);
 		if (p->err == 0)
 			continue;

@@ -10,6 +10,7 @@
 struct stor_engine_plan {
 	const struct stor_engine  *e;
 	struct stor_scm_state      state;
+	bool                       is_left_out;    /* the request names another engine */
 	bool                       is_unformatted; /* it gets new devices and a new superblock */
 	bool                       destroys;       /* the SCM steps remove data */
 	bool                       lacks_cache;    /* stopped with MD-on-SSD; it has no steps */

@@ -143,9 +143,9 @@ check_in_place(const struct stor_host *h, const struct stor_engine *e, struct fa
 
 struct stor_facts
 stor_inventory_scm(const struct stor_host *h, const struct stor_engine *e,
-		   const struct stor_scm_state *s, struct fault *why)
+		   const struct stor_scm_state *s, bool is_emptied, struct fault *why)
 {
-	bool              has_superblock = fs_exists(e->superblock);
+	bool              has_superblock = !is_emptied && fs_exists(e->superblock);
 	bool              needs          = stor_scm_needs_format(s);
 	struct stor_facts facts          = HOLDS(NOTHING);
 
@@ -162,7 +162,8 @@ stor_inventory_scm(const struct stor_host *h, const struct stor_engine *e,
 	for (unsigned i = 0; i < h->n_engines; i++)
 		if (i != e->idx && check_other_engine(h, e, &h->engines[i], why) < 0)
 			return HOLDS(OWNED);
-	facts             = stor_may_have_pools(h, e) ? HOLDS(POOLS) : HOLDS(NOTHING);
+	if (stor_may_have_pools(h, e) || fs_exists(e->superblock))
+		facts = HOLDS(POOLS);
 	facts.is_erased   = stor_is_erased(e);
 	facts.is_undoable = stor_superblock_is_erased(h, e->idx);
 	return facts;
@@ -257,10 +258,13 @@ examine_block(const char *path, unsigned namespace_id, void *arg)
 
 /* dir is where an engine of this server had its superblock. */
 static int
-check_former_dir(const char *dir, const char *device, struct fault *why)
+check_former_dir(const struct stor_engine *e, const char *dir, const char *device,
+		 struct fault *why)
 {
 	char conf[PATH_MAX];
 
+	if (stor_path_is_same(dir, stor_engine_dir(e, conf)))
+		return 0; /* the proof for its SCM covers that superblock */
 	(void)snprintf(conf, sizeof(conf), "%s/daos_nvme.conf", dir);
 	if (!stor_dir_has(dir, "superblock") || !stor_nvme_conf_names(conf, device))
 		return 0;
@@ -288,10 +292,10 @@ check_records(const struct stor_host *h, const struct stor_engine *e, const char
 	for (unsigned slot = 0; r == 0 && slot < STOR_MAX_RECORDS; slot++) {
 		_cleanup_(freep) char *path = stor_recorded_path(h, slot);
 
-		r = path != NULL ? check_former_dir(path, device, why) : 0;
+		r = path != NULL ? check_former_dir(e, path, device, why) : 0;
 		for (unsigned i = 0; r == 0 && path != NULL && i < STOR_MAX_ENGINES; i++) {
 			(void)snprintf(dir, sizeof(dir), "%s/daos_control/engine%u", path, i);
-			r = check_former_dir(dir, device, why);
+			r = check_former_dir(e, dir, device, why);
 		}
 	}
 	return r;

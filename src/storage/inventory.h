@@ -11,9 +11,10 @@ struct stor_facts stor_inventory_metadata(const struct stor_host *h, bool is_bla
 /* The SCM as its class sees it, without the rest of the host. The helper knows no more. */
 struct stor_facts stor_inventory_mount(const struct stor_engine *e, const struct stor_scm_state *s,
 				       struct fault *why);
-/* The SCM, and the engine's directory in the control metadata. */
+/* The SCM, and the engine's directory in the control metadata. If is_emptied, no superblock owns them. */
 struct stor_facts stor_inventory_scm(const struct stor_host *h, const struct stor_engine *e,
-				     const struct stor_scm_state *s, struct fault *why);
+				     const struct stor_scm_state *s, bool is_emptied,
+				     struct fault *why);
 struct stor_facts stor_inventory_device(const struct stor_host *h, const struct stor_engine *e,
 					const struct stor_scm_state *s, const struct stor_tier *t,
 					const char *device, struct fault *why);

@@ -94,7 +94,11 @@ refuse_difference(const struct stor_host *h, const char *path, const char *devic
 	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
 		     "the engine reads only that file: restore bdev_list and the order of the "
 		     "engines, or correct the path in both if the device has moved");
-	if (never_had_rank(h))
+	if (!never_had_rank(h))
+		fault_advise(f, ADVICE(DISCARD_ENGINE, .hosts = ADVICE_THIS_HOST),
+			     "Only for a new drive, follow \"Replace a drive by a format\" in "
+			     "docs/repair.md");
+	else
 		fault_advise(
 		    f, ADVICE(WIPE_STORAGE, .hosts = ADVICE_THIS_HOST),
 		    "This host has never joined, so an erase skips it. To use the new devices, "

@@ -12,6 +12,7 @@
 #include "leftovers.h"
 #include "names.h"
 #include "pbin/messages.h"
+#include "storage/replacement.h"
 #include "storage_private.h"
 
 static const struct {
@@ -28,6 +29,8 @@ static const struct {
     [STOR_STEP_META_BUILD]   = {"meta-build", "make the directories of all engines in"},
     [STOR_STEP_META_COMMIT]  = {"meta-commit", "put in place"},
     [STOR_STEP_META_HELPER]  = {"meta-helper", "have the privileged helper format", true},
+    [STOR_STEP_RANK_RELEASE] = {"rank-release", "note that it is to get its rank back, and remove",
+				true},
     [STOR_STEP_SCM_UNMOUNT]  = {"scm-unmount", "unmount", true},
     [STOR_STEP_SCM_MKDIR]    = {"scm-mkdir", "make directory"},
     [STOR_STEP_SCM_MARK]     = {"scm-mark", "note the beginning of a format in"},
@@ -115,6 +118,8 @@ exec_engine(const struct stor_exec *x, const struct stor_step *s, struct fault *
 	int                       r;
 
 	switch (s->kind) {
+	case STOR_STEP_RANK_RELEASE:
+		return stor_replacement_begin(h, e->idx, f);
 	case STOR_STEP_SCM_UNMOUNT:
 		return stor_scm_provider(e->scm_class)->unmount(h, e, f);
 	case STOR_STEP_SCM_MKDIR:

@@ -143,6 +143,8 @@ add_losses(const struct stor_host *h, const struct stor_step *s, struct strbuf *
 			add_names(b, h->meta_path, STOR_NAME_ANY);
 		}
 		add_names(b, h->meta_dir, STOR_NAME_ANY);
+	} else if (s->kind == STOR_STEP_RANK_RELEASE) {
+		strbuf_add(b, "the engine's identity");
 	} else if (s->kind == STOR_STEP_SCM_PURGE) {
 		add_names(b, e->scm_mount, STOR_NAME_DATA);
 		if (h->meta_path != NULL)
@@ -212,12 +214,13 @@ say_found(const struct stor_host *h, const struct stor_engine_plan *p, struct st
 }
 
 static int
-say_engine(const struct stor_host *h, const struct stor_engine_plan *p, struct stor_plan_text *t)
+say_engine(const struct stor_host *h, const struct stor_format_req *req,
+	   const struct stor_engine_plan *p, struct stor_plan_text *t)
 {
 	struct stor_step seal = {
 	    .kind = STOR_STEP_SCM_SEAL, .engine = p->e, .object = p->e->marker};
 	char text[1800];
-	int  r = say_found(h, p, t);
+	int  r = p->is_left_out ? 0 : say_found(h, p, t);
 
 	if (r < 0)
 		return r;
@@ -227,7 +230,9 @@ say_engine(const struct stor_host *h, const struct stor_engine_plan *p, struct s
 					 stor_refusal_text(&p->refusal, text, sizeof(text))));
 	if (p->scm.steps.n == 0)
 		return say(t, str_format("engine %u: nothing to do", p->e->idx));
-	r = say_plan(h, &p->scm, t) ?: say_plan(h, &p->bdevs, t);
+	if (req->empties_engine && req->running[p->e->idx])
+		r = say(t, str_format("engine %u: stop it", p->e->idx));
+	r = r ?: say_plan(h, &p->scm, t) ?: say_plan(h, &p->bdevs, t);
 	return r < 0 ? r : say(t, stor_step_text(h, &seal));
 }
 
@@ -243,7 +248,7 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 		r = say_plan(h, &plan.metadata, &t);
 	t.has_steps = t.lines.n > 0;
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
-		r = say_engine(h, &plan.engines[i], &t);
+		r = say_engine(h, req, &plan.engines[i], &t);
 	if (r < 0) {
 		stor_plan_text_fini(&t);
 		return r;

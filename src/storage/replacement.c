@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/fs.h"
+#include "leftovers.h"
 #include "storage_private.h"
 
 static const char *
@@ -27,6 +28,21 @@ stor_replacement_set(const struct stor_host *h, unsigned idx, bool replace, stru
 	else if (fs_exists(path) && unlink(path) != 0)
 		r = -errno;
 	return r < 0 ? fault_plain(f, r, "cannot update %s: %s", path, strerror(-r)) : 0;
+}
+
+int
+stor_replacement_begin(const struct stor_host *h, unsigned idx, struct fault *f)
+{
+	const struct stor_engine *e = &h->engines[idx];
+	char                      buf[PATH_MAX];
+	int r = h->ops->write_file(h->ops, marker_path(h, idx, buf), "", 0, 0660, h->uid, h->gid);
+
+	if (r < 0)
+		return fault_plain(f, r, "cannot write %s: %s", buf, strerror(-r));
+	r = h->ops->remove_tree(h->ops, e->superblock);
+	if (r == 0)
+		r = h->ops->fsync_dir(h->ops, stor_engine_dir(e, buf));
+	return r < 0 ? fault_plain(f, r, "cannot remove %s: %s", e->superblock, strerror(-r)) : 0;
 }
 
 bool

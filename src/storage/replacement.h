@@ -9,3 +9,5 @@
 /* Records whether the engine is to replace a rank. An engine that has a rank never is. */
 int  stor_replacement_set(const struct stor_host *h, unsigned idx, bool replace, struct fault *f);
 bool stor_replacement_is_pending(const struct stor_host *h, unsigned idx);
+/* Makes the record, and only then removes the superblock, so that no crash costs the rank. */
+int stor_replacement_begin(const struct stor_host *h, unsigned idx, struct fault *f);

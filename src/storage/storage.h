@@ -169,6 +169,12 @@ enum stor_release {
 struct stor_format_req {
 	bool reformat; /* --force: what is there is destroyed */
 	bool replace;  /* only valid when some engine needs a format */
+	/*
+	 * With replace: only engine_idx is formatted, and it may have a superblock. The others get no
+	 * row. STOR_RELEASE_GRANTED must then cover the rank of that engine.
+	 */
+	bool              empties_engine;
+	unsigned          engine_idx;
 	enum stor_release release; /* the answer to stor_format_question() */
 	const char       *release_reason; /* of SILENT or DENIED, for refusals; may be NULL */
 	bool              has_silent_pool; /* DENIED only because a pool could not be asked */

@@ -227,15 +227,22 @@ static int
 refuse_restart_keys(const struct ds_start_args *a, const struct srv_resume *resume,
 		    const struct cfg_server *cfg, struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf keys     = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf keys     = STRBUF_INIT, despite_stop = STRBUF_INIT;
 	struct cfg_server                   *previous = NULL;
 	int                                  r        = load_previous(a, resume, &previous, e);
 
 	if (r == 0)
-		r = cfg_server_restart_keys(previous, cfg, &keys);
+		r = cfg_server_restart_keys(previous, cfg, srv_resume_stopped_engines(resume), &keys)
+			?: cfg_server_restart_keys(previous, cfg, UINT_MAX, &despite_stop);
 	(void)cfg_server_free(previous);
 	if (r < 0 || keys.len == 0)
 		return r;
+	if (despite_stop.len == 0)
+		return cli_error_set(e, -EINVAL,
+				     "%s changes the bdev_list of an engine that runs: %s; " MARK_FIX
+				     "undo that, or first stop the engine, as in \"Replace a drive by a "
+				     "format\" in docs/repair.md",
+				     cfg->path, strbuf_str(&keys));
 	return cli_error_set(e, -EINVAL,
 			     "%s changes keys that need a restart: %s; " MARK_FIX
 			     "undo that, or restart "

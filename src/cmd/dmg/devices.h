@@ -5,11 +5,6 @@
 
 #include "dmg.h"
 
-struct dmg_opt_u32 {
-	bool     set;
-	uint32_t v;
-};
-
 struct dmg_smd_args {
 	const char        *hosts;
 	struct dmg_opt_u32 rank;

@@ -150,10 +150,17 @@ int dmg_parse_wait(const char *value, void *target, struct strbuf *why);
      .parse = dmg_parse_wait, .value_is_optional = true, .help = help_}
 // clang-format on
 
+struct dmg_opt_u32 {
+	bool     set;
+	uint32_t v;
+};
+
 struct dmg_format_args {
 	const char     *hosts;
 	bool            verbose, force, replace, dry_run, discard_database;
 	struct dmg_wait wait;
+
+	struct dmg_opt_u32 engine;
 };
 
 struct dmg_leader_args {

@@ -36,12 +36,18 @@ const struct cli_page dmg_storage_help[] = {
 	 "their devices is lost. Formatted engines are kept, unless you give --force. The "
 	 "command does not ask, so read the dry run first.\n"
 	 "If a host that had data asks for a format, first check that its file systems are "
-	 "mounted.",
+	 "mounted.\n"
+	 "With --replace and --engine-idx, the command empties one engine and gives it its old "
+	 "rank, while the server and its other engines run. It is refused while a pool uses the "
+	 "rank, has its only service replica there or does not answer, and while the rank may have "
+	 "the only copy of a closed container. After an interruption, repeat it.",
      .examples = "# See what would be destroyed, then format a new system\n"
 		 "dmg storage format --dry-run\n"
 		 "dmg storage format --wait\n"
 		 "# Add a new host\n"
-		 "dmg storage format --host-list node4 --wait"},
+		 "dmg storage format --host-list node4 --wait\n"
+		 "# Empty the second engine of a host, which has got a new drive\n"
+		 "dmg storage format --replace --host-list node4 --engine-idx 1 --wait"},
 
     {.heading = "Replace a drive, in this order"},
     {.path = "storage set",

@@ -161,6 +161,11 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 		    e, -EINVAL, "command expects a single host in hostlist if replace option used");
 	if (a->discard_database && !a->force)
 		return cli_error_set(e, -EINVAL, "--discard-database needs --force");
+	if (a->engine.set && !a->replace)
+		return cli_error_set(e, -EINVAL, "--engine-idx needs --replace");
+	r = a->engine.set ? ctl_format_select_engine(dmg_control(call), a->engine.v, &error) : 0;
+	if (r != 0)
+		return dmg_error(e, r, &error);
 	daosctl_set_discard_database(dmg_control(call), a->discard_database);
 	if (a->dry_run)
 		return preview_format(call, a, &req, e);

@@ -23,6 +23,9 @@
 #define WAITS_FOR_REPLICAS                                                                         \
 	"the format has not ended; large drives take about 15 s (for each tier with upstream's "   \
 	"helper), and if a device is not blank, its host waits until the replicas run"
+#define WAITS_FOR_POOLS                                                                            \
+	"the format has not ended; the host waits up to two minutes until the pools have dropped " \
+	"the rank, and large drives take about 15 s"
 
 /* Without a quorum, a stop and an erase cannot work. */
 static void
@@ -285,6 +288,8 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	struct rpc_system_id id;
 	int                  r = check->reformat ? ctl_check_one_system(c, &id, check->e) : 0;
 
+	if (c->format_has_engine)
+		return r; /* its host asks the leader */
 	if (r == 0 && !named)
 		r = probe_system(c, NULL, 0, &probe, check->e);
 	c->format_adds_hosts = probe.running;
@@ -458,6 +463,10 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 
 	m.reformat = req->reformat;
 	m.replace  = req->replace;
+	if (c->format_has_engine) {
+		m.selection_case = CTL__STORAGE_FORMAT_REQ__SELECTION_ENGINE_IDX;
+		m.engine_idx     = c->format_engine;
+	}
 	r          = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
@@ -465,6 +474,8 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 	check.fold    = fold;
 	r             = check_format(c, req->check_hosts, &check);
 	c->slow_cause = req->reformat || req->replace ? NULL : WAITS_FOR_REPLICAS;
+	if (c->format_has_engine)
+		c->slow_cause = WAITS_FOR_POOLS;
 	if (r == 0 && (check.passed == NULL || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
 				   check.passed, check.n_passed, take_format, &check, e);

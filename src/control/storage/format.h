@@ -3,6 +3,11 @@
 
 #include <daos_control/storage.h>
 
+/*
+ * Limits the context's formats, their plans and their waits to one engine of its only host. Fails unless that
+ * host confirms that it has the engine, and would heed the limit.
+ */
+int ctl_format_select_engine(struct daosctl *c, uint32_t index, struct daosctl_error *e);
 /* What the format checks before it sends its request. A running system gives fault 509. */
 int ctl_format_check(struct daosctl *c, const struct daosctl_storage_format_req *req,
 		     struct daosctl_error *e);

@@ -93,6 +93,10 @@ ctl_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
 		return ctl_error_set(e, r, "out of memory");
 	m.reformat = req->reformat;
 	m.replace  = req->replace;
+	if (c->format_has_engine) {
+		m.selection_case = PLAN__FORMAT_PLAN_REQ__SELECTION_ENGINE_IDX;
+		m.engine_idx     = c->format_engine;
+	}
 	r = ctl_hosts_sync(c, "StorageFormatPlan", &plan__plan_svc__descriptor, &m.base, NULL, 0,
 			   take_plan, &plans, e);
 	if (r == 0) {

@@ -56,6 +56,7 @@ struct join_wait {
 	size_t                     min_members;
 	unsigned                   permanent_diagnoses;
 	bool                       skips_stopped; /* ranks; the command has not started them */
+	bool                       has_engine;    /* only the one that the format has named counts */
 
 	/* The current poll. */
 	enum host_phase   phase;
@@ -140,6 +141,8 @@ take_engines(struct join_wait *w, struct host *h, const Health__HostStatusResp *
 		const Health__Engine *engine = m->engines[i];
 
 		if (engine->state == HEALTH__ENGINE__STATE__READY || !is_awaited(w, engine->rank))
+			continue;
+		if (w->has_engine && engine->index != w->c->format_engine)
 			continue;
 		if (w->skips_stopped && engine->state == HEALTH__ENGINE__STATE__STOPPED &&
 		    engine->rank != DAOSCTL_RANK_NIL)
@@ -408,7 +411,8 @@ daosctl_storage_format_wait(struct daosctl *c, const struct daosctl_storage_form
 	struct join_wait w;
 	int              r = wait_init(&w, c);
 
-	w.skips_stopped = req->replace && !req->reformat;
+	w.has_engine    = c->format_has_engine;
+	w.skips_stopped = req->replace && !req->reformat && !w.has_engine;
 	for (size_t i = 0; r == 0 && i < resp->n_hosts; i++)
 		r = add_formatted_hosts(&w, &resp->hosts[i]);
 	r = r != 0 ? ctl_error_set(e, r, "unable to wait: %s", strerror(-r))

@@ -1,5 +1,6 @@
 room_sources = files(
   'driver.c',
+  'emptying_check.c',
   'engine_times.c',
   'enter_exit.c',
   'exclusion.c',

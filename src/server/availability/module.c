@@ -1,9 +1,11 @@
 /* Creates the module, registers its handlers, and gives each term of leadership its machine. */
+#include "admin/address.pb-c.h"
 #include "common/log.h"
 #include "harness/harness.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "plan/plan.pb-c.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/emptying_check.h"
 #include "server/mgmt/mgmt.h"
 
 /* Changes and outcomes that arrive within this time share a step. */
@@ -18,6 +20,10 @@ static const struct rpc_method_handler handlers[] = {
     {"RemoveHost", srv_remove_host},
     {"Reserve", srv_reserve},
     {"StopReserved", srv_stop_reserved},
+};
+
+static const struct rpc_method_handler address_handlers[] = {
+    {"CheckEmptying", srv_check_emptying},
 };
 
 static const struct rpc_method_handler mgmt_handlers[] = {
@@ -154,6 +160,7 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 						  .reported_dead     = srv_rank_reported_dead,
 						  .examine           = srv_examine_ranks,
 						  .pools_may_exclude = srv_pools_may_exclude,
+						  .confirm_unused    = srv_confirm_unused,
 						  .arg               = s});
 	srv_pools_set_admission(deps->pools, srv_admit_pool_move, s);
 	srv_pools_set_writes_poller(deps->pools, srv_poll_writes, s);
@@ -178,6 +185,8 @@ srv_availability_register(struct srv_availability *s, struct rpc_server *rpc)
 {
 	return rpc_server_add_handlers(rpc, &admin__maintenance_svc__descriptor, handlers,
 				       ARRAY_SIZE(handlers), s)
+		   ?: rpc_server_add_handlers(rpc, &admin__address_svc__descriptor, address_handlers,
+					      ARRAY_SIZE(address_handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
 					      ARRAY_SIZE(mgmt_handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, plan_handlers,

@@ -4,6 +4,7 @@
  * its deadline. Once it has begun, it also outlives a shutdown.
  */
 #include <assert.h>
+#include <signal.h>
 
 #include "common/fs.h"
 #include "common/log.h"
@@ -14,10 +15,12 @@
 #include "loop/job.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/emptying.h"
 #include "server/ctl/format_report.h"
 #include "server/ctl/probe.h"
 #include "server/ctl/release.h"
 #include "server/db/db.h"
+#include "server/engines/engines.h"
 #include "server/host/orphans.h"
 #include "server/host/state_paths.h"
 #include "storage/replacement.h"
@@ -28,6 +31,7 @@ struct format_op {
 	bool                      is_automatic;
 	struct stor_format_req    req;
 	struct srv_release_answer answer;
+	struct srv_emptying       emptying;
 	struct srv_ctl_waiter     waiter;
 	struct srv_format_report  report;
 	int                       err;         /* of the last job */
@@ -36,6 +40,7 @@ struct format_op {
 	/* What format_finish() must undo. */
 	bool owns_storage;
 	bool has_closed_database;
+	bool must_start_engine; /* the one that is emptied */
 };
 
 /* ---- before anything is changed ---- */
@@ -46,7 +51,15 @@ format_is_plain(const void *arg)
 {
 	const struct format_op *op = arg;
 
-	return !op->req.reformat;
+	return !op->req.reformat && !op->req.empties_engine;
+}
+
+static bool
+format_empties(const void *arg)
+{
+	const struct format_op *op = arg;
+
+	return op->req.empties_engine;
 }
 
 static int
@@ -90,6 +103,30 @@ format_ask_replicas(void *arg)
 }
 
 static int
+format_ask_leader(void *arg)
+{
+	struct format_op *op = arg;
+
+	return srv_emptying_ask(&op->emptying, &op->base);
+}
+
+static int
+format_ask_leader_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct format_op *op = arg;
+
+	return srv_emptying_take_answer(&op->emptying, &op->base, outcome);
+}
+
+static void
+format_ask_leader_cancel(void *arg)
+{
+	struct format_op *op = arg;
+
+	srv_emptying_cancel(&op->emptying);
+}
+
+static int
 format_claim(void *arg)
 {
 	struct format_op   *op = arg;
@@ -124,6 +161,12 @@ format_kills_engines(const void *arg)
 		if (op->req.running[k])
 			return op->req.reformat;
 	return false;
+}
+
+static bool
+format_needs_check(const void *arg)
+{
+	return format_empties(arg) || format_kills_engines(arg);
 }
 
 static void
@@ -163,6 +206,14 @@ format_stop_engines(void *arg)
 	if (verdict == SRV_BOOT_TOO_LATE)
 		return fault_plain(&op->base.fault, -ESHUTDOWN, SRV_TEXT_STOPPING);
 	assert(verdict == SRV_BOOT_GO);
+	if (op->req.empties_engine) {
+		struct har_instance *i = har_harness_get(s->harness, op->req.engine_idx);
+
+		op->must_start_engine |= srv_boot_engine_owns_drives(har_instance_state(i));
+		srv_restart_forget(s->engines, op->req.engine_idx);
+		(void)har_instance_stop(i, SIGKILL); /* It may have exited. */
+		srv_emptying_note_stop(&op->emptying);
+	}
 	if (!op->req.reformat)
 		return srv_ctl_await(s, &op->waiter, SRV_BOOT_FORMAT_UNUSED, &op->base);
 	return srv_ctl_kill_engines(s, &op->waiter, &op->base);
@@ -189,6 +240,9 @@ format_touches_database(const void *arg)
 
 	if (!s->host->net.is_replica || op->is_automatic)
 		return false;
+	/* An open database shows that its storage is in place, so the format removes only other files. */
+	if (op->req.empties_engine && (op->req.engine_idx != 0 || srv_db_get(s->database) != NULL))
+		return false;
 	if (op->req.reformat ||
 	    har_instance_state(har_harness_get(s->harness, 0)) == HAR_STATE_AWAIT_FORMAT)
 		return true;
@@ -214,7 +268,8 @@ format_mark_replacements(struct format_op *op)
 		int r;
 
 		/* --auto-format runs at every start, and must not cancel a replacement. */
-		if (op->is_automatic && fs_exists(stor_superblock_path(storage, k))) {
+		if (op->is_automatic && (fs_exists(stor_superblock_path(storage, k)) ||
+					 stor_replacement_is_pending(storage, k))) {
 			op->kept_engine = true;
 			continue;
 		}
@@ -240,6 +295,9 @@ format_write_job(void *arg)
 	if (op->req.reformat)
 		op->report.saved = srv_backup_save_copies(s->host, s->storage);
 	op->err = stor_format(s->storage, &op->req, &op->report.resp, &op->base.fault);
+	/* Also after a failure: the start then finds that it needs a format, and forgets the rank. */
+	if (op->req.empties_engine && !fs_exists(stor_superblock_path(s->storage, op->req.engine_idx)))
+		op->must_start_engine = true;
 	if (op->err < 0)
 		return;
 	op->report.volatile_notice = cfg_volatile_drives_notice(s->cfg, har_launch_is_embedded);
@@ -331,11 +389,18 @@ format_reply(void *arg)
 
 static const struct srv_step format_steps[] = {
     {"ask the replicas", .start = format_ask_replicas, .only_if = format_is_plain},
+    {"ask the leader", SRV_NEEDS_SERVER, format_ask_leader, format_ask_leader_done, format_empties,
+     format_ask_leader_cancel},
     {"claim the storage", .start = format_claim},
     {"prepare the drives", .start = format_await_drives},
     {"check the devices", .start = format_check, .done = format_check_done,
-     .only_if = format_kills_engines},
+     .only_if = format_needs_check},
     {"stop the engines", .start = format_stop_engines},
+    /* A pool may have taken the rank since the first answer. None can while the engine is down. */
+    {"let the pools drop the rank", SRV_NEEDS_SERVER, format_ask_leader, format_ask_leader_done,
+     format_empties, format_ask_leader_cancel},
+    /* The engine may have asked for a restart just before it was killed. */
+    {"keep the engine stopped", .start = format_stop_engines, .only_if = format_empties},
     {"announce the format", .start = format_announce},
     {"close the database", .start = format_close_database, .only_if = format_touches_database},
     {"format the storage", .start = format_write, .done = format_write_done},
@@ -369,6 +434,8 @@ format_finish(void *arg, struct rpc_status *failed)
 		format_describe_failure(op, failed);
 	if (op->has_closed_database)
 		srv_db_resume(op->s->database, SRV_DB_FORMAT_NONE);
+	if (op->must_start_engine && !srv_boot_is_booting(&op->s->boot))
+		har_instance_request_start(har_harness_get(op->s->harness, op->req.engine_idx), false);
 	if (op->owns_storage)
 		srv_ctl_release_storage(op->s);
 	if (!op->is_automatic)
@@ -403,14 +470,24 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	Ctl__StorageFormatResp       none = CTL__STORAGE_FORMAT_RESP__INIT;
 	struct srv_ctl              *s    = arg;
 	struct fault                 f    = FAULT_INIT;
+	struct stor_format_req       wanted = {.reformat     = req->reformat,
+					       .replace      = req->replace,
+					       .no_hugepages = s->cfg->disable_hugepages};
 	struct format_op            *op;
 
+	if (req->selection_case == CTL__STORAGE_FORMAT_REQ__SELECTION_ENGINE_IDX &&
+	    srv_emptying_select(s, req->engine_idx, &wanted, &f) < 0) {
+		srv_call_fail(call, -EINVAL, &f);
+		return;
+	}
 	if (har_harness_count(s->harness) == 0) {
 		rpc_call_reply(call, &none.base);
 		return;
 	}
 	log_info("storage format requested: reformat=%s replace=%s",
 		 req->reformat ? "true" : "false", req->replace ? "true" : "false");
+	if (wanted.empties_engine)
+		log_info("the format is to empty engine %u alone", wanted.engine_idx);
 	/* Even the question to the replicas mounts storage. */
 	if (s->boot.owner != SRV_OWNER_NONE) {
 		int r = format_refuse(s, &f);
@@ -421,10 +498,9 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	op = srv_op_for_call(s->runner, &format_type, call);
 	if (op == NULL)
 		return;
-	op->s                = s;
-	op->req.no_hugepages = s->cfg->disable_hugepages;
-	op->req.reformat     = req->reformat;
-	op->req.replace      = req->replace;
+	op->s        = s;
+	op->req      = wanted;
+	op->emptying = (struct srv_emptying){.s = s, .req = &op->req};
 	srv_probe_find_owners(op->s, op->req.running);
 	srv_op_start(&op->base);
 }

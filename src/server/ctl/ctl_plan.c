@@ -10,6 +10,7 @@
 #include "loop/job.h"
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/emptying.h"
 #include "server/ctl/probe.h"
 #include "server/ctl/release.h"
 #include "server/host/state_paths.h"
@@ -19,6 +20,7 @@ struct plan_op {
 	struct stor_format_req    req;
 	struct stor_plan_text     text;
 	struct srv_release_answer answer;
+	struct srv_emptying       emptying;
 	int                       err;
 };
 
@@ -41,6 +43,44 @@ plan_ask_replicas(void *arg)
 	r = srv_release_ask(op->probe.s, &op->req, SRV_RELEASE_BRIEFLY, NULL, plan_ask_replicas_cb,
 			    op);
 	return srv_op_wait(r);
+}
+
+static bool
+plan_empties(const void *arg)
+{
+	const struct plan_op *op = arg;
+
+	return op->req.empties_engine;
+}
+
+static bool
+plan_covers_host(const void *arg)
+{
+	return !plan_empties(arg);
+}
+
+static int
+plan_ask_leader(void *arg)
+{
+	struct plan_op *op = arg;
+
+	return srv_emptying_ask(&op->emptying, &op->probe.base);
+}
+
+static int
+plan_ask_leader_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct plan_op *op = arg;
+
+	return srv_emptying_take_answer(&op->emptying, &op->probe.base, outcome);
+}
+
+static void
+plan_ask_leader_cancel(void *arg)
+{
+	struct plan_op *op = arg;
+
+	srv_emptying_cancel(&op->emptying);
 }
 
 static int
@@ -117,7 +157,9 @@ plan_reply(void *arg)
 }
 
 static const struct srv_step plan_steps[] = {
-    {"ask the replicas", .start = plan_ask_replicas},
+    {"ask the replicas", .start = plan_ask_replicas, .only_if = plan_covers_host},
+    {"ask the leader", SRV_NEEDS_SERVER, plan_ask_leader, plan_ask_leader_done, plan_empties,
+     plan_ask_leader_cancel},
     SRV_STEP_AWAIT_DRIVES(plan_probes_drives),
     {"examine the storage", SRV_NEEDS_SERVER, plan_examine, .done = plan_examine_done},
     {"reply", .start = plan_reply},
@@ -144,14 +186,23 @@ srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void
 {
 	const Plan__FormatPlanReq *req = (const Plan__FormatPlanReq *)msg;
 	struct srv_ctl            *s   = arg;
-	struct plan_op            *op  = srv_op_for_call(s->runner, &plan_type, call);
+	struct fault               f   = FAULT_INIT;
+	struct stor_format_req     wanted = {.reformat     = req->reformat,
+					     .replace      = req->replace,
+					     .no_hugepages = s->cfg->disable_hugepages};
+	struct plan_op            *op;
 
+	if (req->selection_case == PLAN__FORMAT_PLAN_REQ__SELECTION_ENGINE_IDX &&
+	    srv_emptying_select(s, req->engine_idx, &wanted, &f) < 0) {
+		srv_call_fail(call, -EINVAL, &f);
+		return;
+	}
+	op = srv_op_for_call(s->runner, &plan_type, call);
 	if (op == NULL)
 		return;
-	op->probe.s          = s;
-	op->req.reformat     = req->reformat;
-	op->req.replace      = req->replace;
-	op->req.no_hugepages = s->cfg->disable_hugepages;
+	op->probe.s  = s;
+	op->req      = wanted;
+	op->emptying = (struct srv_emptying){.s = s, .req = &op->req};
 	srv_probe_find_owners(s, op->req.running);
 	srv_op_start(&op->probe.base);
 }

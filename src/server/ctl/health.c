@@ -137,6 +137,7 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 		engines[i].crashes = srv_engines_crashes(s->engines, i);
 		engines[i].erased  = engines[i].state == HEALTH__ENGINE__STATE__UNFORMATTED &&
 				    stor_superblock_is_erased(s->storage, i);
+		engines[i].can_be_emptied = true;
 		describe_faults(har_harness_get(s->harness, i), &engines[i], versions[i]);
 		if (!is_embedded(&engines[i]))
 			engines[i].targets = (uint32_t)s->cfg->engines[i].targets;

@@ -12,6 +12,7 @@ room_sources = files(
   'ctl_smd.c',
   'ctl_smd_manage.c',
   'ctl_support.c',
+  'emptying.c',
   'format_report.c',
   'health.c',
   'hw_scan.c',

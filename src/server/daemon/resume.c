@@ -93,6 +93,17 @@ srv_resume_is_same_program(const struct srv_resume *r)
 	return r->after_crash || srv_resume_failure(r) != NULL;
 }
 
+unsigned
+srv_resume_stopped_engines(const struct srv_resume *r)
+{
+	unsigned stopped = 0;
+
+	for (size_t i = 0; i < MIN(r->state->n_engines, (size_t)HAR_INSTANCES_MAX); i++)
+		if (r->state->engines[i]->process == NULL)
+			stopped |= 1U << i;
+	return stopped;
+}
+
 int
 srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, struct fault *f)
 {

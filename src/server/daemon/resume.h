@@ -32,6 +32,8 @@ const char *srv_resume_executable(const struct srv_resume *r);
 const char *srv_resume_failure(const struct srv_resume *r);
 /* Whether this program wrote the state itself. It then keeps the configuration that it had. */
 bool srv_resume_is_same_program(const struct srv_resume *r);
+/* A bit for each engine that had no process. */
+unsigned srv_resume_stopped_engines(const struct srv_resume *r);
 /* The configuration file as the previous program read it. */
 int srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, struct fault *f);
 /* Whether a server could take over with this configuration, which is completed. Binds nothing. */

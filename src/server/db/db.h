@@ -55,6 +55,11 @@ void srv_db_on_event(struct srv_db *s, srv_db_event_cb cb, void *arg);
 /* Takes a raft link that another replica has opened, and its fd. */
 void srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *address,
 			const char *peer_ip);
+/*
+ * The only replica opens the database on its mounted storage, although its first engine has not come that
+ * far. Does nothing on other hosts, and after an erase.
+ */
+void srv_db_open_without_engine(struct srv_db *s);
 /* From now on all requests are refused and the database is not reopened. */
 void srv_db_begin_erase(struct srv_db *s);
 

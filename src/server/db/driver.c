@@ -459,6 +459,19 @@ srv_driver_mounted(struct srv_db *s, struct fault *f)
 	return is_opening(s) ? -EINPROGRESS : opening_result(s, f);
 }
 
+void
+srv_db_open_without_engine(struct srv_db *s)
+{
+	enum har_state first = har_instance_state(har_harness_get(s->harness, 0));
+
+	if (!s->host->net.is_replica || s->host->net.replicas.n != 1 || is_ending(s) ||
+	    s->life.state != SRV_LIFE_UNMOUNTED || !har_harness_is_started(s->harness) ||
+	    (first != HAR_STATE_STOPPED && first != HAR_STATE_AWAIT_FORMAT))
+		return;
+	if (sys_db_exists(stor_raft_dir(s->storage)) && !stor_superblock_is_erased(s->storage, 0))
+		srv_driver_send(s, SRV_LIFE_MOUNTED);
+}
+
 int
 srv_driver_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f)
 {

@@ -2,6 +2,7 @@
 #include "server/engines/handover.h"
 
 #include "common/log.h"
+#include "config/changed_keys.h"
 #include "harness/settings.h"
 #include "server/engines/engines_private.h"
 #include "storage/add_device.h"
@@ -29,9 +30,35 @@ save_tiers(const struct srv_engines *s, unsigned idx, Handover__Engine *e)
 	return 0;
 }
 
-static int
-restore_tiers(struct srv_engines *s, unsigned idx, const Handover__Engine *e, struct fault *f)
+static bool
+has_edited_drives(const struct srv_engines *s, unsigned idx, ProtobufCBinaryData previous)
 {
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_server  *before = NULL, *after = NULL;
+	size_t              len;
+	const char         *text = cfg_server_text(s->cfg, &len);
+	bool                is_edited =
+	    previous.len > 0 &&
+	    cfg_server_load_text("configuration", (const char *)previous.data, previous.len, &before,
+				 &problems) == 0 &&
+	    cfg_server_load_text("configuration", text, len, &after, &problems) == 0 &&
+	    idx < before->n_engines &&
+	    cfg_engine_has_other_drives(&before->engines[idx], &after->engines[idx]) > 0;
+
+	cfg_problems_fini(&problems);
+	(void)cfg_server_free(before); /* both always NULL */
+	(void)cfg_server_free(after);
+	return is_edited;
+}
+
+/* An edit of bdev_list is newer than the drives that were added by command, as after a restart. */
+static int
+restore_tiers(struct srv_engines *s, unsigned idx, const Handover__State *state, struct fault *f)
+{
+	const Handover__Engine *e = state->engines[idx];
+
+	if (e->n_changed_tiers > 0 && has_edited_drives(s, idx, state->config_text))
+		return 0;
 	for (size_t i = 0; i < e->n_changed_tiers; i++) {
 		const Handover__Tier    *tier = e->changed_tiers[i];
 		struct stor_changed_tier from = {tier->number, tier->drives, tier->n_drives};
@@ -115,7 +142,7 @@ srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct 
 		int                     r  = restore_instance(s, (unsigned)i, state, f);
 
 		if (r == 0)
-			r = restore_tiers(s, (unsigned)i, e, f);
+			r = restore_tiers(s, (unsigned)i, state, f);
 		if (r < 0)
 			return r;
 		srv_cause_set(&s->causes[i], e->cause);

@@ -12,6 +12,7 @@ struct comparison {
 	struct srv_health        *owner;
 	const struct cfg_server  *cfg; /* its path and text never change */
 	struct srv_start_question question;
+	unsigned                  stopped; /* a bit for each engine without a process */
 	struct srv_config_edit    found;
 };
 
@@ -37,8 +38,8 @@ compare_texts(struct comparison *c, const char *text, size_t len)
 	r                       = cfg_server_load_text(c->cfg->path, text, len, &after, &problems);
 	c->found.prevents_start = r == -EINVAL;
 	r = r ?: cfg_server_load_text(c->cfg->path, loaded, loaded_len, &before, &problems)
-		?: cfg_server_restart_keys(before, after, &c->found.restart_keys)
-		?: cfg_server_reexec_keys(before, after, &c->found.reexec_keys);
+		?: cfg_server_restart_keys(before, after, c->stopped, &c->found.restart_keys)
+		?: cfg_server_reexec_keys(before, after, c->stopped, &c->found.reexec_keys);
 	(void)cfg_server_free(before); /* always NULL */
 	(void)cfg_server_free(after);  /* always NULL */
 	cfg_problems_fini(&problems);
@@ -111,6 +112,9 @@ srv_config_edit_find(struct srv_health *s)
 	if (c == NULL)
 		return;
 	describe_present(s, &c->question);
+	for (unsigned i = 0; i < c->question.n_engines; i++)
+		if (!har_state_has_process(har_instance_state(har_harness_get(s->deps.harness, i))))
+			c->stopped |= 1U << i;
 	c->owner        = s;
 	c->cfg          = s->deps.host->cfg;
 	s->reads_config = loop_work_submit(s->loop, compare_file, compared, c) == 0;

@@ -19,6 +19,7 @@ struct replacement {
 	struct srv_mgmt            *s;
 	struct srv_replacement_opts o;
 	struct uuid                 silent_pool;
+	bool                        needs_relay; /* this host has no engine to ask the pools */
 };
 
 /* ---- the refusals ---- */
@@ -187,14 +188,9 @@ judge_failed_search(struct replacement *x, const struct rpc_status *failed, cons
 	char text[1200];
 
 	(void)rpc_status_format(failed, text, sizeof(text));
-	if (has_nobody_to_ask(x))
-		return fault_plain(
-		    &x->op.fault, -EPERM,
-		    "rank %u cannot be replaced: the only replica has no other engine to "
-		    "ask the pools; " MARK_FIX
-		    "only if its storage is lost for good, repeat the format without "
-		    "--replace, which gives the engine a new rank",
-		    x->o.rank);
+	x->needs_relay = has_nobody_to_ask(x);
+	if (x->needs_relay)
+		return SRV_STEP_NEXT;
 	if (failed->cause == RPC_CAUSE_SILENT_POOL)
 		return note_silence(x, pool, text);
 	if (!srv_pools_can_be_asked(x->s->pools))
@@ -238,6 +234,48 @@ replacement_ask_pools_done(void *arg, const struct srv_outcome *outcome)
 	return SRV_STEP_FINISH;
 }
 
+static bool
+replacement_needs_relay(const void *arg)
+{
+	const struct replacement *x = arg;
+
+	return x->needs_relay;
+}
+
+static void
+replacement_on_relayed(int err, const struct fault *f, void *arg)
+{
+	srv_op_resume(arg, &(struct srv_outcome){.err = err, .fault = f});
+}
+
+static int
+replacement_relay(void *arg)
+{
+	struct replacement *x = arg;
+
+	return srv_op_wait(
+	    x->s->policy.confirm_unused(x->o.rank, replacement_on_relayed, x, x->s->policy.arg));
+}
+
+static int
+replacement_relay_done(void *arg, const struct srv_outcome *outcome)
+{
+	struct replacement *x = arg;
+	struct fault       *f = &x->op.fault;
+
+	if (outcome->err == 0)
+		return SRV_STEP_FINISH;
+	(void)fault_plain(f, -EPERM, "rank %u cannot be replaced: %s", x->o.rank,
+			  outcome->fault->set ? outcome->fault->description : strerror(-outcome->err));
+	fault_advise(f, ADVICE(INSPECT),
+		     "remove that cause, as " CMD_NAME("dmg system health") " says, and repeat the format");
+	fault_advise(f, ADVICE(FORMAT_HOSTS, .hosts = x->o.addr),
+		     "The only replica has no other engine to change a pool. Only if that is "
+		     "needed, and its storage is lost for good, repeat the format without "
+		     "--replace, which gives the engine a new rank");
+	return -EPERM;
+}
+
 struct polled_hosts {
 	const struct sys_host_view *v;
 	size_t                      n;
@@ -275,10 +313,12 @@ replacement_poll_hosts_done(void *arg, const struct srv_outcome *outcome)
 	return -EIO;
 }
 
-/* Admission has checked the leadership for the first step, and note_silence() for the second. */
+/* Admission has checked the leadership for the first step, and note_silence() for the last. */
 static const struct srv_step replacement_steps[] = {
     {"ask the pools", SRV_NEEDS_NOTHING, .start = replacement_ask_pools,
      .done = replacement_ask_pools_done},
+    {"ask through other hosts", SRV_NEEDS_NOTHING, .start = replacement_relay,
+     .done = replacement_relay_done, .only_if = replacement_needs_relay},
     {"poll the hosts", SRV_NEEDS_NOTHING, .start = replacement_poll_hosts,
      .done = replacement_poll_hosts_done},
 };

@@ -72,6 +72,8 @@ struct srv_rank_policy {
 	int (*examine)(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg, void *arg);
 	/* A pool service asks. After a no, the pools are resumed later. */
 	bool (*pools_may_exclude)(void *arg);
+	/* Whether no pool needs the rank, asked through any host's engine. cb runs later, unless this fails. */
+	int (*confirm_unused)(uint32_t rank, sys_done_cb cb, void *cb_arg, void *arg);
 	void *arg;
 };
 /* Call it before srv_mgmt_register(). */

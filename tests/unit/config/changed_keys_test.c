@@ -44,7 +44,7 @@ only_keys_of_engines_and_identity_need_a_restart(void **state)
 		struct cfg_server *after  = load(cases[i].after);
 		struct strbuf      keys   = STRBUF_INIT;
 
-		assert_int_equal(cfg_server_restart_keys(before, after, &keys), 0);
+		assert_int_equal(cfg_server_restart_keys(before, after, 0, &keys), 0);
 		assert_string_equal(strbuf_str(&keys), cases[i].keys);
 		strbuf_fini(&keys);
 		cfg_server_free(before);
@@ -95,8 +95,8 @@ keys_of_a_launch_are_accepted_and_named_for_each_engine(void **state)
 		_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, reexec = STRBUF_INIT,
 						     launch = STRBUF_INIT;
 
-		assert_int_equal(cfg_server_restart_keys(before, after, &restart), 0);
-		assert_int_equal(cfg_server_reexec_keys(before, after, &reexec), 0);
+		assert_int_equal(cfg_server_restart_keys(before, after, 0, &restart), 0);
+		assert_int_equal(cfg_server_reexec_keys(before, after, 0, &reexec), 0);
 		assert_int_equal(cfg_engine_launch_keys(before, after, 0, &launch), 0);
 		assert_string_equal(strbuf_str(&restart), cases[i].restart);
 		assert_string_equal(strbuf_str(&reexec), cases[i].reexec);
