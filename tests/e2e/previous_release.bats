@@ -631,3 +631,15 @@ format_unused_host_while_stopped() {
 	dmg system start --wait
 	dmg pool query tank
 }
+
+@test "0.10.0: dmg sends no format of one engine to a server that would ignore the index" {
+	use_release 0.10.0
+	new_host 2
+	BIN=$PREVIOUS_BIN start_server
+	wait_until 20 await_format
+	for option in --dry-run --wait; do
+		run -1 dmg storage format --replace -l 127.0.0.1 --engine-idx 1 $option
+		[[ $output == *'would ignore --engine-idx'* ]]
+	done
+	run ! server_said 'storage format requested'
+}

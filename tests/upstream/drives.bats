@@ -50,15 +50,9 @@ follow() {
 
 # format_with_new_drive SLOT: the last step for a drive of host 3.
 format_with_new_drive() {
-	local superblock
-	superblock=$(metadata_of 3)/engine0/superblock
-	advises DEVICE_FAULTY "put a new drive in $H/3/slots/$1, delete the file $superblock"
-	shut_down 3
+	advises DEVICE_FAULTY "put a new drive in $H/3/slots/$1"
 	new_drive 3 "$1"
-	rm "$superblock"
-	start_host ours 3
-	on 3 wait_until 60 logged 'format required'
-	dmg storage format --replace -l "$(address 3)" --wait
+	follow DEVICE_FAULTY "dmg storage format --replace -l $(address 3) --engine-idx 0 --wait"
 }
 
 # The loss of another host shows that the redundancy was whole.

@@ -58,13 +58,9 @@ event_format() {
 	[ "$(drive_uuid "$1" ssd0)" = "$uuid" ] || slot=ssd1
 	moves 1 dmg storage set nvme-faulty -l "$(address "$1")" --uuid "$uuid" --force
 	dmg system maintenance enter "$(address "$1")" --drain
-	expect "delete the file $(metadata_of "$1")/engine0/superblock" health
-	shut_down "$1"
+	expect 'no pool uses the rank' health
 	new_drive "$1" $slot
-	rm "$(metadata_of "$1")/engine0/superblock"
-	start_host ours "$1"
-	reset_client_connections "$1"
-	dmg storage format --replace -l "$(address "$1")" --wait
+	dmg storage format --replace -l "$(address "$1")" --engine-idx 0 --wait
 	dmg system maintenance exit "$(address "$1")"
 }
 

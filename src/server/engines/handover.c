@@ -3,6 +3,7 @@
 
 #include "common/log.h"
 #include "config/changed_keys.h"
+#include "config/compare.h"
 #include "harness/settings.h"
 #include "server/engines/engines_private.h"
 #include "storage/add_device.h"

@@ -106,12 +106,48 @@ keys_of_a_launch_are_accepted_and_named_for_each_engine(void **state)
 	}
 }
 
+#define DRIVES(tier)                                                                               \
+	"engines: [" ENGINE("/a") ", {storage: [{class: dir, scm_mount: /b}, {" tier "}]}]"
+
+static void
+only_the_devices_of_a_stopped_engine_change_without_a_restart(void **state)
+{
+	static const struct {
+		const char *after;
+		unsigned    stopped;
+		bool        is_accepted;
+	} cases[] = {
+	    {DRIVES("class: kdev, bdev_list: [/x, /z]"), 2, true},
+	    {DRIVES("class: kdev, bdev_list: [/x]"), 3, true},
+	    {DRIVES("class: kdev, bdev_list: [/x, /z]"), 1, false},
+	    {DRIVES("class: kdev, bdev_list: []"), 2, false},
+	    {DRIVES("class: file, bdev_list: [/x, /z]"), 2, false},
+	    {DRIVES("class: kdev, bdev_list: [/x]}, {class: kdev, bdev_list: [/y]"), 2, false},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct cfg_server *before = load(DRIVES("class: kdev, bdev_list: [/x, /y]"));
+		struct cfg_server *after  = load(cases[i].after);
+		bool               is_accepted = cases[i].is_accepted;
+		_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, reexec = STRBUF_INIT;
+
+		assert_int_equal(cfg_server_restart_keys(before, after, cases[i].stopped, &restart), 0);
+		assert_int_equal(cfg_server_reexec_keys(before, after, cases[i].stopped, &reexec), 0);
+		assert_string_equal(strbuf_str(&restart), is_accepted ? "" : "engines[1].storage");
+		assert_string_equal(strbuf_str(&reexec),
+				    is_accepted ? "engines[1].storage (bdev_list)" : "");
+		cfg_server_free(before);
+		cfg_server_free(after);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(only_keys_of_engines_and_identity_need_a_restart),
 	    cmocka_unit_test(keys_of_a_launch_are_accepted_and_named_for_each_engine),
+	    cmocka_unit_test(only_the_devices_of_a_stopped_engine_change_without_a_restart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

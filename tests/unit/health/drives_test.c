@@ -11,6 +11,7 @@
 #include "common/engine_faults.h"
 #include "common/str.h"
 #include "health/admission.h"
+#include "health/emptying.h"
 #include "health/exclusion.h"
 #include "health/planned.h"
 
@@ -63,6 +64,7 @@ add_host(unsigned i)
 	s.databases[i].is_leader = i == 0;
 	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
 	s.engines[i].state                                    = HEALTH__ENGINE__STATE__READY;
+	s.engines[i].can_be_emptied                           = true;
 	s.ranks[i].state                                      = TEXT("joined");
 	s.ranks[i].fault_domain                               = s.domains[i];
 	s.engine_list[i]                                      = &s.engines[i];
@@ -557,8 +559,104 @@ other_drives_are_replaced_by_a_drain_and_a_format(void **state)
 	s.drive.needs_format = true;
 	assert_fix("DEVICE_FAULTY", "dmg system maintenance enter node3:10001 --drain");
 	take_rank_out();
-	assert_fix("DEVICE_FAULTY",
-		   "a new drive in 0000:81:00.0, delete the file /meta/superblock");
+	assert_fix("DEVICE_FAULTY", "--ranks 3; put a new drive in 0000:81:00.0");
+	assert_fix("DEVICE_FAULTY", "format --replace -l node3:10001 --engine-idx 0 --wait; then: "
+				    "dmg system reintegrate --ranks 3");
+	s.engines[LAST].can_be_emptied = false;
+	assert_fix("DEVICE_FAULTY", "no pool uses the rank; upgrade the servers");
+}
+
+static void
+the_other_engine_of_the_host_keeps_running(void **state)
+{
+	Health__Engine other = s.engines[LAST], *list[] = {&other, &s.engines[LAST]};
+
+	other.rank                   = HOSTS;
+	s.engines[LAST].index        = 1;
+	s.host_facts[LAST].engines   = list;
+	s.host_facts[LAST].n_engines = 2;
+	s.drive.needs_format         = true;
+	assert_fix("DEVICE_FAULTY", "dmg system drain --ranks 3 --wait");
+	take_rank_out();
+	assert_fix("DEVICE_FAULTY", "--engine-idx 1 --wait");
+}
+
+/* The refusal with its fix, or "". */
+static const char *
+emptying(enum health_emptying_stage stage)
+{
+	static char       text[2048];
+	struct rank_range range = {LAST, LAST};
+	struct fault      f     = FAULT_INIT;
+	int r = health_may_empty(&s.facts, &(struct rank_set){&range, 1, 1}, stage, &f);
+
+	assert_int_equal(r, f.set ? -EPERM : 0);
+	assert_true(r == 0 || !str_empty(f.advice));
+	(void)snprintf(text, sizeof(text), "%s%s", f.description, f.set ? f.resolution : "");
+	return text;
+}
+
+#define assert_refused(stage, text) assert_non_null(strstr(emptying(HEALTH_EMPTYING_##stage), text))
+#define assert_allowed(stage)       assert_string_equal(emptying(HEALTH_EMPTYING_##stage), "")
+
+static void
+an_engine_is_emptied_only_when_no_pool_needs_it(void **state)
+{
+	Health__PoolHistory  history  = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure  exceeded = HEALTH__POOL_FAILURE__INIT;
+	Health__UnlistedPool unlisted = HEALTH__UNLISTED_POOL__INIT, *unlisted_list = &unlisted;
+
+	assert_refused(BEFORE_STOP, "pool tank still uses rank 3");
+	take_rank_out();
+	assert_allowed(BEFORE_STOP);
+
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_refused(BEFORE_STOP, "still rebuilding");
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__IDLE;
+
+	s.pool.status = NULL;
+	assert_refused(BEFORE_STOP, "pool tank does not say");
+	s.pool.status = &s.status;
+
+	s.pool.history   = &history;
+	history.exceeded = &exceeded;
+	exceeded.ranks   = TEXT("2-3");
+	assert_refused(BEFORE_STOP, "only copy of a closed container");
+	exceeded.ranks = TEXT("1-2");
+	assert_allowed(BEFORE_STOP);
+
+	s.facts.unlisted_pools   = &unlisted_list;
+	s.facts.n_unlisted_pools = 1;
+	unlisted.ranks           = TEXT("0-3");
+	assert_refused(BEFORE_STOP, "does not list");
+	unlisted.ranks = TEXT("0");
+	assert_allowed(BEFORE_STOP);
+
+	s.ranks[LAST].state      = TEXT("adminexcluded");
+	assert_refused(BEFORE_STOP, "does not list"); /* it can no longer say which pools it has */
+	s.facts.n_unlisted_pools = 0;
+	assert_refused(BEFORE_STOP, "clear-exclude");
+}
+
+static void
+a_service_replica_may_stop_but_is_erased_only_after_the_pool_has_dropped_it(void **state)
+{
+	take_rank_out();
+	s.service_ranks[0] = LAST;
+	assert_allowed(BEFORE_STOP);
+	assert_refused(STOPPED, "has not dropped its service replica");
+	s.ranks[1].state = TEXT("stopped");
+	assert_refused(BEFORE_STOP, "no majority without rank 3");
+	s.pool.n_service_ranks = 1;
+	assert_refused(BEFORE_STOP, "only service replica");
+
+	s.service_ranks[0] = 0;
+	assert_refused(LEAVING, "has not dropped rank 3 yet");
+	assert_allowed(STOPPED);
+	s.ranks[LAST].state = TEXT("excluded");
+	assert_allowed(LEAVING);
+	s.pool.is_locked = true;
+	assert_refused(STOPPED, "another command");
 }
 
 static void
@@ -580,9 +678,13 @@ the_engines_own_drive_stops_the_rank(void **state)
 	assert_non_null(strstr(problem("DEVICE_FAULTY")->summary, "SysXS"));
 	assert_string_equal(cause_of("RANK_NOT_JOINED"), "DEVICE_FAULTY");
 	assert_fix("DEVICE_FAULTY", "wait until the pools no longer use the rank");
+	assert_no_reintegration();
 	take_rank_out();
 	assert_fix("DEVICE_FAULTY", "dmg storage format --replace -l node3:10001");
-	assert_no_reintegration();
+	/* Only as the step after that format. */
+	vec_foreach (&report.problems, p)
+		assert_true(str_eq(p->id, "DEVICE_FAULTY") || strstr(p->fix, "reintegrate") == NULL);
+	(void)problem("POOL_DEGRADED");
 }
 
 static void
@@ -668,7 +770,7 @@ the_steps_go_on_after_an_exclusion_by_command(void **state)
 }
 
 static void
-the_only_replica_needs_others_before_its_format(void **state)
+the_only_replica_needs_no_others_for_its_format(void **state)
 {
 	for (unsigned i = 0; i < LAST; i++) {
 		s.hosts[i].role          = HEALTH__HOST__ROLE__MEMBER;
@@ -680,7 +782,7 @@ the_only_replica_needs_others_before_its_format(void **state)
 	s.databases[LAST].is_leader = true;
 	s.drive.needs_format        = true;
 	take_rank_out();
-	assert_fix("DEVICE_FAULTY", "first follow \"Add replicas\"");
+	assert_fix("DEVICE_FAULTY", "--engine-idx 0");
 }
 
 static void
@@ -771,6 +873,9 @@ main(void)
 	    CASE(an_engine_of_release_0_10_0_needs_a_restart),
 	    CASE(the_other_ranks_return_before_the_leader_restarts),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
+	    CASE(the_other_engine_of_the_host_keeps_running),
+	    CASE(an_engine_is_emptied_only_when_no_pool_needs_it),
+	    CASE(a_service_replica_may_stop_but_is_erased_only_after_the_pool_has_dropped_it),
 	    CASE(the_last_copies_are_not_replaced),
 	    CASE(the_engines_own_drive_stops_the_rank),
 	    CASE(a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance),
@@ -779,7 +884,7 @@ main(void)
 	    CASE(targets_in_use_on_a_faulty_drive_are_excluded_first),
 	    CASE(two_drives_of_a_rank_have_the_same_next_step),
 	    CASE(the_steps_go_on_after_an_exclusion_by_command),
-	    CASE(the_only_replica_needs_others_before_its_format),
+	    CASE(the_only_replica_needs_no_others_for_its_format),
 	    CASE(unopened_targets_need_a_restart_first),
 	    CASE(a_shard_on_drives_is_not_deleted_from_the_ramdisk),
 	    CASE(a_partly_excluded_rank_is_not_drained),

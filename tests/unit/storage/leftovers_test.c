@@ -1,6 +1,9 @@
 /* Formats of storage without a superblock, for every layout: what is removed, and on whose word. */
 #include "format_fixture.h"
 #include "storage/absent.h"
+#include "storage/replacement.h"
+
+#include <sys/wait.h>
 
 #define POOL "11111111-0000-4000-8000-000000000000"
 
@@ -260,6 +263,84 @@ another_engine_does_not_overwrite_a_record(void **state)
 	fix_fini(&x);
 }
 
+static const struct stor_format_req emptying_req = {
+    .replace = true, .empties_engine = true, .release = STOR_RELEASE_GRANTED};
+
+static void
+assert_emptied(struct fix *x, enum layout layout)
+{
+	struct stor_format_resp resp = {0};
+
+	format(x, &emptying_req, &resp);
+	assert_int_equal(resp.scm.n, 1);
+	assert_true(resp.ready[0] && !resp.ready[1]);
+	stor_format_resp_fini(&resp);
+	assert_purged(x, layout);
+	assert_false(fix_exists(x, beside_superblock(x, "superblock")));
+	assert_true(stor_replacement_is_pending(&x->host, 0));
+	assert_null(strstr(strbuf_str(&x->log), "scm1"));
+	assert_null(strstr(strbuf_str(&x->log), "aio1"));
+}
+
+static void
+one_engine_is_emptied_only_with_the_leaders_consent(void **state)
+{
+	for (int layout = 0; layout < _LAYOUT_MAX; layout++) {
+		struct stor_format_req req = emptying_req;
+		struct fix             x;
+
+		make_used(&x, layout);
+		for (req.release = 0; req.release < STOR_RELEASE_GRANTED; req.release++)
+			(void)refusal(&x, &req);
+		assert_true(fix_exists(&x, beside_superblock(&x, "superblock")));
+		assert_emptied(&x, layout);
+		fix_fini(&x);
+	}
+}
+
+/* Returns whether the process was killed before that call. */
+static bool
+empty_until(struct fix *x, unsigned call)
+{
+	int   status;
+	pid_t pid = fork();
+
+	assert_true(pid >= 0);
+	if (pid == 0) {
+		struct stor_format_resp resp = {0};
+
+		x->calls   = 0;
+		x->kill_at = call;
+		_exit(stor_format(&x->host, &emptying_req, &resp, NULL) == 0 ? 0 : 1);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_true(WIFSIGNALED(status) || WEXITSTATUS(status) == 0);
+	return WIFSIGNALED(status);
+}
+
+static void
+the_same_request_finishes_an_emptying_that_was_killed_at_any_call(void **state)
+{
+	for (int layout = 0; layout < _LAYOUT_MAX; layout++) {
+		bool     was_killed = true;
+		unsigned call       = 0;
+
+		while (was_killed) {
+			struct fix x;
+
+			make_used(&x, layout);
+			was_killed = empty_until(&x, ++call);
+			/* It is intact, or cannot come back as a new rank. */
+			assert_true(fix_exists(&x, beside_superblock(&x, "superblock"))
+					? fix_exists(&x, "scm0/" POOL)
+					: stor_replacement_is_pending(&x.host, 0));
+			assert_emptied(&x, layout);
+			fix_fini(&x);
+		}
+		assert_true(call > 4);
+	}
+}
+
 int
 main(void)
 {
@@ -272,6 +353,8 @@ main(void)
 	    cmocka_unit_test(a_damaged_marker_is_no_consent),
 	    cmocka_unit_test(devices_are_checked_before_control_metadata_is_removed),
 	    cmocka_unit_test(a_recorded_mount_point_is_not_blank),
+	    cmocka_unit_test(one_engine_is_emptied_only_with_the_leaders_consent),
+	    cmocka_unit_test(the_same_request_finishes_an_emptying_that_was_killed_at_any_call),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
