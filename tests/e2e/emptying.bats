@@ -8,6 +8,7 @@ teardown() { end_hosts; }
 
 empty() { dmg storage format --replace -l "${HOST:-127.0.0.1}" --engine-idx "$@"; }
 rank_in() { sed -n 's/^rank: //p' "$H/scm$1/superblock"; }
+has_event() { dmg system events | grep -e "$1"; }
 # refused TEXT ARGUMENT...: the format and its dry run fail with it.
 refused() {
 	local option
@@ -31,6 +32,7 @@ two_engines() {
 	cp "$H/scm0/superblock" "$H/before"
 }
 is_replaced() {
+	wait_until 30 grep -qs 'validrank: true' "$H/scm0/superblock"
 	wait_until 30 all_joined 2
 	[ "$(rank_in 0)" = "$rank" ]
 	[ "$(grep uuid "$H/scm0/superblock")" != "$(grep uuid "$H/before")" ]
@@ -44,7 +46,8 @@ is_replaced() {
 	run -1 dmg storage format -l 127.0.0.1 --engine-idx 0
 	[[ $output == *'--engine-idx needs --replace'* ]]
 	refused 'engine instance 2 not found' 2
-	refused 'only service replica of pool keep' 1
+	refused 'nothing was erased: rank ? has the only service replica of pool keep' 1
+	empty 1 --json | jq -e '[.actions[].action] == ["inspect", "destroy-pool"]'
 	run -0 empty 0 --dry-run
 	[[ $output == *'engine 0: stop it'*"format $H/drive0"*'engine 1: nothing to do'* ]]
 	[ "$(engine_pids)" = "$pids" ]
@@ -52,6 +55,7 @@ is_replaced() {
 
 	empty 0 --wait
 	is_replaced
+	wait_until 20 has_event 'storage_format.*--replace --engine.idx=0'
 	other=$(comm -12 <(sort <<<"$pids") <(engine_pids | sort))
 	[ "$(wc -w <<<"$other")" = 1 ]
 

@@ -97,21 +97,43 @@ may_pass(const struct srv_emptying *x, const struct rpc_status *failed)
 	return (!is_answer || advises_waiting(&failed->fault)) && elapsed_ms(x) < DROP_MS;
 }
 
+static const char *
+status_text(const struct rpc_status *status)
+{
+	return status->fault.set ? status->fault.description : status->message ?: "no answer";
+}
+
+/* A fault without a code arrives as one text, with its actions beside it. */
+static void
+take_refusal(const struct rpc_status *refusal, struct fault *f)
+{
+	const char *text = status_text(refusal);
+	const char *fix  = strstr(text, "; " MARK_FIX);
+
+	if (refusal->fault.set) {
+		*f = refusal->fault;
+		return;
+	}
+	(void)fault_plain(f, -EPERM, "%.*s", (int)(fix != NULL ? (size_t)(fix - text) : strlen(text)),
+			  text);
+	if (fix == NULL)
+		return;
+	fault_resolve(f, "%s", fix + strlen("; " MARK_FIX));
+	memcpy(f->advice, refusal->fault.advice, sizeof(f->advice));
+}
+
 static void
 explain(const struct rpc_status *failed, struct fault *f)
 {
-	char text[600];
-
 	if (failed->code == RPC_UNIMPLEMENTED) {
 		(void)fault_plain(f, -ENOTSUP, "the leader is too old to judge the rank");
 		fault_advise(f, ADVICE(REEXEC_SERVER, .hosts = "?"),
 			     "upgrade the servers of all replicas (docs/upgrade.md)");
-	} else if (ctl_status_weight(failed) == CTL_WEIGHT_REFUSED && failed->fault.set) {
-		*f = failed->fault;
+	} else if (ctl_status_weight(failed) == CTL_WEIGHT_REFUSED) {
+		take_refusal(failed, f);
 	} else {
 		(void)fault_plain(f, -EIO, "no leader says whether a pool needs the engine: %s",
-				  failed->fault.set ? failed->fault.description
-						    : rpc_status_format(failed, text, sizeof(text)));
+				  status_text(failed));
 		fault_advise(f, ADVICE(INSPECT),
 			     "start the replicas, and repeat the format. This shows which are "
 			     "down: " CMD("dmg system health"));
@@ -132,7 +154,7 @@ srv_emptying_take_answer(struct srv_emptying *x, struct srv_op *op,
 	}
 	if (may_pass(x, failed)) {
 		log_debug("the format of engine %u waits: %s", x->req->engine_idx,
-			  failed->fault.set ? failed->fault.description : "no leader answers");
+			  status_text(failed));
 		return srv_op_repeat_after(op, PAUSE_MS);
 	}
 	explain(failed, &op->fault);
