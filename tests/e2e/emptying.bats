@@ -55,7 +55,7 @@ is_replaced() {
 
 	empty 0 --wait
 	is_replaced
-	wait_until 20 has_event 'storage_format.*--replace --engine.idx=0'
+	wait_until 20 has_event 'storage_format.*--replace, --engine-idx 0'
 	other=$(comm -12 <(sort <<<"$pids") <(engine_pids | sort))
 	[ "$(wc -w <<<"$other")" = 1 ]
 

@@ -171,6 +171,7 @@ static const struct row {
     {NULL, "recursive", "--recursive"},
     {NULL, "reformat", "--force"},
     {NULL, "replace", "--replace"},
+    {NULL, "engine_idx", "--engine-idx "},
     {NULL, "restart", "to restart them"},
     {NULL, "op_code=1", "start"},
     {NULL, "op_code=2", "stop"},
