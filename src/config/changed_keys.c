@@ -123,9 +123,11 @@ compare_engines(const struct walk *w, const struct cfg_server *a, const struct c
 		struct walk engine = *w;
 		char        prefix[32];
 
-		engine.is_stopped = i < CHAR_BIT * sizeof(w->stopped) && (w->stopped >> i & 1U) != 0;
+		engine.is_stopped =
+		    i < CHAR_BIT * sizeof(w->stopped) && (w->stopped >> i & 1U) != 0;
 		(void)snprintf(prefix, sizeof(prefix), "engines[%zu].", i);
-		r = compare_map(&engine, &cfg_engine_schema, &a->engines[i], &b->engines[i], prefix);
+		r = compare_map(&engine, &cfg_engine_schema, &a->engines[i], &b->engines[i],
+				prefix);
 	}
 	return r;
 }

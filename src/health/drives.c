@@ -259,8 +259,9 @@ step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
 		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 	if (has_other_ranks_in_service(c))
 		return (struct health_step)STEP(
-		    DRAIN_POOL, "the engine needs a format for a new drive, so first move the data "
-				"off its rank: " RUN_DRAIN_WAIT "; if that is refused, see " BY_FORMAT);
+		    DRAIN_POOL,
+		    "the engine needs a format for a new drive, so first move the data "
+		    "off its rank: " RUN_DRAIN_WAIT "; if that is refused, see " BY_FORMAT);
 	return (struct health_step)STEP(
 	    ENTER_MAINTENANCE,
 	    c->hotplug != HEALTH_GATE_GO
@@ -306,15 +307,15 @@ step_to_empty(struct drive_check *c, const Admin__Reservation *reserved)
 
 	if (engine == NULL)
 		return (struct health_step)STEP(INSPECT, "follow " BY_FORMAT);
-	health_format_fix(
-	    c->text, sizeof(c->text),
-	    "no pool uses the rank; %s%sput a new drive in %.100s, and for another address see "
-	    BY_FORMAT "; then empty the engine, which erases its drives: " CMD_HARM(
-		REPLACE_RANKS, "dmg storage format --replace -l {host} --engine-idx %u --wait")
-	    "; then: %s" RUN_REINTEGRATE,
-	    engine->can_be_emptied ? "" : "upgrade the servers (docs/upgrade.md); ",
-	    c->runs ? "stop it: " HARM_STOP "; " : "", c->slot, engine->index,
-	    reserved != NULL ? RUN_MAINTENANCE_EXIT_HOST "; " : "");
+	health_format_fix(c->text, sizeof(c->text),
+			  "no pool uses the rank; %s%sput a new drive in %.100s, and for another "
+			  "address see " BY_FORMAT
+			  "; then empty the engine, which erases its drives: " CMD_HARM(
+			      REPLACE_RANKS, "dmg storage format --replace -l {host} --engine-idx "
+					     "%u --wait") "; then: %s" RUN_REINTEGRATE,
+			  engine->can_be_emptied ? "" : "upgrade the servers (docs/upgrade.md); ",
+			  c->runs ? "stop it: " HARM_STOP "; " : "", c->slot, engine->index,
+			  reserved != NULL ? RUN_MAINTENANCE_EXIT_HOST "; " : "");
 	return (struct health_step)STEP(DISCARD_ENGINE, c->text);
 }
 

@@ -104,8 +104,8 @@ is_used(const struct emptying *x, const Health__Pool *pool)
 			  x->text);
 	if (health_rank_is_up(x->run, x->rank))
 		fault_advise(x->f, ADVICE(DRAIN_POOL, .ranks = x->text),
-			     "move its data to other ranks: " CMD("dmg system drain --ranks " OPT_ARG
-								  " --wait") REPEAT,
+			     "move its data to other ranks: " CMD(
+				 "dmg system drain --ranks " OPT_ARG " --wait") REPEAT,
 			     x->text);
 	else
 		fault_advise(x->f, ADVICE(INSPECT),
@@ -184,7 +184,8 @@ is_changing(const struct emptying *x, const Health__Pool *pool)
 static bool
 has_not_evicted(const struct emptying *x, const Health__Pool *pool)
 {
-	if (x->stage != HEALTH_EMPTYING_LEAVING || pool->status->single_copy || !is_disabled(x, pool))
+	if (x->stage != HEALTH_EMPTYING_LEAVING || pool->status->single_copy ||
+	    !is_disabled(x, pool))
 		return false;
 	if (pool->history != NULL &&
 	    health_ranks_overlap(x->run, pool->history->drained_ranks, &x->set))
@@ -221,9 +222,10 @@ may_have_unlisted_pool(const struct emptying *x)
 		if (health_rank_is_up(x->run, x->rank) &&
 		    !health_ranks_overlap(x->run, pool->ranks, &x->set))
 			continue;
-		(void)fault_plain(x->f, -EPERM,
-				  "rank %s may hold pool %s, which the system database does not list",
-				  x->text, pool->uuid);
+		(void)fault_plain(
+		    x->f, -EPERM,
+		    "rank %s may hold pool %s, which the system database does not list", x->text,
+		    pool->uuid);
 		fault_advise(x->f, ADVICE(INSPECT),
 			     "follow the fix of POOL_UNLISTED in: " RUN_HEALTH REPEAT);
 		return true;
@@ -240,7 +242,8 @@ refuses_rank(struct health_run *run, const Health__Rank *rank, enum health_empty
 					is_used,          is_rebuilding, needs_vote,
 					keeps_replica,    is_changing,   has_not_evicted};
 	struct rank_range    range   = {rank->rank, rank->rank};
-	struct emptying x = {.run = run, .stage = stage, .rank = rank, .set = {&range, 1, 1}, .f = f};
+	struct emptying      x       = {
+		       .run = run, .stage = stage, .rank = rank, .set = {&range, 1, 1}, .f = f};
 
 	(void)snprintf(x.text, sizeof(x.text), "%u", rank->rank);
 	for (size_t k = 0; k < ARRAY_SIZE(rules); k++)
@@ -272,10 +275,11 @@ refuses(struct health_run *run, const struct rank_set *ranks, enum health_emptyi
 	}
 	if (may_join)
 		return false;
-	(void)fault_plain(f, -EPERM, "rank %s is administratively excluded, and could not join", last);
-	fault_advise(f, ADVICE(CLEAR_EXCLUDE, .ranks = last),
-		     "clear the exclusion: " CMD("dmg system clear-exclude --ranks " OPT_ARG) REPEAT,
-		     last);
+	(void)fault_plain(f, -EPERM, "rank %s is administratively excluded, and could not join",
+			  last);
+	fault_advise(
+	    f, ADVICE(CLEAR_EXCLUDE, .ranks = last),
+	    "clear the exclusion: " CMD("dmg system clear-exclude --ranks " OPT_ARG) REPEAT, last);
 	return true;
 }
 

@@ -164,7 +164,8 @@ static bool
 awaits_driver(const struct planner *x, const struct stor_engine *e)
 {
 	for (size_t k = 0; is_preview(x) && k < e->n_bdevs; k++)
-		for (size_t i = 0; e->bdevs[k].class == STOR_CLASS_NVME && i < e->bdevs[k].n_devices; i++)
+		for (size_t i = 0;
+		     e->bdevs[k].class == STOR_CLASS_NVME && i < e->bdevs[k].n_devices; i++)
 			if (stor_drive_is_unprepared(x->h, e->bdevs[k].devices[i]))
 				return true;
 	return false;

@@ -56,7 +56,7 @@ struct join_wait {
 	size_t                     min_members;
 	unsigned                   permanent_diagnoses;
 	bool                       skips_stopped; /* ranks; the command has not started them */
-	bool                       has_engine;    /* only the one that the format has named counts */
+	bool                       has_engine; /* only the one that the format has named counts */
 
 	/* The current poll. */
 	enum host_phase   phase;

@@ -55,7 +55,8 @@ check_on_facts(const Health__SystemFacts *facts, void *arg)
 static int
 check_start(struct check *c)
 {
-	return srv_health_collect(c->s->deps.health, (struct srv_health_scope){0}, check_on_facts, c);
+	return srv_health_collect(c->s->deps.health, (struct srv_health_scope){0}, check_on_facts,
+				  c);
 }
 
 static int
@@ -73,7 +74,8 @@ find_ranks(struct check *c, const Admin__CheckEmptyingReq *req, struct fault *f)
 	for (size_t i = 0; r == 0 && i < members.n; i++) {
 		const struct sys_member *m = members.v[i];
 
-		if (str_eq(m->addr, address) && (req->rank == DAOS_RANK_NIL || req->rank == m->rank) &&
+		if (str_eq(m->addr, address) &&
+		    (req->rank == DAOS_RANK_NIL || req->rank == m->rank) &&
 		    !rank_is_among(m->rank, req->kept_ranks, req->n_kept_ranks))
 			r = rank_set_add(&c->ranks, m->rank);
 	}

@@ -114,8 +114,8 @@ take_refusal(const struct rpc_status *refusal, struct fault *f)
 		*f = refusal->fault;
 		return;
 	}
-	(void)fault_plain(f, -EPERM, "%.*s", (int)(fix != NULL ? (size_t)(fix - text) : strlen(text)),
-			  text);
+	(void)fault_plain(f, -EPERM, "%.*s",
+			  (int)(fix != NULL ? (size_t)(fix - text) : strlen(text)), text);
 	if (fix == NULL)
 		return;
 	fault_resolve(f, "%s", fix + strlen("; " MARK_FIX));

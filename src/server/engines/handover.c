@@ -40,8 +40,8 @@ has_edited_drives(const struct srv_engines *s, unsigned idx, ProtobufCBinaryData
 	const char         *text = cfg_server_text(s->cfg, &len);
 	bool                is_edited =
 	    previous.len > 0 &&
-	    cfg_server_load_text("configuration", (const char *)previous.data, previous.len, &before,
-				 &problems) == 0 &&
+	    cfg_server_load_text("configuration", (const char *)previous.data, previous.len,
+				 &before, &problems) == 0 &&
 	    cfg_server_load_text("configuration", text, len, &after, &problems) == 0 &&
 	    idx < before->n_engines &&
 	    cfg_engine_has_other_drives(&before->engines[idx], &after->engines[idx]) > 0;

@@ -242,7 +242,8 @@ add_scalars(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCFiel
 {
 	const void *value = value_at(m, f, 0);
 	/* An index that can be absent counts also as 0. */
-	bool is_index = f->type == PROTOBUF_C_TYPE_UINT32 && (f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF);
+	bool is_index =
+	    f->type == PROTOBUF_C_TYPE_UINT32 && (f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF);
 
 	if (f->label != PROTOBUF_C_LABEL_REPEATED && !is_index && is_default(f, value))
 		return;

@@ -266,9 +266,11 @@ replacement_relay_done(void *arg, const struct srv_outcome *outcome)
 	if (outcome->err == 0)
 		return SRV_STEP_FINISH;
 	(void)fault_plain(f, -EPERM, "rank %u cannot be replaced: %s", x->o.rank,
-			  outcome->fault->set ? outcome->fault->description : strerror(-outcome->err));
-	fault_advise(f, ADVICE(INSPECT),
-		     "remove that cause, as " CMD_NAME("dmg system health") " says, and repeat the format");
+			  outcome->fault->set ? outcome->fault->description
+					      : strerror(-outcome->err));
+	fault_advise(
+	    f, ADVICE(INSPECT),
+	    "remove that cause, as " CMD_NAME("dmg system health") " says, and repeat the format");
 	fault_advise(f, ADVICE(FORMAT_HOSTS, .hosts = x->o.addr),
 		     "The only replica has no other engine to change a pool. Only if that is "
 		     "needed, and its storage is lost for good, repeat the format without "

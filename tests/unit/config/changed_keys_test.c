@@ -126,13 +126,15 @@ only_the_devices_of_a_stopped_engine_change_without_a_restart(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct cfg_server *before = load(DRIVES("class: kdev, bdev_list: [/x, /y]"));
-		struct cfg_server *after  = load(cases[i].after);
+		struct cfg_server *before      = load(DRIVES("class: kdev, bdev_list: [/x, /y]"));
+		struct cfg_server *after       = load(cases[i].after);
 		bool               is_accepted = cases[i].is_accepted;
 		_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, reexec = STRBUF_INIT;
 
-		assert_int_equal(cfg_server_restart_keys(before, after, cases[i].stopped, &restart), 0);
-		assert_int_equal(cfg_server_reexec_keys(before, after, cases[i].stopped, &reexec), 0);
+		assert_int_equal(cfg_server_restart_keys(before, after, cases[i].stopped, &restart),
+				 0);
+		assert_int_equal(cfg_server_reexec_keys(before, after, cases[i].stopped, &reexec),
+				 0);
 		assert_string_equal(strbuf_str(&restart), is_accepted ? "" : "engines[1].storage");
 		assert_string_equal(strbuf_str(&reexec),
 				    is_accepted ? "engines[1].storage (bdev_list)" : "");

@@ -632,7 +632,7 @@ an_engine_is_emptied_only_when_no_pool_needs_it(void **state)
 	unlisted.ranks = TEXT("0");
 	assert_allowed(BEFORE_STOP);
 
-	s.ranks[LAST].state      = TEXT("adminexcluded");
+	s.ranks[LAST].state = TEXT("adminexcluded");
 	assert_refused(BEFORE_STOP, "does not list"); /* it can no longer say which pools it has */
 	s.facts.n_unlisted_pools = 0;
 	assert_refused(BEFORE_STOP, "clear-exclude");
@@ -683,7 +683,8 @@ the_engines_own_drive_stops_the_rank(void **state)
 	assert_fix("DEVICE_FAULTY", "dmg storage format --replace -l node3:10001");
 	/* Only as the step after that format. */
 	vec_foreach (&report.problems, p)
-		assert_true(str_eq(p->id, "DEVICE_FAULTY") || strstr(p->fix, "reintegrate") == NULL);
+		assert_true(str_eq(p->id, "DEVICE_FAULTY") ||
+			    strstr(p->fix, "reintegrate") == NULL);
 	(void)problem("POOL_DEGRADED");
 }
 
