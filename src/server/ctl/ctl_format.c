@@ -197,6 +197,19 @@ format_check_done(void *arg, const struct srv_outcome *outcome)
 /* ---- the change ---- */
 
 static int
+format_stop_engine(void *arg)
+{
+	struct format_op    *op = arg;
+	struct har_instance *i  = har_harness_get(op->s->harness, op->req.engine_idx);
+
+	op->must_start_engine |= srv_boot_engine_owns_drives(har_instance_state(i));
+	srv_restart_forget(op->s->engines, op->req.engine_idx);
+	(void)har_instance_stop(i, SIGKILL); /* It may have exited. */
+	srv_emptying_note_stop(&op->emptying);
+	return srv_ctl_await(op->s, &op->waiter, SRV_BOOT_FORMAT_UNUSED, &op->base);
+}
+
+static int
 format_stop_engines(void *arg)
 {
 	struct format_op     *op      = arg;
@@ -206,14 +219,8 @@ format_stop_engines(void *arg)
 	if (verdict == SRV_BOOT_TOO_LATE)
 		return fault_plain(&op->base.fault, -ESHUTDOWN, SRV_TEXT_STOPPING);
 	assert(verdict == SRV_BOOT_GO);
-	if (op->req.empties_engine) {
-		struct har_instance *i = har_harness_get(s->harness, op->req.engine_idx);
-
-		op->must_start_engine |= srv_boot_engine_owns_drives(har_instance_state(i));
-		srv_restart_forget(s->engines, op->req.engine_idx);
-		(void)har_instance_stop(i, SIGKILL); /* It may have exited. */
-		srv_emptying_note_stop(&op->emptying);
-	}
+	if (op->req.empties_engine)
+		return format_stop_engine(op);
 	if (!op->req.reformat)
 		return srv_ctl_await(s, &op->waiter, SRV_BOOT_FORMAT_UNUSED, &op->base);
 	return srv_ctl_kill_engines(s, &op->waiter, &op->base);
@@ -400,7 +407,7 @@ static const struct srv_step format_steps[] = {
     {"let the pools drop the rank", SRV_NEEDS_SERVER, format_ask_leader, format_ask_leader_done,
      format_empties, format_ask_leader_cancel},
     /* The engine may have asked for a restart just before it was killed. */
-    {"keep the engine stopped", .start = format_stop_engines, .only_if = format_empties},
+    {"keep the engine stopped", .start = format_stop_engine, .only_if = format_empties},
     {"announce the format", .start = format_announce},
     {"close the database", .start = format_close_database, .only_if = format_touches_database},
     {"format the storage", .start = format_write, .done = format_write_done},

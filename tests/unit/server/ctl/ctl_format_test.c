@@ -163,6 +163,11 @@ MOCK(int, stor_format, const struct stor_host *h, const struct stor_format_req *
 	return step("format");
 }
 
+MOCK(bool, stor_replacement_is_pending, const struct stor_host *h, unsigned idx)
+{
+	return false;
+}
+
 MOCK(int, stor_replacement_set, const struct stor_host *h, unsigned idx, bool replace,
      struct fault *why)
 {

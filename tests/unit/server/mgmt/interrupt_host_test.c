@@ -132,6 +132,28 @@ plan_format(void)
 	srv_storage_format_plan(&world.call, &req.base, &node.ctl);
 }
 
+static void
+empty_engine(void)
+{
+	Ctl__StorageFormatReq req = CTL__STORAGE_FORMAT_REQ__INIT;
+
+	req.replace        = true;
+	req.selection_case = CTL__STORAGE_FORMAT_REQ__SELECTION_ENGINE_IDX;
+	host_runs(HAR_STATE_READY);
+	srv_storage_format(&world.call, &req.base, &node.ctl);
+}
+
+static void
+plan_emptying(void)
+{
+	Plan__FormatPlanReq req = PLAN__FORMAT_PLAN_REQ__INIT;
+
+	req.replace        = true;
+	req.selection_case = PLAN__FORMAT_PLAN_REQ__SELECTION_ENGINE_IDX;
+	host_runs(HAR_STATE_READY);
+	srv_storage_format_plan(&world.call, &req.base, &node.ctl);
+}
+
 /* ---- ranks ---- */
 
 static void
@@ -313,6 +335,8 @@ static struct scenario scenarios[] = {
     {HOST(format_running_host), .effects = "signal save format"},
     {HOST(format_during_boot), .effects = "prepare signal save format"},
     {HOST(plan_format), .effects = "plan"},
+    {HOST(empty_engine), .effects = "ask signal ask signal format"},
+    {HOST(plan_emptying), .effects = "ask plan"},
     {HOST(prepare_shutdown), .effects = "prep-shutdown", .is_success = rank_succeeded},
     {HOST(stop_rank), .effects = "signal", .is_success = rank_succeeded},
     {HOST(start_rank), .effects = "", .is_success = rank_succeeded},

@@ -27,6 +27,7 @@ static struct fixture {
 	sys_join_cb            stored;
 	void                  *arg; /* of either */
 	bool                   is_paused, has_no_engine;
+	bool                   is_used_elsewhere; /* as the engines of other hosts say */
 } f;
 
 MOCK(const char *, rpc_call_peer_ip, const struct rpc_call *c)
@@ -162,6 +163,15 @@ ignore_outcomes(const struct sys_join_outcome *outcomes, size_t n, void *arg)
 }
 
 static int
+confirm_unused(uint32_t rank, sys_done_cb cb, void *cb_arg, void *arg)
+{
+	struct fault why = FAULT_INIT;
+
+	cb(f.is_used_elsewhere ? fault_plain(&why, -EPERM, "pool tank uses it") : 0, &why, cb_arg);
+	return 0;
+}
+
+static int
 setup(void **state)
 {
 	mock_reset();
@@ -173,6 +183,8 @@ setup(void **state)
 		      .replicas   = &f.service_rank,
 		      .n_replicas = 1},
 	    .pools = {&f.pool}};
+	f.s.policy.confirm_unused = confirm_unused;
+
 	f.runner.host        = &f.host;
 	f.s.runner           = &f.runner;
 	f.req.rank           = DAOS_RANK_NIL;
@@ -307,8 +319,13 @@ the_only_engine_of_the_leader_is_replaced_through_another_replica(void **state)
 	assert_refused(SRV_TEXT_NO_ENGINE_TO_ASK);
 	assert_steps("transfer");
 	f.host.net.replicas.n = 1;
-	assert_refused("the only replica has no other engine");
+	f.is_used_elsewhere   = true;
+	assert_refused("pool tank uses it");
+	assert_failed(&f.call, "only replica has no other engine");
 	assert_steps("");
+	f.is_used_elsewhere = false;
+	assert_admitted();
+	assert_steps("join");
 }
 
 static void
