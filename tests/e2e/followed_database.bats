@@ -173,13 +173,23 @@ teardown() { end_hosts; }
 	[ ! -e "$H/1/scm0/control_raft" ]
 }
 
-@test "the only engine of the only replica is told to take a new rank" {
+@test "the only engine of the only replica gets its rank back, and is told to take a new one if a pool uses that" {
+	erase_engine() {
+		on 1 stop_server
+		mv "$H/1/scm0/superblock" "$H/1/scm0/superblock.erased"
+		rm -rf "$H"/1/scm0/????????-????-????-????-????????????
+		on 1 start_server
+	}
 	start_system 2
 	on 1 dmg pool create --scm-size 32MB --ranks 1 tank
-	on 1 stop_server
-	mv "$H/1/scm0/superblock" "$H/1/scm0/superblock.erased"
-	on 1 start_server
+	erase_engine
+	on 1 dmg storage format --replace -l "$NET.1" --wait
+	grep -x 'rank: 0' "$H/1/scm0/superblock"
+
+	on 1 dmg pool create --scm-size 32MB --ranks 0 own
+	erase_engine
 	run -1 on 1 dmg storage format --replace -l "$NET.1" --wait
+	echo "$output"
 	[[ $output == *"repeat the format without --replace"* ]]
 	on 1 dmg storage format -l "$NET.1" --wait
 	on 1 dmg pool query tank
