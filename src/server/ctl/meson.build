@@ -13,6 +13,7 @@ room_sources = files(
   'ctl_smd_manage.c',
   'ctl_space.c',
   'ctl_support.c',
+  'emptying.c',
   'format_report.c',
   'health.c',
   'hw_scan.c',
