@@ -11,7 +11,7 @@ struct check {
 	struct srv_availability   *s;
 	struct rank_set            ranks;
 	enum health_emptying_stage stage;
-	struct rpc_call           *call; /* NULL: cb gets the verdict */
+	struct rpc_call           *call; /* gets the verdict, unless there is a cb */
 	sys_done_cb                cb;
 	void                      *arg;
 };
@@ -28,7 +28,7 @@ check_finish(struct check *c, int err, struct fault *f)
 {
 	Admin__CheckEmptyingResp resp = ADMIN__CHECK_EMPTYING_RESP__INIT;
 
-	if (c->call == NULL)
+	if (c->cb != NULL)
 		c->cb(err, f, c->arg);
 	else if (err == 0)
 		rpc_call_reply(c->call, &resp.base);

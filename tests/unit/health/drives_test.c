@@ -636,6 +636,8 @@ an_engine_is_emptied_only_when_no_pool_needs_it(void **state)
 	assert_refused(BEFORE_STOP, "does not list"); /* it can no longer say which pools it has */
 	s.facts.n_unlisted_pools = 0;
 	assert_refused(BEFORE_STOP, "clear-exclude");
+	s.pool.history         = NULL;
+	s.facts.unlisted_pools = NULL;
 }
 
 static void
