@@ -77,7 +77,7 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	dmg system maintenance enter "$NET.$reserved"
 	refused 'is in maintenance' system replica transfer "$NET.$reserved"
 	refused "would lose the quorum*$NET.$reserved:$PORT (in maintenance)" system replica remove "$NET.$other"
-	grep -x '    dmg system maintenance exit HOST' <<<"$output"
+	grep -x "    dmg system maintenance exit $NET.$reserved:$PORT" <<<"$output"
 	refused 'would lose the quorum' system replica remove "$NET.$leader"
 	dmg system replica remove "$NET.$reserved"
 }
