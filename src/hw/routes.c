@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 
 struct own_address {
 	int          index; /* of the interface */
+	bool         has_carrier;
 	struct hw_ip ip, mask;
 };
 
@@ -99,8 +101,9 @@ read_addresses(struct search *s)
 
 		if (own.ip.family == 0 || (a->ifa_flags & IFF_UP) == 0)
 			continue;
-		own.index = (int)if_nametoindex(a->ifa_name);
-		r         = vec_push(&s->addresses, own);
+		own.index       = (int)if_nametoindex(a->ifa_name);
+		own.has_carrier = (a->ifa_flags & IFF_RUNNING) != 0;
+		r               = vec_push(&s->addresses, own);
 	}
 	freeifaddrs(list);
 	return r;
@@ -156,6 +159,14 @@ is_as_good(const struct hw_route *route, const struct own_address *own,
 	       (route->table == taken->table && route->metric == taken->metric);
 }
 
+/* Of the answer for an interface: a rule has selected another table for it. */
+static bool
+has_own_table(const struct hw_route *route, const struct hw_route *taken)
+{
+	return route->table != taken->table && route->table != RT_TABLE_MAIN &&
+	       route->table != RT_TABLE_DEFAULT;
+}
+
 static int
 examine_address(struct search *s, const struct hw_ip *peer, const struct own_address *own,
 		const struct hw_route *taken, const struct hw_ip *source)
@@ -176,8 +187,54 @@ examine_address(struct search *s, const struct hw_ip *peer, const struct own_add
 	r = hw_route_lookup(s->fd, &by, &route);
 	if (r < 0)
 		return r;
-	if (hw_route_has_link(&route, own->index) && is_as_good(&route, own, taken, source))
+	if (hw_route_has_link(&route, own->index) &&
+	    (has_own_table(&route, taken) || is_as_good(&route, own, taken, source)))
 		return add_candidate(s, &route, own->index);
+	return 0;
+}
+
+static bool
+has_lost_carrier(const struct search *s, const struct hw_route *route)
+{
+	bool has_link = false;
+
+	vec_foreach (&s->addresses, own) {
+		if (!hw_route_has_link(route, own->index))
+			continue;
+		if (own->has_carrier)
+			return false;
+		has_link = true;
+	}
+	return has_link;
+}
+
+/* The kernel keeps a route without a carrier. Replaces it by the one that would follow, if any. */
+static int
+find_next_route(struct search *s, const struct hw_ip *peer, struct hw_route *taken,
+		struct hw_ip *source)
+{
+	bool is_found = false;
+
+	vec_foreach (&s->addresses, own) {
+		struct hw_route route;
+		int             r;
+
+		if (!own->has_carrier || !can_send_to(own, peer))
+			continue;
+		r = hw_route_lookup(
+		    s->fd, &(struct hw_route_query){.to = peer, .index = own->index}, &route);
+		if (r < 0)
+			return r;
+		if (!hw_route_has_link(&route, own->index))
+			continue;
+		if (is_found && (route.prefix_bits != taken->prefix_bits
+				     ? route.prefix_bits < taken->prefix_bits
+				     : route.metric >= taken->metric))
+			continue;
+		*taken   = route;
+		*source  = own->ip;
+		is_found = true;
+	}
 	return 0;
 }
 
@@ -210,6 +267,8 @@ examine_peer(struct search *s, const struct hw_ip *peer, struct hw_link_indexes 
 		return -ENOMEM;
 	s->direct.v.n = s->routed.v.n = 0;
 	r                             = hw_route_source(s->fd, peer, &source);
+	if (r == 0 && has_lost_carrier(s, &taken))
+		r = find_next_route(s, peer, &taken, &source);
 	vec_foreach (&s->addresses, own)
 		if (r == 0 && can_send_to(own, peer))
 			r = examine_address(s, peer, own, &taken, &source);

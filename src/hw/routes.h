@@ -24,8 +24,9 @@ struct hw_link_indexes {
 
 /*
  * Adds the interfaces that lead to any of the peers. For each peer, those are:
- * - the ones of the route that the kernel takes, and the one that has its source address;
- * - each one by which the kernel sends from that interface's own address, as with a table for each port;
+ * - the ones of the route that the kernel takes, or of the next best if that has no carrier, and the
+ *   one that has its source address;
+ * - each one whose own address or name selects a table that sends by it;
  * - each one with a route that is as specific. Through a gateway, it must also have the same metric,
  *   unless the interface is in the network of the source address.
  * If one of them is in the peer's network, those that need a gateway are left out. An interface that has

@@ -177,6 +177,22 @@ class Links(AgentTest):
         ip("route append default via 10.9.0.254 metric 50")
         self.expect("fab0 fab1")
 
+    def test_the_next_route_follows_one_without_a_carrier(self) -> None:
+        self.add_port("fab2", "10.9.2.1/24")
+        ip("route add default via 10.9.2.254", "route add 10.1.0.0/16 via 10.9.0.254 metric 100",
+           "route add 10.1.0.0/16 via 10.9.1.254 metric 101")
+        self.start("")
+        self.expect("fab0")
+        ip("link set sw-fab0 down")
+        self.expect("fab1")
+
+    def test_a_table_that_an_interface_selects_counts(self) -> None:
+        ip("route add 10.1.0.0/16 via 10.9.0.254", "route add default via 10.9.1.254 table 100",
+           "rule add oif fab1 table 100")
+        self.addCleanup(ip, "rule delete table 100", "route flush table 100")
+        self.start("")
+        self.expect("fab0 fab1")
+
     def test_ports_in_one_network_get_clients_whatever_their_metrics(self) -> None:
         self.add_port("fab2", "10.9.0.2/24")
         ip(*(f"route add default via {hop} metric {100 + i}"
