@@ -32,26 +32,26 @@ offers_fini(struct offers *offers)
 }
 
 static bool
-takes(const struct srv_space_row *row, const struct srv_shard *shard, double part)
+takes(const struct srv_space_row *row, const struct srv_shard *shard, size_t n_shared, double part)
 {
 	struct srv_shard scaled = srv_shard_scaled(shard, part);
 
-	return srv_space_row_fit(row, &scaled) == SRV_FIT_YES;
+	return srv_space_row_is_safe(row, &scaled, n_shared);
 }
 
 static double
-largest_part(const struct srv_space_row *row, const struct srv_shard *shard)
+largest_part(const struct srv_space_row *row, const struct srv_shard *shard, size_t n_shared)
 {
 	double part = 1, step;
 
-	if (row->space == NULL || !takes(row, shard, PART_MIN))
+	if (row->space == NULL || !takes(row, shard, n_shared, PART_MIN))
 		return 0;
-	while (!takes(row, shard, part))
+	while (!takes(row, shard, n_shared, part))
 		part /= 2;
 	step = part;
 	for (int i = 0; part < 1 && i < HALVINGS; i++) {
 		step /= 2;
-		part += takes(row, shard, part + step) ? step : 0;
+		part += takes(row, shard, n_shared, part + step) ? step : 0;
 	}
 	return part;
 }
@@ -76,9 +76,13 @@ static int
 collect(const struct srv_space_view *view, const struct srv_shard *shard, struct offers *offers)
 {
 	struct offer *v;
+	size_t        n_shared = 0; /* the advice must hold even if they all have one file system */
 
 	vec_foreach (&view->rows, row)
-		if (vec_push(&offers->list, (struct offer){row, largest_part(row, shard)}) < 0)
+		n_shared += row->space != NULL && row->space->scm_is_shared;
+	vec_foreach (&view->rows, row)
+		if (vec_push(&offers->list,
+			     (struct offer){row, largest_part(row, shard, n_shared)}) < 0)
 			return -ENOMEM;
 	v = offers->list.v;
 	if (v == NULL)

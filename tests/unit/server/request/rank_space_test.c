@@ -400,6 +400,25 @@ test_the_largest_size_does_not_overflow(void **state)
 	assert_int_equal(advice.total_bytes, 212 * GIB);
 }
 
+static void
+test_the_advised_size_fits_one_shared_file_system(void **state)
+{
+	_cleanup_(system_fini) struct system                 s    = {0};
+	_cleanup_(srv_space_view_fini) struct srv_space_view view = {0};
+	struct srv_space_request req = {{{1000. * GIB, 0}}, 2, 1, 2000 * GIB};
+	struct srv_space_advice  advice;
+	struct srv_rank_space    shared;
+
+	make_system(&s, "a1 b1");
+	get_view(&s, &view);
+	shared               = *view.rows.v[0].space;
+	shared.scm_is_shared = true;
+	vec_foreach (&view.rows, row)
+		row->space = &shared;
+	assert_int_equal(srv_space_advise(&view, &req, &advice), 0);
+	assert_in_range(advice.total_bytes, 1, shared.scm_free_bytes);
+}
+
 /* ---- seeded systems ---- */
 
 static size_t
@@ -546,6 +565,7 @@ main(void)
 	    cmocka_unit_test(test_a_pool_that_is_being_destroyed_refuses_nothing),
 	    cmocka_unit_test(test_a_refusal_says_what_would_fit),
 	    cmocka_unit_test(test_the_largest_size_does_not_overflow),
+	    cmocka_unit_test(test_the_advised_size_fits_one_shared_file_system),
 	    cmocka_unit_test(test_no_creation_is_refused_if_a_choice_fits),
 	};
 
