@@ -30,7 +30,7 @@ job_loop() {
 		dmg system maintenance enter "$NET.4" --allow-unavailable --dry-run
 	done
 	run dmg system maintenance enter "$NET.4" --allow-unavailable
-	[[ $status == 0 && $output == *' more will take no new client'* ]]
+	[[ $status == 0 && $output == *' more, I/O that needs the ranks fails'* ]]
 	dmg system maintenance exit "$NET.4"
 	dmg system maintenance enter "$NET.4" --drain
 	dmg system maintenance exit "$NET.4"

@@ -89,6 +89,7 @@ warns() {
 	[[ $(finding) == *'skipped objects'*'daos container check tank CONTAINER'* ]]
 	dmg pool acknowledge tank
 	leader_is 1
+	dmg system health --refresh || true # the notice comes from the pool's last answer
 	warns '' pool reintegrate tank --ranks 0
 	[ -z "$(finding)" ]
 	leader_is 0

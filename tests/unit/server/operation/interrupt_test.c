@@ -450,6 +450,43 @@ replace_rank_of_silent_pools(void)
 	cluster.engine_status = -DER_TIMEDOUT;
 }
 
+MOCK(size_t, har_harness_count, const struct har_harness *h)
+{
+	return 1;
+}
+
+struct relay {
+	sys_done_cb cb;
+	void       *arg;
+};
+
+static void
+relay_answers(void *arg)
+{
+	_cleanup_(freep) struct relay *relay = arg;
+	struct fault                   f     = FAULT_INIT;
+
+	relay->cb(fault_plain(&f, -EBUSY, "a pool needs it"), &f, relay->arg);
+}
+
+static int
+confirm_unused(uint32_t rank, sys_done_cb cb, void *cb_arg, void *arg)
+{
+	return post_copy(relay_answers, &(struct relay){cb, cb_arg}, sizeof(struct relay));
+}
+
+static void
+replace_rank_of_only_replica(void)
+{
+	struct srv_net *net = &world.host.net;
+
+	request_replacement(3);
+	cluster.lacks_engine               = true;
+	cluster.mgmt.policy.confirm_unused = confirm_unused;
+	net->replicas.n                    = 1;
+	(void)snprintf(net->control_addr, sizeof(net->control_addr), "%s", mock.members[3].addr);
+}
+
 #define CASE(start) #start, start, cluster_end
 #define WALK(start) CASE(start), .leader_error = "the system database was closed"
 
@@ -490,6 +527,7 @@ static struct scenario scenarios[] = {
     {WALK(replace_unused_rank), .effects = ""},
     {WALK(replace_partly_used_rank), .effects = "", .error = "rank 2 is enabled"},
     {WALK(replace_rank_of_silent_pools), .effects = "", .error = "does not answer"},
+    {WALK(replace_rank_of_only_replica), .effects = "", .error = "a pool needs it"},
 };
 
 int
