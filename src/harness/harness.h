@@ -221,6 +221,8 @@ const char *har_instance_last_error(const struct har_instance *i);
 bool har_instance_starts_again(const struct har_instance *i);
 /* Whether the format that ended the last wait was a replacing one; cleared by a successful join. */
 bool har_instance_replace(const struct har_instance *i);
+/* Whether its last format since this program started was a replacing one. */
+bool har_instance_was_replaced(const struct har_instance *i);
 
 /*
  * Asks for a start. Stopped: begins. Running or on its way: starts again when the process has ended

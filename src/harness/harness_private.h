@@ -66,6 +66,7 @@ struct har_instance {
 	bool give_up;         /* a stop came while a worker was busy for the start */
 
 	bool replace;      /* for the join */
+	bool was_replaced; /* the same, but the join does not clear it */
 	bool check_mode;   /* of the running process */
 	bool expected;     /* the end of the process was asked for */
 	bool was_ready;    /* this process has been ready */

@@ -374,6 +374,7 @@ prepare_done(struct har_instance *i, struct har_work *w)
 	if (!still_starting(i, w))
 		return;
 	i->replace = i->replace || w->replace;
+	i->was_replaced |= i->replace;
 	har_embedded_make_room(i);
 	if (cb->on_storage_ready != NULL)
 		r = cb->on_storage_ready(i, &f, cb->arg);
@@ -643,7 +644,7 @@ har_instance_storage_ready(struct har_instance *i, bool replace)
 {
 	if (har_state_has_process(i->state) || i->state == HAR_STATE_PREPARING || i->h->stopping)
 		return;
-	i->replace     = replace;
+	i->replace = i->was_replaced = replace;
 	i->format_done = true;
 	if (i->state == HAR_STATE_AWAIT_FORMAT)
 		prepare(i);

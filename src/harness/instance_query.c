@@ -78,3 +78,9 @@ har_instance_replace(const struct har_instance *i)
 {
 	return i->replace && har_instance_rank(i) == DAOS_RANK_NIL; /* not one that kept its rank */
 }
+
+bool
+har_instance_was_replaced(const struct har_instance *i)
+{
+	return i->was_replaced;
+}

@@ -208,6 +208,27 @@ has_forgotten() { ! remembers "$1"; }
 	on 2 wait_until 30 dmg system health
 }
 
+@test "a new replica whose rank is replaced starts no second database" {
+	local i
+	new_hosts 4 1
+	each_host start_server --auto-format
+	await_ranks 4
+	for i in 2 3 4; do
+		on $i wait_until 20 remembers 1
+		on $i stop_server KILL
+		on $i list_replicas 2 3 4
+		on $i start_server
+	done
+	for i in 2 3 4; do on $i wait_until 30 engines_ready 1; done
+	on 2 stop_server KILL
+	rm -r "$H"/2/scm0/*
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	dmg storage format --replace -l "$NET.2" --wait
+	for i in 2 3 4; do on 1 dmg system replica add "$NET.$i"; done
+	run ! grep 'no replica reports one' "$H/2/log/server.log"
+}
+
 @test "a host that was down while the replicas changed is told by the leader" {
 	new_hosts 3 1
 	on 2 list_replicas 1 2 4

@@ -353,6 +353,15 @@ may_have_rank(const struct srv_db *s)
 	return har_harness_has_rank(s->harness);
 }
 
+static bool
+has_replaced_engine(const struct srv_db *s)
+{
+	for (size_t i = 0; i < har_harness_count(s->harness); i++)
+		if (har_instance_was_replaced(har_harness_get(s->harness, i)))
+			return true;
+	return false;
+}
+
 static void
 step(struct srv_db *s, struct srv_life_event *e)
 {
@@ -371,6 +380,7 @@ step(struct srv_db *s, struct srv_life_event *e)
 				   .admin_ns      = s->db != NULL ? sys_db_admin_ns(s->db) : 0,
 				   .has_rank      = may_have_rank(s),
 				   .replaces_rank = first != NULL && har_instance_replace(first),
+				   .was_replaced  = has_replaced_engine(s),
 				   .is_bootstrap  = s->host->net.is_bootstrap};
 	a = srv_life_step(&s->life, e);
 	if (a.conflicts_known)

@@ -74,6 +74,7 @@ struct srv_life_host {
 	uint64_t    admin_ns;  /* of the open database */
 	bool        has_rank;
 	bool replaces_rank; /* Engine 0 was formatted with --replace, and has not joined yet. */
+	bool was_replaced;  /* The last format of some engine was with --replace. */
 	bool is_bootstrap;  /* This is the first host of mgmt_svc_replicas. */
 };
 

@@ -126,6 +126,9 @@ record_reports(struct srv_life *l, const struct srv_life_event *e)
 	v->has_rank       = e->host.has_rank;
 	v->is_replacement = e->host.replaces_rank;
 	l->all_blank      = v->n_blank == r->n_reports;
+	/* Such a format belongs to an existing system, also once the engine has its rank. */
+	if (e->host.was_replaced)
+		v->is_fresh = false;
 }
 
 static void
