@@ -72,6 +72,28 @@ is_silent(const struct emptying *x, const Health__Pool *pool)
 
 /* ---- rules for a pool that has answered ---- */
 
+/* The embedded engine keeps the values of an excluded rank, and copies none. */
+static bool
+has_only_values(const struct emptying *x, const Health__Pool *pool)
+{
+	const char *name = health_pool_name(pool);
+
+	if (!pool->status->single_copy || !is_disabled(x, pool) ||
+	    !health_ranks_overlap(x->run, pool->status->unavailable_ranks, &x->set))
+		return false;
+	(void)fault_plain(x->f, -EPERM, "rank %s has the only copy of values of pool %s", x->text,
+			  name);
+	fault_advise(
+	    x->f, ADVICE(INSPECT),
+	    "bring the rank back, and copy the pool's data to another pool; see " NAME_HEALTH);
+	fault_advise(x->f, ADVICE(DESTROY_POOL, .pool = pool->uuid),
+		     "Only after that, or if the data is not needed, delete the pool "
+		     "with its data: " CMD_HARM(DESTROY_POOL,
+						"dmg pool destroy --force --recursive " ARG) REPEAT,
+		     pool->uuid);
+	return true;
+}
+
 static bool
 has_last_copies(const struct emptying *x, const Health__Pool *pool)
 {
@@ -238,12 +260,12 @@ refuses_rank(struct health_run *run, const Health__Rank *rank, enum health_empty
 	     struct fault *f)
 {
 	/* is_silent() comes before every rule that reads the status. */
-	static const rule_fn rules[] = {has_only_service, is_silent,     has_last_copies,
-					is_used,          is_rebuilding, needs_vote,
-					keeps_replica,    is_changing,   has_not_evicted};
-	struct rank_range    range   = {rank->rank, rank->rank};
-	struct emptying      x       = {
-		       .run = run, .stage = stage, .rank = rank, .set = {&range, 1, 1}, .f = f};
+	static const rule_fn rules[] = {
+	    has_only_service, is_silent,  has_only_values, has_last_copies, is_used,
+	    is_rebuilding,    needs_vote, keeps_replica,   is_changing,     has_not_evicted};
+	struct rank_range range = {rank->rank, rank->rank};
+	struct emptying   x     = {
+		  .run = run, .stage = stage, .rank = rank, .set = {&range, 1, 1}, .f = f};
 
 	(void)snprintf(x.text, sizeof(x.text), "%u", rank->rank);
 	for (size_t k = 0; k < ARRAY_SIZE(rules); k++)

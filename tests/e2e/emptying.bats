@@ -8,6 +8,7 @@ teardown() { end_hosts; }
 
 empty() { dmg storage format --replace -l "${HOST:-127.0.0.1}" --engine-idx "$@"; }
 rank_in() { sed -n 's/^rank: //p' "$H/scm$1/superblock"; }
+kv() { "$BIN/daos_kv" -o <(sed 's/admin\./agent./' "$H/conf/control.yml") "$@"; }
 has_event() { dmg system events | grep -e "$1"; }
 # refused TEXT ARGUMENT...: the format and its dry run fail with it.
 refused() {
@@ -90,7 +91,7 @@ is_replaced() {
 }
 
 @test "a rank that a pool uses or cannot be asked about is refused, and the only replica's only engine returns" {
-	new_hosts_system 2 1
+	AGENT_KEY=rsa:2048 new_hosts_system 2 1
 	HOST=$NET.1
 	dmg pool create --scm-size 64M --properties svc_rf:0 --ranks 1 tank
 	dmg pool extend tank --ranks 0
@@ -103,4 +104,9 @@ is_replaced() {
 	empty 0 --wait
 	dmg system reintegrate --ranks 0 --wait
 	all_joined 2
+
+	kv cont create tank box
+	for i in {1..12}; do kv put -v value tank box "key$i"; done
+	dmg pool exclude tank --ranks 0 --wait
+	refused 'rank 0 has the only copy of values of pool tank' 0
 }
