@@ -70,6 +70,7 @@ struct health_pool_probe {
 	Mgmt__PoolGetPropReq     get_prop;
 	Mgmt__ListContReq        containers;
 	Mgmt__PoolProperty       properties[PROPERTIES], *property_list[PROPERTIES];
+	bool                     omits_svc_rf;
 	Health__PoolStatus       status;
 	Health__PoolTier         tiers[HEALTH_POOL_TIERS], *tier_list[HEALTH_POOL_TIERS];
 	uint32_t                 service_ranks[];
@@ -151,6 +152,14 @@ void
 health_pool_probe_want(struct health_pool_probe *p, unsigned facts)
 {
 	p->wanted |= facts;
+}
+
+void
+health_pool_probe_omit_svc_rf(struct health_pool_probe *p)
+{
+	p->omits_svc_rf          = true;
+	p->property_list[SVC_RF] = &p->properties[UPGRADE];
+	p->get_prop.n_properties = SVC_RF;
 }
 
 void
@@ -463,7 +472,7 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	status->layout           = resp->pool_layout_ver;
 	status->newest_layout    = resp->upgrade_layout_ver;
 	if (status->layout < status->newest_layout)
-		p->get_prop.n_properties = PROPERTIES;
+		p->get_prop.n_properties = PROPERTIES - (p->omits_svc_rf ? 1 : 0);
 	if (values != NULL)
 		status->used_ranks = keep(p, values->used_ranks);
 	if (values != NULL && values->unavailable != NULL)

@@ -39,6 +39,8 @@ int health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *ser
 struct health_pool_probe *health_pool_probe_free(struct health_pool_probe *p);
 /* Adds to what is asked, at any time. facts is a mask of enum health_pool_facts. */
 void health_pool_probe_want(struct health_pool_probe *p, unsigned facts);
+/* Before the first request. Only this project's leader needs svc_rf, to plan a removal. */
+void health_pool_probe_omit_svc_rf(struct health_pool_probe *p);
 /* Tells which ranks can be asked about their targets and their space. */
 void health_pool_probe_ranks_run(struct health_pool_probe *p, health_rank_runs_fn fn,
 				 const void *arg);

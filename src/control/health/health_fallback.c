@@ -248,6 +248,7 @@ start_pool(struct fallback *f, struct task *task, size_t index)
 	if (str_eq(pool->state, "Ready") &&
 	    health_pool_probe_new(ctl_client_sys(f->client), pool->uuid, NULL, 0,
 				  &task->pool_probe) == 0) {
+		health_pool_probe_omit_svc_rf(task->pool_probe);
 		health_pool_probe_want(task->pool_probe,
 				       HEALTH_POOL_PROPERTIES | HEALTH_POOL_TARGET_INDEXES |
 					   HEALTH_POOL_SPACE |
