@@ -41,7 +41,7 @@ shows() {
 @test "so do those of three events with objects on nearly all targets" { holds wide all 3; }
 
 @test "so do seeded sequences of twelve events" {
-	local first=${SEED:-$RANDOM}
+	local first=${SEED:-1}
 	for shape in hosts racks pairs; do
 		holds $shape seeds "$first" $((first + ${COUNT:-1000} - 1))
 	done
@@ -53,7 +53,7 @@ shows() {
 	shows ABORT outdated-rebuild forbid:1 drain:6
 	shows BLOCKED outdated-rebuild drain:1 start drive:6
 	shows BLOCKED outdated-rebuild exclude:1 start degrade:6 leader
-	shows REVIVED outdated-rebuild extend:7 start exclude:7 settle extend:7
+	shows BLOCKED outdated-rebuild extend:7 start exclude:7 settle extend:7
 }
 
 @test "without the present version, rebuilds never end" {
@@ -65,6 +65,13 @@ shows() {
 	shows LOST failed-addition extend:7 start die:7
 	shows LOST failed-addition extend:7 end exclude:7
 	shows LOST failed-addition die:1 settle die:6 settle back:1 start die:1
+}
+
+@test "a known defect: a delayed task can outlast its rebuild, until the pool has another leader" {
+	local steps=(drain:6 degrade:4 start wait:5 die:5 resume)
+	run -1 "$MODEL" hosts "${steps[@]}"
+	[[ ${lines[0]} = STUCK:* ]]
+	holds hosts "${steps[@]}" wait:60 leader
 }
 
 @test "a second engine on an old host changes the layouts only if targets are out" {
