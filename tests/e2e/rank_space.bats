@@ -6,6 +6,7 @@ load telemetry
 
 setup_file() {
 	local i
+	[ "$(id -u)" = 0 ] || return 0
 	new_hosts 4 1
 	for i in 1 2 3 4; do
 		mount -t tmpfs -o size=$((i < 3 ? 96 : 320))m tmpfs "$H/$i/scm0" || skip "cannot mount a file system"
@@ -20,8 +21,10 @@ setup_file() {
 	SMALL=$(ranks_on '[1-2]') LARGE=$(ranks_on '[3-4]')
 	export H PORT TELEMETRY_PORT SMALL LARGE SILENT_PID=${HOSTS[3]}
 }
+setup() { [ -n "${SMALL:-}" ] || skip "needs root"; }
 teardown_file() {
 	local i
+	[ -n "${SMALL:-}" ] || return 0
 	for i in 1 2 3 4; do
 		umount --lazy "$H/$i/scm0" || true
 	done
@@ -29,6 +32,7 @@ teardown_file() {
 }
 teardown() {
 	local pool
+	[ -n "${SMALL:-}" ] || return 0
 	kill -CONT "$SILENT_PID"
 	rm -f "$H"/?/scm0/ballast
 	for pool in $(dmg_json pool list --no-query | jq -r '.response.pools[]?.label'); do dmg pool destroy "$pool"; done

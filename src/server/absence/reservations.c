@@ -454,8 +454,8 @@ reserve_one(struct editor *e, const Admin__ReserveReq *req, const struct named_h
 		r = continue_plan(e, req, stored, &msg);
 		if (r < 0)
 			return r;
-		restarted =
-		    msg.restarted; /* NOLINT(clang-analyzer-deadcode.DeadStores): for _cleanup_ */
+		// NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): _cleanup_ reads it
+		restarted = msg.restarted;
 	}
 	msg.name  = TEXT(name);
 	msg.owner = TEXT(e->in->owner);
