@@ -132,6 +132,36 @@ a_majority_does_not_pause(void **state)
 
 #define CASE(name) cmocka_unit_test_setup(name, serve_alone)
 
+/* The first host of the list was formatted, has a rank, and sees only blank replicas. */
+static enum srv_life_state
+state_after_format(bool was_replaced)
+{
+	struct srv_report reports[] = {
+	    {.address = "asker", .host = ASKER, .state = SRV_REPLICA_BLANK},
+	    {.address = "third", .host = THIRD, .state = SRV_REPLICA_BLANK}};
+	struct srv_poll_result result = {.reports = reports, .n_reports = 2};
+	struct srv_life_event  event  = {.type = SRV_LIFE_TIMER,
+					 .host = {.address      = "self",
+						  .is_bootstrap = true,
+						  .has_rank     = true,
+						  .was_replaced = was_replaced}};
+
+	life = (struct srv_life){.state = SRV_LIFE_BLANK,
+				 .view  = {.found = SYS_DB_NOTHING, .is_fresh = true}};
+	assert_true(srv_life_step(&life, &event).start_poll);
+	event.type   = SRV_LIFE_POLLED;
+	event.result = &result;
+	(void)srv_life_step(&life, &event);
+	return life.state;
+}
+
+static void
+a_replaced_rank_begins_no_database(void **state)
+{
+	assert_int_equal(state_after_format(false), SRV_LIFE_BOOTSTRAPPING);
+	assert_int_equal(state_after_format(true), SRV_LIFE_BLANK);
+}
+
 int
 main(void)
 {
@@ -141,6 +171,7 @@ main(void)
 	    CASE(a_copy_that_was_found_superseded_does_not_pause_it),
 	    CASE(a_copy_without_a_conflict_does_not_pause_it),
 	    CASE(a_majority_does_not_pause),
+	    CASE(a_replaced_rank_begins_no_database),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
