@@ -34,8 +34,12 @@ has_members() { [ "$(dmg_json system query | jq '.response.members | length')" -
 	kill -KILL $job
 	wait_until 60 has_members 5
 	dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
-	run -0 dmg system remove "$NET.[4-6]"
-	[[ $output == *'are not in the system; the removal of the others has begun'*': removed'* ]]
+	run dmg system remove "$NET.[4-6]"
+	echo "$output"
+	if [[ $output != *'neither'*'replica'* ]]; then # otherwise the leader has finished meanwhile
+		[ "$status" = 0 ]
+		[[ $output == *'are not in the system; the removal of the others has begun'*': removed'* ]]
+	fi
 	has_members 3
 	unreserved
 	wait_until 30 dmg system health

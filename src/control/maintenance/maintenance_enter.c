@@ -331,8 +331,8 @@ remove_ranks(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 {
 	int r = take_out(w, req, ADMIN__RESERVATION__KIND__REMOVAL, 0, ret_reasons);
 
-	/* The leader no longer knows the hosts that an earlier copy of the request has removed. */
-	if (r != 0 && w->was_repeated && !rank_set_empty(&w->ranks) &&
+	/* The leader no longer knows the hosts that an earlier request has removed. */
+	if (r != 0 && (w->was_repeated || w->joins_removal) && !rank_set_empty(&w->ranks) &&
 	    ctl_work_poll(w, false) == 0 && w->facts->has_database && are_ranks_gone(w))
 		return 0;
 	if (r == 0)

@@ -198,11 +198,13 @@ select_hosts(struct ctl_work *w, struct ctl_host_list *list)
 	bool                *known;
 	int                  r = ctl_host_list_select(list, w->facts, false, &w->chosen, w->e);
 
+	w->joins_removal = r == 0 && w->follows_removal && are_being_removed(w->facts, w->chosen);
 	if (r != -ENOENT || !w->follows_removal ||
 	    ctl_host_list_select(list, w->facts, true, &known, &ignored) != 0 ||
 	    !are_being_removed(w->facts, known))
 		return r;
-	w->chosen = known;
+	w->chosen        = known;
+	w->joins_removal = true;
 	ctl_work_warn(w, "Some of %s are not in the system; the removal of the others has begun",
 		      ctl_host_list_label(list));
 	return 0;

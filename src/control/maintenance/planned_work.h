@@ -17,6 +17,7 @@ struct ctl_work {
 	struct rank_set ranks;        /* of those hosts */
 	/* The list of an unfinished removal may be given again, although some hosts are gone. */
 	bool follows_removal;
+	bool joins_removal; /* the leader is removing the chosen hosts already */
 
 	/* The latest view of the system. */
 	struct ctl_arena    *facts_memory;
