@@ -1,0 +1,5 @@
+---
+- name: Report
+  ansible.builtin.import_tasks: report.yml
+  vars:
+    daos_report: "{{ daos_authority.report }}"

@@ -1,0 +1,12 @@
+---
+- name: Upgrade the host
+  ansible.builtin.import_tasks: upgrade_packages.yml
+
+# The package tries that too, but only warns if it fails.
+- name: Make the server run the new program, and keep its engines
+  daos.control_plane.service:
+    role: server
+    allow: [reexec]
+
+- name: Check the system
+  ansible.builtin.import_tasks: gate.yml
