@@ -46,13 +46,14 @@ requests() { http_get /metrics "$NET.4" | awk '/^daos_rpc_requests_total.*(Scan|
 
 @test "pools leave out the full hosts, although those hold less, and later creations do not ask the others" {
 	local before i
-	dmg pool create --scm-size 56MiB --ranks "$SMALL" old
-	dmg pool create --scm-size 96MiB --ranks "$LARGE" new
-	[ "$(ranks_of job --size 64MiB --nranks 2)" = "$LARGE" ]
+	# A dmg that has waited for a second asks the hosts of its list for the cause, so this one lists only the leader.
+	on 1 dmg pool create --scm-size 56MiB --ranks "$SMALL" old
+	on 1 dmg pool create --scm-size 96MiB --ranks "$LARGE" new
+	[ "$(on 1 ranks_of job --size 64MiB --nranks 2)" = "$LARGE" ]
 	before=$(requests)
 	[ "$before" -gt 0 ]
 	for i in 1 2 3; do
-		[ "$(ranks_of "job$i" --size 64MiB --nranks 2)" = "$LARGE" ]
+		[ "$(on 1 ranks_of "job$i" --size 64MiB --nranks 2)" = "$LARGE" ]
 	done
 	[ "$(requests)" = "$before" ]
 }
