@@ -30,16 +30,30 @@ device=$(dmg -j storage query list-devices | jq -r 'first(.. | .uuid? | strings)
 dmg storage set nvme-faulty -l host1 --uuid "$device" --force
 fails large_is_intact
 fails dmg storage replace nvme -l host1 --old-uuid "$device" --new-uuid "$device"
-block replace-a-device
+systemctl stop daos_server
+rm /var/lib/daos/aio0
+runuser -u daos_server -- fallocate -l 1GiB /var/lib/daos/aio0
+systemctl start daos_server
 old_device_is_missing() { dmg storage query list-devices | grep UNPLUGGED; }
 eventually old_device_is_missing
 eventually holds '.values.unavailable.ranks == [0]' pool query tank
-block replace-a-device 2
-printed NORMAL
-fails printed "$device"
-kv cont create tank box
-kv put tank box large large
-large_is_intact
+dmg pool destroy --recursive tank
+dmg pool create --scm-size 64MB --nvme-size 1GiB tank
+has_new_device() {
+	dmg storage query list-devices >devices
+	grep NORMAL devices
+	fails grep "$device" devices
+	kv cont create tank box
+	kv put tank box large large
+	large_is_intact
+}
+has_new_device
+
+device=$(dmg -j storage query list-devices | jq -r 'first(.. | .uuid? | strings)')
+dmg storage set nvme-faulty -l host1 --uuid "$device" --force
+fails large_is_intact
+block replace-a-device
+has_new_device
 
 dmg pool destroy --recursive tank
 for host in host2 host3; do
