@@ -432,15 +432,8 @@ check_prefix(enum sec_component role, const char *prefix, struct fault *f)
 }
 
 static int
-check_holder(const struct sec_issue_opts *holder, struct fault *f)
+check_name(const char *name, struct fault *f)
 {
-	enum sec_component role = sec_component_parse(holder->role);
-	const char        *name = holder->name;
-
-	if (role == SEC_COMPONENT_UNDEFINED || role == SEC_COMPONENT_CLIENT)
-		return fault_plain(
-		    f, -EINVAL, "unknown role \"%.60s\": use admin, viewer, pools, agent or server",
-		    holder->role);
 	if (str_empty(name) || strlen(name) >= SEC_NAME_SIZE || strchr(".-", name[0]) != NULL ||
 	    name[strspn(name, NAME_CHARS)] != '\0')
 		return fault_plain(f, -EINVAL,
@@ -452,7 +445,19 @@ check_holder(const struct sec_issue_opts *holder, struct fault *f)
 		if (str_eq(name, profiles[i].file))
 			return fault_plain(f, -EINVAL, "the name %s is reserved for cert create",
 					   name);
-	return check_prefix(role, holder->pool_prefix, f);
+	return 0;
+}
+
+static int
+check_holder(const struct sec_issue_opts *holder, struct fault *f)
+{
+	enum sec_component role = sec_component_parse(holder->role);
+
+	if (role == SEC_COMPONENT_UNDEFINED || role == SEC_COMPONENT_CLIENT)
+		return fault_plain(
+		    f, -EINVAL, "unknown role \"%.60s\": use admin, viewer, pools, agent or server",
+		    holder->role);
+	return check_name(holder->name, f) ?: check_prefix(role, holder->pool_prefix, f);
 }
 
 static int
@@ -528,5 +533,48 @@ sec_authority_issue(const struct sec_authority_opts *opts, const struct sec_issu
 		r = sec_pem_write_certs(e.cert_path, e.certs, f);
 	if (r == 0)
 		opts->cb(e.cert_path, "created", opts->arg);
+	return r;
+}
+
+static int
+load_holder(const struct authority *a, const char *name, struct entry *e, struct fault *f)
+{
+	const struct entry *ca = &a->entries[CA];
+	int                 r;
+
+	e->cert_path = str_format("%s/%s.crt", a->cert_dir, name);
+	if (e->cert_path == NULL)
+		return no_memory(f);
+	r = sec_pem_read_certs(e->cert_path, &e->certs, &e->cert_file_has_key, f);
+	if (r < 0)
+		return r;
+	e->cert = sk_X509_value(e->certs, 0);
+	if (X509_check_ca(e->cert) != 0 || !is_signed_by(e->cert, ca->cert))
+		return fault_plain(f, -EINVAL,
+				   "%s is no certificate that %s has issued to a holder",
+				   e->cert_path, ca->cert_path);
+	/* The renewal gets a new serial number, which a revocation of this one would not cover. */
+	return check_not_revoked(a, e, f);
+}
+
+int
+sec_authority_renew_issued(const struct sec_authority_opts *opts, const char *name, struct fault *f)
+{
+	_cleanup_(authority_fini) struct authority a  = {.opts = opts, .lock_fd = -EBADF};
+	_cleanup_(entry_fini) struct entry         e  = {0};
+	struct entry                              *ca = &a.entries[CA];
+	int                                        r  = check_name(name, f) ?: load(&a, f);
+
+	if (r < 0)
+		return r;
+	if (ca->cert == NULL)
+		return fault_plain(f, -ENOENT, "cannot sign: %s does not exist", ca->cert_path);
+	r = load_ca_key(ca, f) ?: check_dates(ca, false, f) ?: load_holder(&a, name, &e, f);
+	if (r == 0 && ASN1_TIME_compare(X509_get0_notAfter(ca->cert), a.end) < 0 &&
+	    ASN1_STRING_copy(a.end, X509_get0_notAfter(ca->cert)) != 1)
+		r = no_memory(f);
+	r = r ?: renew_entry(&a, &e, false, f) ?: sec_pem_write_certs(e.cert_path, e.certs, f);
+	if (r == 0)
+		opts->cb(e.cert_path, "renewed", opts->arg);
 	return r;
 }

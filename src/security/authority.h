@@ -39,3 +39,6 @@ struct sec_issue_opts {
  */
 int sec_authority_issue(const struct sec_authority_opts *opts, const struct sec_issue_opts *holder,
 			struct fault *f);
+/* Signs NAME.crt again, unless it is revoked. It ends no later than the CA, and its key stays. */
+int sec_authority_renew_issued(const struct sec_authority_opts *opts, const char *name,
+			       struct fault *f);

@@ -116,6 +116,26 @@ reissue() {
 	done
 }
 
+@test "an issued certificate is renewed by its name, with its key and within the CA's validity" {
+	create --days 50 ca
+	create other
+	daos_server cert issue ca --key ec:P-256 --days 5 --role pools --pool-prefix job- --name slurm
+	daos_server cert issue other --key ec:P-256 --role admin --name stranger
+	mv ca/slurm.key .
+	cp ca/slurm.crt ca/server.crt .
+	[ "$(daos_server cert renew -j ca --name slurm | field action)" = renewed ]
+	cmp server.crt ca/server.crt
+	openssl verify -CAfile ca/daosCA.crt ca/slurm.crt
+	[ "$(openssl x509 -in ca/slurm.crt -noout -enddate)" = "$(openssl x509 -in ca/daosCA.crt -noout -enddate)" ]
+	[ "$(openssl x509 -in ca/slurm.crt -noout -subject -pubkey)" = "$(openssl x509 -in slurm.crt -noout -subject -pubkey)" ]
+
+	cp other/stranger.crt ca
+	refused "has issued to a holder" daos_server cert renew ca --name stranger
+	refused "reserved" daos_server cert renew ca --name daosCA
+	refused "a name has" daos_server cert renew ca --name ../slurm
+	refused "ca/nobody.crt" daos_server cert renew ca --name nobody
+}
+
 @test "an intermediate CA renews the roles within its own validity" {
 	create ca
 	reissue admin 100 basicConstraints=critical,CA:TRUE

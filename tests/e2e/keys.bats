@@ -454,6 +454,9 @@ replicates() {
 	use "$H/certs/second"
 	dmg system revoke "$H/ca/server.crt"
 	fails 'ca/server.crt is revoked' daos_server cert renew "$H/ca"
+	daos_server cert issue "$H/ca" --role viewer --name eve --key ec:P-256
+	dmg system revoke "$H/ca/eve.crt"
+	fails 'ca/eve.crt is revoked' daos_server cert renew "$H/ca" --name eve
 	fails 'ca/server.crt is revoked' daos_server bundle create "$H/ca" --force
 	daos_server cert show "$H/ca" | grep 'server.crt .* revoked'
 	cp -a "$H/conf/server.yml" "$H/daos_server.yml"

@@ -73,7 +73,15 @@ const struct cli_option ds_cert_issue_options[]  = {
     OPTION_DAYS,
     CLI_OPTIONS_END,
 };
-const struct cli_option ds_cert_renew_options[] = {OPTION_DAYS, CLI_OPTIONS_END};
+const struct cli_option ds_cert_renew_options[] = {
+    OPTION_DAYS,
+    {.long_name  = "name",
+     .type       = CLI_STRING,
+     .offset     = offsetof(struct ds_cert_args, name),
+     .help       = "Renew only NAME.crt, which cert issue has written",
+     .value_name = "NAME"},
+    CLI_OPTIONS_END,
+};
 
 const struct cli_word ds_cert_dir_words[] = {
     {.name     = "DIR",
@@ -466,11 +474,13 @@ ds_cert_renew(struct cli_call *call, void *args, struct cli_error *e)
 	_cleanup_(listing_fini) struct listing l    = {.error = e, .dir = a->path};
 	struct sec_authority_opts              opts = authority_opts(a, &l);
 	struct fault                           f    = FAULT_INIT;
-	int                                    r    = sec_authority_renew(&opts, &f);
+	int                                    r;
 
+	r = a->name != NULL ? sec_authority_renew_issued(&opts, a->name, &f)
+			    : sec_authority_renew(&opts, &f);
 	if (r < 0)
 		fail(&l, r, &f);
-	else if (l.rows.n > 0)
+	else if (a->name == NULL && l.rows.n > 0)
 		warn_of_issued(&l);
 	return print_listing(call, &l);
 }
