@@ -1,7 +1,6 @@
 # How tests/install/ansible runs playbooks and observes the hosts. Sourced after hosts.sh.
 # shellcheck shell=bash disable=SC2154
 ca=/var/lib/daos-ca
-version=$(sed -n "s/^  version: '\(.*\)',/\1/p" "$top/meson.build")
 
 on() { hosts_on "$1" bash -ec "$2"; }
 each_server() {
