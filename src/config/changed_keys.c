@@ -85,6 +85,26 @@ compare_variables(const struct walk *w, const struct cfg_field *f, const struct 
 	return 0;
 }
 
+bool
+cfg_field_has_variables(const struct cfg_field *f)
+{
+	return str_eq(f->name, "env_vars") || str_eq(f->name, "env_pass_through");
+}
+
+int
+cfg_variables_apply(const struct cfg_field *f, const struct cfg_engine *a,
+		    const struct cfg_engine *b, enum cfg_applies *ret)
+{
+	_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, launch = STRBUF_INIT;
+	int r = compare_variables(&(struct walk){true, &restart}, f, a, b, "");
+
+	r = r ?: compare_variables(&(struct walk){false, &launch}, f, a, b, "");
+	r = r ?: strbuf_error(&restart) ?: strbuf_error(&launch);
+	if (r == 0)
+		*ret = restart.len > 0 ? CFG_AT_RESTART : launch.len > 0 ? CFG_AT_LAUNCH : CFG_LIVE;
+	return r;
+}
+
 /* A tier's first drive, and its last one, decide about hugepages, which only a start allocates. */
 int
 cfg_engine_has_other_drives(const struct cfg_engine *a, const struct cfg_engine *b)
@@ -142,7 +162,7 @@ compare_field(const struct walk *w, const struct cfg_field *f, const void *a, co
 	if (f->type == CFG_TYPE_ENGINES &&
 	    ((const struct cfg_server *)a)->n_engines == ((const struct cfg_server *)b)->n_engines)
 		return compare_engines(w, a, b);
-	if (str_eq(f->name, "env_vars") || str_eq(f->name, "env_pass_through"))
+	if (cfg_field_has_variables(f))
 		return compare_variables(w, f, a, b, prefix);
 	if (f->type == CFG_TYPE_MAP && f->applies != CFG_AT_RESTART) {
 		(void)snprintf(inner, sizeof(inner), "%s%s.", prefix, f->name);

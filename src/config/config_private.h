@@ -39,9 +39,11 @@ enum cfg_field_flag {
 	CFG_FIELD_OURS       = 4, /* DAOS 2.8 does not know it */
 	/* Health judges it by the corrections that an engine has, and not by its value at the launch. */
 	CFG_FIELD_CORRECTIONS = 8,
+	/* Formatted storage depends on it. Of a list of maps: on the number of its entries. */
+	CFG_FIELD_FORMATTED = 16,
 };
 
-/* When a changed key of daos_server.yml takes effect. */
+/* When a changed key of daos_server.yml takes effect. For the agent, CFG_LIVE means a reload. */
 enum cfg_applies {
 	CFG_AT_RESTART, /* of the server; a reexec refuses the change */
 	CFG_AT_LAUNCH,  /* a reexec accepts it, and each engine gets it at its next start */
@@ -113,6 +115,14 @@ enum cfg_class cfg_class_parse(const char *text);
 
 /* print.c: appends one key and its value as YAML. */
 void cfg_field_print(const struct cfg_field *f, const void *obj, struct strbuf *out);
+/* Whether the value is zero, empty or unset. */
+bool cfg_field_is_zero(const struct cfg_field *f, const void *obj);
+
+/* changed_keys.c: whether the key is an engine's env_vars or env_pass_through. */
+bool cfg_field_has_variables(const struct cfg_field *f);
+/* When the variables in which such a key differs take effect; CFG_LIVE if none does. 0 or -ENOMEM. */
+int cfg_variables_apply(const struct cfg_field *f, const struct cfg_engine *a,
+			const struct cfg_engine *b, enum cfg_applies *ret);
 
 /* compare.c: 1 if the key's values differ, else 0; -ENOMEM. */
 int cfg_field_differs(const struct cfg_field *f, const void *a, const void *b);

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "config/agent.h"
 #include "config/compare.h"
 #include "config/config_private.h"
 
@@ -13,15 +14,29 @@
 #define EDITS_MAX       256
 
 struct editor {
-	char              *text;
-	struct cfg_server *loaded; /* from text */
+	const struct cfg_schema *schema;
+	char                    *text;
+	/* From text. Only the one of the schema is set. */
+	struct cfg_server  *loaded;
+	struct cfg_control *control;
+	struct cfg_agent   *agent;
 };
 
 static void
 editor_fini(struct editor *e)
 {
-	free(e->text);
-	(void)cfg_server_free(e->loaded);
+	free(TAKE_PTR(e->text));
+	e->loaded  = cfg_server_free(e->loaded);
+	e->control = cfg_control_free(e->control);
+	e->agent   = cfg_agent_free(e->agent);
+}
+
+static const struct cfg_source *
+source_of(const struct editor *e)
+{
+	return e->control != NULL ? e->control->source
+	       : e->agent != NULL ? e->agent->source
+				  : e->loaded->source;
 }
 
 /* -EINVAL: the text does not load. */
@@ -31,23 +46,25 @@ set_text(struct editor *e, struct strbuf *text)
 	struct cfg_problems problems = CFG_PROBLEMS_INIT;
 	int                 r;
 
-	free(e->text);
-	e->text   = strbuf_take(text);
-	e->loaded = cfg_server_free(e->loaded);
+	editor_fini(e);
+	e->text = strbuf_take(text);
 	if (e->text == NULL)
 		return -ENOMEM;
-	r = cfg_server_load_text("", e->text, strlen(e->text), &e->loaded, &problems);
+	if (e->schema == &cfg_control_schema)
+		r = cfg_control_load_text("", e->text, strlen(e->text), &e->control, &problems);
+	else if (e->schema == &cfg_agent_schema)
+		r = cfg_agent_load_text("", e->text, strlen(e->text), &e->agent, &problems);
+	else
+		r = cfg_server_load_text("", e->text, strlen(e->text), &e->loaded, &problems);
 	cfg_problems_fini(&problems);
 	return r;
 }
 
 /* Starts with plain line ends, and one at the end. */
 static int
-load_original(struct editor *e, const struct cfg_server *cfg)
+load_original(struct editor *e, const char *text, size_t len)
 {
-	struct strbuf out  = STRBUF_INIT;
-	size_t        len  = 0;
-	const char   *text = cfg_server_text(cfg, &len);
+	struct strbuf out = STRBUF_INIT;
 
 	if (len == 0 || strlen(text) != len)
 		return -EINVAL;
@@ -78,9 +95,9 @@ find_key(const struct editor *e, const char *prefix, const char *name, size_t *r
 	unsigned    line, column;
 
 	(void)snprintf(key, sizeof(key), "%s%s", prefix, name);
-	if (!cfg_source_has(e->loaded->source, key))
+	if (!cfg_source_has(source_of(e), key))
 		return NULL;
-	cfg_source_find(e->loaded->source, key, &line, &column);
+	cfg_source_find(source_of(e), key, &line, &column);
 	while (--line > 0)
 		at = next_line(at);
 	*ret_indent = MIN((size_t)column - 1, strcspn(at, "\n"));
@@ -119,6 +136,8 @@ write_key(struct editor *e, const char *prefix, const struct cfg_field *f, const
 					  : e->text + strlen(e->text);
 	if (start == NULL)
 		return -EINVAL;
+	if (f->type == CFG_TYPE_RECORDS || (e->agent != NULL && f->type == CFG_TYPE_MAP))
+		return -EINVAL; /* the printer knows no records; an earlier edit has lost these */
 	if ((f->flags & CFG_FIELD_DEPRECATED) == 0)
 		cfg_field_print(f, obj, &value);
 	strbuf_add_len(&out, e->text, (size_t)(start - e->text));
@@ -166,7 +185,9 @@ edit_next(struct editor *e, const struct cfg_server *want)
 static int
 edit(struct editor *e, const struct cfg_server *want, const char *const *always)
 {
-	int r = load_original(e, want);
+	size_t      len  = 0;
+	const char *text = cfg_server_text(want, &len);
+	int         r    = load_original(e, text, len);
 
 	/* It excludes the key that has replaced it. */
 	r = r ?: write_key(e, "", cfg_field_find(&cfg_server_schema, "access_points"), want);
@@ -186,10 +207,40 @@ edit(struct editor *e, const struct cfg_server *want, const char *const *always)
 int
 cfg_server_edit(const struct cfg_server *cfg, const char *const *always, char **ret)
 {
-	_cleanup_(editor_fini) struct editor e = {0};
+	_cleanup_(editor_fini) struct editor e = {.schema = &cfg_server_schema};
 	int                                  r = edit(&e, cfg, always);
 
 	if (r == 0)
 		*ret = TAKE_PTR(e.text);
 	return r == 0 || r == -ENOMEM ? r : cfg_server_print(cfg, ret);
+}
+
+static int
+edit_client(const struct cfg_schema *schema, const char *text, const void *want, char **ret)
+{
+	_cleanup_(editor_fini) struct editor e = {.schema = schema};
+	int                                  r = load_original(&e, text, strlen(text));
+
+	for (unsigned i = 0; r >= 0 && i < EDITS_MAX; i++) {
+		const void *have = e.control != NULL ? (const void *)e.control : e.agent;
+
+		r = edit_map(&e, "", schema, have, want);
+		if (r == 0) {
+			*ret = i > 0 ? TAKE_PTR(e.text) : strdup(text);
+			return *ret != NULL ? 0 : -ENOMEM;
+		}
+	}
+	return r < 0 ? r : -EINVAL;
+}
+
+int
+cfg_control_edit(const char *text, const struct cfg_control *want, char **ret)
+{
+	return edit_client(&cfg_control_schema, text, want, ret);
+}
+
+int
+cfg_agent_edit(const char *text, const struct cfg_agent *want, char **ret)
+{
+	return edit_client(&cfg_agent_schema, text, want, ret);
 }

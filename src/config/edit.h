@@ -10,3 +10,12 @@
  * Returns 0 or -ENOMEM.
  */
 int cfg_server_edit(const struct cfg_server *cfg, const char *const *always, char **ret);
+
+struct cfg_agent;
+
+/*
+ * The text with those top-level scalars and lists rewritten in which `want` differs from it.
+ * -EINVAL: it cannot be edited by lines.
+ */
+int cfg_control_edit(const char *text, const struct cfg_control *want, char **ret);
+int cfg_agent_edit(const char *text, const struct cfg_agent *want, char **ret);

@@ -12,6 +12,7 @@ room_sources = files(
   'changed_keys.c',
   'derive.c',
   'diagnose.c',
+  'differences.c',
   'document.c',
   'duration.c',
   'edit.c',

@@ -309,6 +309,12 @@ cfg_field_print(const struct cfg_field *f, const void *obj, struct strbuf *out)
 	print_field(&(struct printer){.out = out}, f, obj);
 }
 
+bool
+cfg_field_is_zero(const struct cfg_field *f, const void *obj)
+{
+	return is_zero(f, obj);
+}
+
 int
 cfg_server_print(const struct cfg_server *cfg, char **ret)
 {

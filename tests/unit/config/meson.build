@@ -5,6 +5,7 @@ unit_tests = [
   'decode',
   'cores', 'derive',
   'diagnose',
+  'differences',
   'document',
   'edit',
   'engine_env',
