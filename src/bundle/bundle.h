@@ -5,6 +5,7 @@
 
 #include "common/fault.h"
 #include "common/util.h"
+#include "security/security.h"
 
 #define BUNDLE_DEFAULT_DIR        "/etc/daos"
 #define BUNDLE_MAX_BYTES          (4 * MIB)
@@ -31,10 +32,19 @@ struct bundle_layout {
 	    *paths[_BUNDLE_PART_MAX]; /* below the configuration directory; NULL: no such file */
 };
 
+/* What a bundle without certificates leaves as the host has it. Bundles store these bits by name. */
+enum bundle_keeps {
+	BUNDLE_KEEPS_NAME     = 1,
+	BUNDLE_KEEPS_PORT     = 2,
+	BUNDLE_KEEPS_REPLICAS = 4,
+};
+
 struct bundle {
 	enum bundle_role role;
 	char            *texts[_BUNDLE_PART_MAX];
-	char *servers; /* of a server's bundle, as a host list; NULL from release 0.3.0 */
+	char    *servers;     /* of a server's bundle, as a host list; NULL from release 0.3.0 */
+	bool     config_only; /* it has none of the parts below certs/ */
+	unsigned keeps;       /* its configuration has placeholders for these */
 };
 
 /* Reports a file or directory, and what was done with it. */
@@ -65,6 +75,8 @@ int bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault
 int bundle_read(const char *path, struct bundle *ret, struct fault *f);
 
 /* ---- check.c ---- */
+
+enum sec_role bundle_sec_role(enum bundle_role role);
 
 /* A decoded configuration. Only the member of its role is set. */
 struct bundle_config {

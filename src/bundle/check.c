@@ -62,12 +62,19 @@ ignore_certificate(const char *path, const struct sec_cert_info *info, void *arg
 {
 }
 
+enum sec_role
+bundle_sec_role(enum bundle_role role)
+{
+	static const enum sec_role roles[] = {[BUNDLE_SERVER] = SEC_ROLE_SERVER,
+					      [BUNDLE_ADMIN]  = SEC_ROLE_ADMIN,
+					      [BUNDLE_CLIENT] = SEC_ROLE_AGENT};
+
+	return roles[role];
+}
+
 static int
 check_certificates(const struct bundle *b, struct fault *f)
 {
-	static const enum sec_role roles[]                   = {[BUNDLE_SERVER] = SEC_ROLE_SERVER,
-								[BUNDLE_ADMIN]  = SEC_ROLE_ADMIN,
-								[BUNDLE_CLIENT] = SEC_ROLE_AGENT};
 	_cleanup_(memory_files_fini) struct memory_files m   = {{-EBADF, -EBADF, -EBADF, -EBADF},
 								{""}};
 	struct cfg_transport                             t   = {.ca_cert = m.paths[BUNDLE_CA],
@@ -78,7 +85,7 @@ check_certificates(const struct bundle *b, struct fault *f)
 
 	if (r < 0)
 		return fault_plain(f, r, "cannot check the certificates: %s", strerror(-r));
-	r = sec_tls_load(&t, roles[b->role], &tls, f);
+	r = sec_tls_load(&t, bundle_sec_role(b->role), &tls, f);
 	(void)sec_tls_free(tls);
 	if (r == 0 && b->texts[BUNDLE_AGENT_CERT] != NULL)
 		r = sec_inspect_file(m.paths[BUNDLE_AGENT_CERT], ignore_certificate, NULL, f);
@@ -148,5 +155,5 @@ bundle_check(const struct bundle *b, struct fault *f)
 					   "%s also holds a private key; " MARK_FIX
 					   "move the key to its own file",
 					   bundle_layout(b->role)->paths[i]);
-	return check_certificates(b, f) ?: bundle_check_config(b, f);
+	return (b->config_only ? 0 : check_certificates(b, f)) ?: bundle_check_config(b, f);
 }

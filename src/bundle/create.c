@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "bundle/config_only.h"
 #include "bundle/hosts.h"
 #include "bundle/previous.h"
 #include "bundle/server_config.h"
@@ -26,6 +27,7 @@ struct creation {
 	struct cfg_list                  servers, replicas;
 	char                            *server_text; /* folded */
 	char                            *cert_dir;
+	unsigned                         keeps;
 	struct bundle                    bundles[_BUNDLE_ROLE_MAX];
 	char                            *paths[_BUNDLE_ROLE_MAX];
 	char                            *encoded[_BUNDLE_ROLE_MAX];
@@ -89,7 +91,7 @@ choose_hosts(struct creation *c, struct fault *f)
 
 	if (r == 0 && c->opts->replicas != NULL)
 		r = parse_hosts("--replicas", c->opts->replicas, &c->replicas, NULL, f);
-	else if (r == 0 && c->previous.server != NULL)
+	else if (r == 0 && c->previous.server != NULL && !c->opts->config_only)
 		r = keep_replicas(c, f);
 	else
 		while (r == 0 &&
@@ -130,6 +132,19 @@ print_config(struct system_name system, const char *cert, const char *key, char 
 	for (size_t i = 0; i < n_hosts; i++)
 		strbuf_addf(&out, "- '%s'\n", hosts[i]);
 	return strbuf_take(&out);
+}
+
+/* A template that is a copy of a host's file would put the mark into bundles with certificates. */
+static int
+remove_mark(char **text)
+{
+	char *plain = bundle_replace(*text, BUNDLE_MARK "\n", "");
+
+	if (plain == NULL)
+		return -ENOMEM;
+	free(*text);
+	*text = plain;
+	return 0;
 }
 
 static int
@@ -174,11 +189,24 @@ load_template(const struct creation *c, struct cfg_server **ret, struct fault *f
 static struct system_name
 choose_name(const struct creation *c, const struct cfg_server *base)
 {
-	const struct cfg_server *old = c->previous.server != NULL ? c->previous.server : base;
+	const struct cfg_server *old =
+	    c->previous.server != NULL && !c->opts->config_only ? c->previous.server : base;
 
 	return (struct system_name){
 	    c->opts->name ?: (str_eq(base->name, DAOS_DEFAULT_SYSTEM) ? old : base)->name,
 	    c->opts->port ?: (base->port == DAOS_DEFAULT_PORT ? old : base)->port};
+}
+
+/* A bundle without certificates leaves to each host what neither an option nor the template gives. */
+static unsigned
+choose_keeps(const struct bundle_create_opts *o, const struct cfg_server *base)
+{
+	if (!o->config_only)
+		return 0;
+	return (o->name == NULL && str_eq(base->name, DAOS_DEFAULT_SYSTEM) ? BUNDLE_KEEPS_NAME
+									   : 0) |
+	       (o->port == 0 && base->port == DAOS_DEFAULT_PORT ? BUNDLE_KEEPS_PORT : 0) |
+	       (o->replicas == NULL ? BUNDLE_KEEPS_REPLICAS : 0);
 }
 
 /* Validates it as a host would, with any interface and provider where a host chooses them. */
@@ -228,11 +256,12 @@ make_configs(struct creation *c, struct fault *f)
 
 	if (r < 0)
 		return r;
-	*admin  = print_config(choose_name(c, base), "admin", "hostlist", &c->server_text, 1);
-	*client = print_config(choose_name(c, base), "agent", "access_points", c->replicas.v,
-			       c->replicas.n);
-	text    = print_config(choose_name(c, base), "server", "mgmt_svc_replicas", c->replicas.v,
-			       c->replicas.n);
+	c->keeps = choose_keeps(c->opts, base);
+	*admin   = print_config(choose_name(c, base), "admin", "hostlist", &c->server_text, 1);
+	*client  = print_config(choose_name(c, base), "agent", "access_points", c->replicas.v,
+				c->replicas.n);
+	text     = print_config(choose_name(c, base), "server", "mgmt_svc_replicas", c->replicas.v,
+				c->replicas.n);
 	if (*admin == NULL || *client == NULL || text == NULL)
 		return -ENOMEM;
 	r = bundle_server_parse("daos_server.yml", text, &system, f);
@@ -244,6 +273,7 @@ make_configs(struct creation *c, struct fault *f)
 		r = add_qualification(&c->bundles[BUNDLE_SERVER], base, f);
 	if (r == 0)
 		r = bundle_server_print(base, &c->bundles[BUNDLE_SERVER].texts[BUNDLE_CONFIG]);
+	r = r ?: remove_mark(&c->bundles[BUNDLE_SERVER].texts[BUNDLE_CONFIG]);
 	return r ?: check_template(c->opts->template ?: "daos_server.yml", base, f);
 }
 
@@ -252,6 +282,8 @@ keep_configs(struct creation *c, struct fault *f)
 {
 	const struct bundle_create_opts *o = c->opts;
 
+	if (o->config_only)
+		return fault_plain(f, -EINVAL, "--config-only needs --servers");
 	if (o->replicas != NULL || o->template != NULL || o->name != NULL || o->port != 0)
 		return fault_plain(f, -EINVAL,
 				   "--replicas, --template, --name and --port need --servers");
@@ -273,9 +305,9 @@ keep_configs(struct creation *c, struct fault *f)
 
 /* ---- bundles ---- */
 
-/* A directory that is offline looks like a new one. */
+/* 1, 0 or -ENOMEM. */
 static int
-check_ca_exists(const char *dir, struct fault *f)
+has_ca(const char *dir)
 {
 	static const char *const places[] = {"daosCA.crt", "certs/daosCA.crt"};
 
@@ -283,13 +315,54 @@ check_ca_exists(const char *dir, struct fault *f)
 		_cleanup_(freep) char *path = fs_join(dir, places[i]);
 
 		if (path == NULL || fs_exists(path))
-			return path != NULL ? 0 : -ENOMEM;
+			return path != NULL ? 1 : -ENOMEM;
 	}
+	return 0;
+}
+
+/* A directory that is offline looks like a new one. */
+static int
+check_ca_exists(const char *dir, struct fault *f)
+{
+	int r = has_ca(dir);
+
+	if (r != 0)
+		return MIN(r, 0);
 	(void)fault_plain(f, -ENOENT, "%s has no daosCA.crt, and --force creates no CA", dir);
 	fault_resolve(f, "bring the directory of the system's CA back. " MARK_OR
 			 "Only for a new system, leave "
 			 "out --force");
 	return -ENOENT;
+}
+
+/* Both kinds of bundles have the same names, so a directory holds only one kind. */
+static int
+check_kind(const struct creation *c, struct fault *f)
+{
+	const struct bundle_create_opts *o        = c->opts;
+	int                              is_other = o->config_only ? has_ca(o->dir) : 0;
+
+	for (size_t i = 0; is_other == 0 && i < _BUNDLE_ROLE_MAX; i++)
+		is_other = c->previous.bundles[i].texts[BUNDLE_CONFIG] != NULL &&
+			   c->previous.bundles[i].config_only != o->config_only;
+	if (is_other <= 0)
+		return is_other;
+	if (o->config_only) {
+		(void)fault_plain(f, -EEXIST, "%s has a CA, or bundles with certificates", o->dir);
+		fault_resolve(f, "name another directory for --config-only");
+	} else {
+		(void)fault_plain(f, -EEXIST, "%s has bundles without certificates", o->dir);
+		fault_resolve(f, "give --config-only, or name the directory of the system's CA");
+	}
+	return -EEXIST;
+}
+
+static int
+make_dir(const char *dir, struct fault *f)
+{
+	int r = fs_mkdir_all(dir, 0700);
+
+	return r < 0 ? fault_plain(f, r, "cannot create %s: %s", dir, strerror(-r)) : 0;
 }
 
 static void
@@ -333,7 +406,8 @@ compare_with_previous(struct creation *c, enum bundle_role role)
 	char **before = &c->previous.bundles[role].texts[BUNDLE_CONFIG];
 	char **after  = &c->bundles[role].texts[BUNDLE_CONFIG];
 
-	if (*before == NULL)
+	/* The placeholders of a bundle without certificates are no settings. */
+	if (*before == NULL || c->previous.bundles[role].keeps != c->keeps)
 		return 0;
 	if (c->opts->force || !bundle_same_settings(role, *before, *after))
 		return bundle_report_changes(role, c->paths[role], *before, *after, c->opts->notice,
@@ -351,9 +425,9 @@ prepare_bundle(struct creation *c, enum bundle_role role, struct fault *f)
 	int                            r;
 
 	c->paths[role] = str_format("%s/%s.bundle", c->opts->dir, bundle_layout(role)->name);
-	if (c->paths[role] == NULL || c->cert_dir == NULL)
+	if (c->paths[role] == NULL || (c->cert_dir == NULL && !b->config_only))
 		return -ENOMEM;
-	r = read_certificates(c, b, f);
+	r = b->config_only ? 0 : read_certificates(c, b, f);
 	r = r ?: compare_with_previous(c, role);
 	r = r ?: bundle_check(b, f);
 	r = r ?: bundle_encode(b, &c->encoded[role], f);
@@ -370,7 +444,8 @@ prepare_bundle(struct creation *c, enum bundle_role role, struct fault *f)
 		r = fault_plain(f, -EEXIST,
 				"%s exists and differs; " MARK_REASON "no bundle was written",
 				c->paths[role]);
-		fault_resolve(f, "give --force to replace it. The CA and the keys stay the same");
+		fault_resolve(f, "give --force to replace it%s",
+			      b->config_only ? "" : ". The CA and the keys stay the same");
 		return r;
 	}
 	return 0;
@@ -416,8 +491,9 @@ summarize(const struct creation *c, struct bundle_summary *ret, struct fault *f)
 	warn_of_volatile_drives(c, cfg);
 	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++)
 		strbuf_addf(&replicas, "%s%s", i > 0 ? "," : "", cfg->mgmt_svc_replicas.v[i]);
-	s = (struct bundle_summary){strdup(cfg->name), (uint32_t)cfg->port, strdup(c->server_text),
-				    strbuf_take(&replicas)};
+	s = (struct bundle_summary){strdup(cfg->name),      (uint32_t)cfg->port,
+				    strdup(c->server_text), strbuf_take(&replicas),
+				    c->opts->config_only,   c->keeps};
 	if (s.name == NULL || s.servers == NULL || s.replicas == NULL) {
 		bundle_summary_fini(&s);
 		return -ENOMEM;
@@ -444,9 +520,10 @@ bundle_create(const struct bundle_create_opts *opts, struct bundle_summary *ret,
 							      .days     = opts->days,
 							      .cb       = on_certificate,
 							      .arg      = &c};
-	int r = opts->force ? check_ca_exists(opts->dir, f) : 0;
+	int r = bundle_previous_read(opts->dir, &c.previous, f) ?: check_kind(&c, f);
 
-	r = r ?: bundle_previous_read(opts->dir, &c.previous, f);
+	if (r == 0 && opts->force && !opts->config_only)
+		r = check_ca_exists(opts->dir, f);
 	if (r == 0 && opts->servers != NULL)
 		r = choose_hosts(&c, f) ?: make_configs(&c, f);
 	else if (r == 0)
@@ -457,10 +534,14 @@ bundle_create(const struct bundle_create_opts *opts, struct bundle_summary *ret,
 		r = c.bundles[BUNDLE_SERVER].servers != NULL ? 0 : -ENOMEM;
 	}
 	for (enum bundle_role i = 0; r == 0 && i < _BUNDLE_ROLE_MAX; i++) {
-		c.bundles[i].role = i;
-		r                 = bundle_check_config(&c.bundles[i], f);
+		c.bundles[i].role        = i;
+		c.bundles[i].config_only = opts->config_only;
+		c.bundles[i].keeps       = c.keeps;
+		r                        = bundle_check_config(&c.bundles[i], f);
 	}
-	r = r ?: sec_authority_create(&authority, f);
+	if (r == 0)
+		r = opts->config_only ? make_dir(opts->dir, f)
+				      : sec_authority_create(&authority, f);
 	for (enum bundle_role i = 0; r == 0 && i < _BUNDLE_ROLE_MAX; i++)
 		r = prepare_bundle(&c, i, f);
 	for (enum bundle_role i = 0; r == 0 && i < _BUNDLE_ROLE_MAX; i++) {
@@ -468,7 +549,7 @@ bundle_create(const struct bundle_create_opts *opts, struct bundle_summary *ret,
 		if (r == 0)
 			opts->cb(c.paths[i], c.actions[i], opts->arg);
 	}
-	if (r == 0)
+	if (r == 0 && !opts->config_only)
 		warn_of_root(&c);
 	return r ?: summarize(&c, ret, f);
 }

@@ -3,6 +3,8 @@
  * checksum covers the texts in the order of the role's layout, each with its terminating NUL.
  * A server's bundle also has "servers": HOSTS, which release 0.3.0 neither writes nor reads.
  * Only a bundle with the result of daos_qualify has version 2, so release 0.7.0 reads the others.
+ * Only a bundle without certificates has version 3, which release 0.10.0 refuses. It also has
+ * "keeps": [SETTING], whose bits are one more byte for the checksum, and may have that result.
  */
 #include <string.h>
 
@@ -15,6 +17,10 @@
 
 #define VERSION                    1
 #define VERSION_WITH_QUALIFICATION 2
+#define VERSION_CONFIG_ONLY        3
+
+/* In the order of the bits of enum bundle_keeps. */
+static const char *const keeps_names[] = {"name", "port", "replicas"};
 
 static uint32_t
 checksum(const struct bundle *b)
@@ -24,7 +30,19 @@ checksum(const struct bundle *b)
 	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++)
 		if (b->texts[i] != NULL)
 			crc = crc32c(crc, b->texts[i], strlen(b->texts[i]) + 1);
-	return crc;
+	return b->config_only ? crc32c(crc, &(uint8_t){(uint8_t)b->keeps}, 1) : crc;
+}
+
+static json_t *
+encode_keeps(unsigned keeps)
+{
+	json_auto_t *list = json_array();
+
+	for (size_t i = 0; i < ARRAY_SIZE(keeps_names); i++)
+		if ((keeps >> i & 1U) != 0 &&
+		    json_array_append_new(list, json_string(keeps_names[i])) != 0)
+			return NULL;
+	return TAKE_PTR(list);
 }
 
 int
@@ -33,15 +51,21 @@ bundle_encode(const struct bundle *b, char **ret, struct fault *f)
 	const struct bundle_layout *layout = bundle_layout(b->role);
 	json_auto_t                *files  = json_object();
 	json_auto_t                *root   = NULL;
+	json_auto_t                *keeps  = b->config_only ? encode_keeps(b->keeps) : NULL;
 	char                       *text;
 	int version = b->texts[BUNDLE_QUALIFICATION] != NULL ? VERSION_WITH_QUALIFICATION : VERSION;
 
+	if (b->config_only && keeps == NULL)
+		return fault_plain(f, -ENOMEM, "out of memory");
+	if (b->config_only)
+		version = VERSION_CONFIG_ONLY;
 	for (size_t i = 0; files != NULL && i < _BUNDLE_PART_MAX; i++)
 		if (b->texts[i] != NULL &&
 		    json_object_set_new(files, layout->paths[i], json_string(b->texts[i])) != 0)
 			return fault_plain(f, -EINVAL, "%s is not UTF-8 text", layout->paths[i]);
-	root = json_pack("{si ss ss* sO sI}", "daos_bundle", version, "role", layout->name,
-			 "servers", b->servers, "files", files, "crc32c", (json_int_t)checksum(b));
+	root = json_pack("{si ss ss* sO* sO sI}", "daos_bundle", version, "role", layout->name,
+			 "servers", b->servers, "keeps", keeps, "files", files, "crc32c",
+			 (json_int_t)checksum(b));
 	text = root != NULL ? json_dumps(root, JSON_INDENT(1)) : NULL;
 	if (text == NULL)
 		return fault_plain(f, -ENOMEM, "out of memory");
@@ -60,6 +84,22 @@ damaged(struct fault *f, const char *why)
 }
 
 static int
+take_keeps(const json_t *list, struct bundle *b, struct fault *f)
+{
+	if (!json_is_array(list))
+		return damaged(f, "it does not say which settings a host keeps");
+	for (size_t k = 0; k < json_array_size(list); k++) {
+		size_t i = 0;
+
+		while (!str_eq(json_string_value(json_array_get(list, k)), keeps_names[i]))
+			if (++i == ARRAY_SIZE(keeps_names))
+				return damaged(f, "it names an unknown setting");
+		b->keeps |= 1U << i;
+	}
+	return 0;
+}
+
+static int
 take_files(const json_t *files, json_int_t version, struct bundle *b, struct fault *f)
 {
 	const struct bundle_layout *layout = bundle_layout(b->role);
@@ -71,6 +111,9 @@ take_files(const json_t *files, json_int_t version, struct bundle *b, struct fau
 		if (layout->paths[i] == NULL || (i == BUNDLE_QUALIFICATION && version == VERSION))
 			continue;
 		text = json_string_value(json_object_get(files, layout->paths[i]));
+		if (b->config_only && i != BUNDLE_CONFIG &&
+		    (i < BUNDLE_QUALIFICATION || text == NULL))
+			continue;
 		if (text == NULL)
 			return damaged(f, "a file is missing");
 		b->texts[i] = strdup(text);
@@ -94,7 +137,9 @@ bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 
 	if (root == NULL)
 		return damaged(f, len == 0 ? "it is empty" : "it is cut short, or not JSON");
-	if (version > (str_eq(role, "server") ? VERSION_WITH_QUALIFICATION : VERSION))
+	b.config_only = version == VERSION_CONFIG_ONLY;
+	if (!b.config_only &&
+	    version > (str_eq(role, "server") ? VERSION_WITH_QUALIFICATION : VERSION))
 		return fault_plain(f, -EBADMSG,
 				   "a later release has made this bundle; " MARK_FIX
 				   "install that release here");
@@ -105,7 +150,8 @@ bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 			return damaged(f, "its role is unknown");
 		b.role++;
 	}
-	r = take_files(json_object_get(root, "files"), version, &b, f);
+	r = b.config_only ? take_keeps(json_object_get(root, "keeps"), &b, f) : 0;
+	r = r ?: take_files(json_object_get(root, "files"), version, &b, f);
 	if (r < 0)
 		return r;
 	if (json_integer_value(json_object_get(root, "crc32c")) != checksum(&b))

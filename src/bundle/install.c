@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "bundle/config_only.h"
 #include "bundle/settings.h"
 #include "bundle/usable.h"
 #include "common/file_replace.h"
@@ -31,14 +32,15 @@ struct owner {
 };
 
 struct target {
-	char        *path; /* NULL: the role has no such file */
-	char        *old;  /* its present text */
-	size_t       old_len;
-	mode_t       old_mode;
-	bool         old_is_readable; /* by the service's user */
-	struct owner owner;
-	bool         is_placeholder; /* a configuration without settings */
-	enum action  action;
+	char                *path; /* NULL: the role has no such file */
+	char                *old;  /* its present text */
+	size_t               old_len;
+	mode_t               old_mode;
+	bool                 old_is_readable; /* by the service's user */
+	struct owner         owner;
+	bool                 is_placeholder; /* a configuration without settings */
+	enum action          action;
+	struct bundle_effect effect;
 };
 
 struct plan {
@@ -46,6 +48,8 @@ struct plan {
 	const struct bundle_install_opts *opts;
 	struct owner                      service;
 	enum bundle_ca_change             ca;
+	char                             *config; /* the text to install */
+	bool                              has_conflicts;
 	struct target                     targets[_BUNDLE_PART_MAX];
 };
 
@@ -55,7 +59,15 @@ plan_fini(struct plan *p)
 	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++) {
 		free(p->targets[i].path);
 		bundle_erasep(&p->targets[i].old);
+		cfg_differences_fini(&p->targets[i].effect.differences);
 	}
+	free(p->config);
+}
+
+static const char *
+new_text(const struct plan *p, enum bundle_part part)
+{
+	return part == BUNDLE_CONFIG ? p->config : p->bundle->texts[part];
 }
 
 static int
@@ -119,17 +131,24 @@ check_writable(const char *path, struct fault *f)
 }
 
 static int
-choose_action(const struct plan *p, enum bundle_part part, struct target *t, struct fault *f)
+mark_config(struct plan *p, enum bundle_part part, const char *old)
 {
-	const char           *text = p->bundle->texts[part];
-	_cleanup_(closep) int fd   = path_open_regular(t->path, PATH_OWN_LINKS);
+	return part == BUNDLE_CONFIG && p->bundle->config_only
+		   ? bundle_mark(p->bundle->role, old, &p->config)
+		   : 0;
+}
+
+static int
+choose_action(struct plan *p, enum bundle_part part, struct target *t, struct fault *f)
+{
+	_cleanup_(closep) int fd = path_open_regular(t->path, PATH_OWN_LINKS);
 	char                  via[PATH_OF_FD_MAX];
 	struct stat           st;
 	int                   r;
 
 	if (fd == -ENOENT && lstat(t->path, &st) < 0) {
 		t->action = CREATE;
-		return 0;
+		return mark_config(p, part, NULL);
 	}
 	if (fd < 0 || fstat(fd, &st) < 0) {
 		r = path_fault(f, fd < 0 ? fd : -errno, "read", t->path);
@@ -140,12 +159,15 @@ choose_action(const struct plan *p, enum bundle_part part, struct target *t, str
 	r = fs_read_file(path_of_fd(fd, via), BUNDLE_MAX_BYTES, &t->old, &t->old_len);
 	if (r < 0)
 		return path_fault(f, r, "read", t->path);
+	r = mark_config(p, part, t->old);
+	if (r < 0)
+		return r;
 	t->old_mode        = st.st_mode & 07777;
 	t->old_is_readable = bundle_user_can_read(p->service.uid, &st);
 	t->is_placeholder  = part == BUNDLE_CONFIG && !bundle_has_settings(t->old);
 	if (part == BUNDLE_CONFIG && p->opts->keep_config && !t->is_placeholder)
 		t->action = KEEP;
-	else if (t->old_len != strlen(text) || !str_eq(t->old, text))
+	else if (t->old_len != strlen(new_text(p, part)) || !str_eq(t->old, new_text(p, part)))
 		t->action = REPLACE;
 	else if (part == BUNDLE_CONFIG
 		     ? !t->old_is_readable
@@ -159,8 +181,11 @@ static int
 check_ca(struct plan *p, struct fault *f)
 {
 	const struct target *t = &p->targets[BUNDLE_CA];
-	int                  r = bundle_compare_cas(p->bundle, t->old, t->old_len, &p->ca);
+	int                  r;
 
+	if (p->bundle->config_only)
+		return 0;
+	r = bundle_compare_cas(p->bundle, t->old, t->old_len, &p->ca);
 	if (r < 0 || p->ca == BUNDLE_CA_FIRST || p->ca == BUNDLE_CA_SAME || p->opts->replace_ca)
 		return r;
 	(void)fault_plain(f, -EEXIST,
@@ -199,6 +224,8 @@ check_kept(const struct plan *p, struct fault *f)
 		return 0;
 	if (!config->old_is_readable)
 		return refuse_unreadable(config->path, config->old_mode, "a+r", f);
+	if (p->bundle->config_only)
+		return 0;
 	return bundle_check_kept_config(p->bundle,
 					&(struct bundle_kept){.dir      = p->opts->dir,
 							      .path     = config->path,
@@ -224,13 +251,76 @@ report_changes(const struct plan *p)
 
 	if (!overwrites(t))
 		return 0;
-	return bundle_report_changes(p->bundle->role, t->path, t->old,
-				     p->bundle->texts[BUNDLE_CONFIG], p->opts->notice,
+	return bundle_report_changes(p->bundle->role, t->path, t->old, p->config, p->opts->notice,
 				     p->opts->dropped);
 }
 
+/* A configuration that the host did not have, or could not load, needs a start. */
 static int
-check_conflicts(const struct plan *p, struct fault *f)
+find_config_effect(const struct plan *p, struct target *t)
+{
+	struct bundle_effect *e = &t->effect;
+	int                   r = overwrites(t)
+				      ? bundle_list_differences(p->bundle->role, t->old, p->config, &e->differences)
+				      : -EINVAL;
+
+	if (r == -EINVAL) {
+		e->apply = p->bundle->role != BUNDLE_ADMIN ? CFG_APPLY_RESTART : CFG_APPLY_NONE;
+		return 0;
+	}
+	e->is_text_only = e->differences.list.n == 0;
+	vec_foreach (&e->differences.list, d) {
+		if (p->opts->changes_role && str_eq(d->key, "mgmt_svc_replicas"))
+			d->apply = CFG_APPLY_RESTART;
+		e->apply = MAX(e->apply, d->apply);
+	}
+	return r;
+}
+
+static int
+find_effect(struct plan *p, enum bundle_part part)
+{
+	struct target *t = &p->targets[part];
+
+	t->effect.is_changed   = t->action != KEEP;
+	t->effect.had_settings = part == BUNDLE_CONFIG && t->old != NULL && !t->is_placeholder;
+	if (part == BUNDLE_CONFIG && (t->action == CREATE || t->action == REPLACE))
+		return find_config_effect(p, t);
+	if (t->action == KEEP || part == BUNDLE_CONFIG || p->bundle->role == BUNDLE_ADMIN)
+		t->effect.apply = CFG_APPLY_NONE;
+	else if (part == BUNDLE_QUALIFICATION)
+		t->effect.apply = t->action != CORRECT ? CFG_APPLY_RESTART_ENGINES : CFG_APPLY_NONE;
+	else if (part == BUNDLE_CA && p->ca == BUNDLE_CA_DISJOINT &&
+		 p->bundle->role == BUNDLE_SERVER)
+		t->effect.apply = CFG_APPLY_RESTART;
+	else
+		t->effect.apply = CFG_APPLY_RELOAD;
+	return 0;
+}
+
+/* Every renewal needs --force, so that cannot be what brings earlier settings or replicas back. */
+static int
+check_not_outdated(const struct plan *p, struct fault *f)
+{
+	const struct target *t = &p->targets[BUNDLE_CONFIG];
+
+	if (p->bundle->config_only || p->ca != BUNDLE_CA_SAME || !overwrites(t) ||
+	    t->effect.differences.list.n == 0 || !bundle_is_marked(t->old))
+		return 0;
+	(void)fault_plain(
+	    f, -EEXIST,
+	    "nothing was installed: this bundle's settings may be outdated. " MARK_REASON
+	    "They differ from those that a bundle of --config-only has written to %s",
+	    t->path);
+	fault_resolve(f, "give --keep-config to install only the certificates, and change settings "
+			 "with --config-only. " MARK_OR
+			 "Only if this bundle is up to date, delete the comment that names "
+			 "--config-only from the file");
+	return -EEXIST;
+}
+
+static int
+check_conflicts(struct plan *p, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 
@@ -239,11 +329,12 @@ check_conflicts(const struct plan *p, struct fault *f)
 			strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", p->targets[i].path);
 	if (list.len == 0)
 		return strbuf_error(&list);
+	p->has_conflicts = true;
 	(void)fault_plain(f, -EEXIST,
 			  "nothing was installed, because these files differ from the bundle's: %s",
 			  strbuf_str(&list));
 	fault_resolve(f, "--force replaces them%s",
-		      overwrites(&p->targets[BUNDLE_CONFIG])
+		      overwrites(&p->targets[BUNDLE_CONFIG]) && !p->bundle->config_only
 			  ? ", and --keep-config leaves the configuration as it is"
 			  : "");
 	return -EEXIST;
@@ -255,6 +346,9 @@ make_plan(struct plan *p, struct fault *f)
 	const struct bundle_install_opts *opts = p->opts;
 	int                               r    = find_owner(p, f);
 
+	p->config = strdup(p->bundle->texts[BUNDLE_CONFIG]);
+	if (p->config == NULL)
+		return -ENOMEM;
 	for (enum bundle_part i = 0; r == 0 && i < _BUNDLE_PART_MAX; i++) {
 		const char    *name = bundle_layout(p->bundle->role)->paths[i];
 		struct target *t    = &p->targets[i];
@@ -272,14 +366,33 @@ make_plan(struct plan *p, struct fault *f)
 			r = fs_exists(opts->data_dirs[i])
 				? path_fault(f, -ENOTDIR, "use", opts->data_dirs[i])
 				: check_writable(opts->data_dirs[i], f);
-	if (r == 0)
-		r = check_ca(p, f) ?: report_changes(p) ?: check_conflicts(p, f) ?: check_kept(p, f);
+	r = r ?: check_ca(p, f);
+	for (enum bundle_part i = 0; r == 0 && i < _BUNDLE_PART_MAX; i++)
+		r = find_effect(p, i);
+	r = r ?: report_changes(p);
+	r = r ?: check_not_outdated(p, f);
+	r = r ?: check_conflicts(p, f);
+	r = r ?: check_kept(p, f);
 	if (r == 0 && opts->check_host != NULL && p->targets[BUNDLE_CONFIG].action != KEEP)
 		r = opts->check_host(opts->arg, f);
 	return r;
 }
 
 /* ---- writing ---- */
+
+/* For what needs no action of a running program. */
+static void
+report(const struct plan *p, const char *path, const char *action, bool is_changed)
+{
+	p->opts->cb(path, action, &(struct bundle_effect){.is_changed = is_changed}, p->opts->arg);
+}
+
+static void
+report_target(const struct plan *p, struct target *t)
+{
+	if (t->path != NULL)
+		p->opts->cb(t->path, action_names[t->action], &t->effect, p->opts->arg);
+}
 
 /* An existing directory stays as it is. owner may be NULL. */
 static int
@@ -333,7 +446,7 @@ open_up_dir(const struct plan *p, const char *name, struct fault *f)
 		return 0;
 	if (!p->opts->dry_run && chmod(path_of_fd(fd, via), (st.st_mode & 07777) | 0555) < 0)
 		return path_fault(f, -errno, "correct the mode of", path);
-	p->opts->cb(path, action_names[CORRECT], p->opts->arg);
+	report(p, path, action_names[CORRECT], true);
 	return 0;
 }
 
@@ -372,7 +485,7 @@ save_file(const struct plan *p, enum bundle_part part, struct fault *f)
 		r = write_file(path, t->old, t->old_len,
 			       (struct file_replace_opts){.mode = mode, .keep_existing = true});
 		if (r == 0)
-			p->opts->cb(path, "saved", p->opts->arg);
+			report(p, path, "saved", false);
 	}
 	return r < 0 ? path_fault(f, r, "save", t->path) : 0;
 }
@@ -381,7 +494,7 @@ static int
 install_part(struct plan *p, enum bundle_part part, struct fault *f)
 {
 	struct target *t    = &p->targets[part];
-	const char    *text = p->bundle->texts[part];
+	const char    *text = new_text(p, part);
 	int            r    = write_file(t->path, text, strlen(text),
 					 (struct file_replace_opts){.mode = bundle_part_mode(part),
 								    .keep_existing = t->action == CREATE,
@@ -430,9 +543,14 @@ advise_service(const struct plan *p)
 int
 bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, struct fault *f)
 {
-	_cleanup_(plan_fini) struct plan p = {.bundle = b, .opts = opts};
-	int                              r = make_plan(&p, f);
+	_cleanup_(plan_fini) struct plan p           = {.bundle = b, .opts = opts};
+	int                              r           = make_plan(&p, f);
+	size_t                           n_cert_dirs = b->config_only ? 0
+						       : b->role == BUNDLE_SERVER ? ARRAY_SIZE(cert_dirs)
+										  : 1;
 
+	for (size_t i = 0; p.has_conflicts && opts->dry_run && i < _BUNDLE_PART_MAX; i++)
+		report_target(&p, &p.targets[i]);
 	for (size_t i = 0; r == 0 && i < opts->n_data_dirs; i++) {
 		const char *dir = opts->data_dirs[i];
 
@@ -441,21 +559,20 @@ bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, s
 		r = opts->dry_run ? 0 : make_parents(dir) ?: make_dir(dir, &p.service);
 		if (r < 0)
 			return path_fault(f, r, "create", dir);
-		opts->cb(dir, action_names[CREATE], opts->arg);
+		report(&p, dir, action_names[CREATE], true);
 	}
-	for (size_t i = 0; r == 0 && i < (b->role == BUNDLE_SERVER ? ARRAY_SIZE(cert_dirs) : 1);
-	     i++)
+	for (size_t i = 0; r == 0 && i < n_cert_dirs; i++)
 		r = open_up_dir(&p, cert_dirs[i], f);
 	for (enum bundle_part i = 0; r == 0 && !opts->dry_run && i < _BUNDLE_PART_MAX; i++)
 		if (p.targets[i].action == REPLACE)
 			r = save_file(&p, i, f);
 	for (enum bundle_part i = 0; r == 0 && i < _BUNDLE_PART_MAX; i++) {
-		const struct target *t = &p.targets[i];
+		struct target *t = &p.targets[i];
 
 		if (t->action != KEEP && !opts->dry_run)
 			r = install_part(&p, i, f);
-		if (r == 0 && t->path != NULL)
-			opts->cb(t->path, action_names[t->action], opts->arg);
+		if (r == 0)
+			report_target(&p, t);
 	}
 	if (r == 0 && !opts->dry_run)
 		advise_service(&p);

@@ -2,6 +2,16 @@
 #pragma once
 
 #include "bundle/bundle.h"
+#include "config/differences.h"
+
+/* What the installation of one file means for a running program. */
+struct bundle_effect {
+	bool           is_changed;
+	bool           is_text_only; /* a replaced configuration with the same settings */
+	bool           had_settings; /* a configuration that was there, with more than comments */
+	enum cfg_apply apply;
+	struct cfg_differences differences; /* of a replaced configuration that was valid */
+};
 
 struct bundle_install_opts {
 	const char *dir;   /* absolute */
@@ -18,7 +28,10 @@ struct bundle_install_opts {
 	size_t       n_data_dirs;
 	/* Optional: the last check, made only if the configuration is going to be written. */
 	int (*check_host)(void *arg, struct fault *f);
-	bundle_report_cb cb;
+	/* For a server: the new replicas make this host a replica, or end that. */
+	bool changes_role;
+	/* Gets each file and directory. It may take effect->differences, and leave zeros there. */
+	void (*cb)(const char *path, const char *action, struct bundle_effect *effect, void *arg);
 	void            *arg;
 	bundle_notice_cb notice;  /* may be NULL */
 	struct strbuf   *dropped; /* gets the keys that the new configuration lacks; may be NULL */
@@ -26,6 +39,7 @@ struct bundle_install_opts {
 
 /*
  * Reports each file as "created", "replaced", "corrected" (its owner or mode) or "kept". A replaced
- * file is "saved" under another name. -EEXIST: files differ. Nothing is written then.
+ * file is "saved" under another name. -EEXIST: files differ. Nothing is written then, and
+ * only a dry run reports the files.
  */
 int bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, struct fault *f);

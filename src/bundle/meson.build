@@ -1,5 +1,6 @@
 room_sources = files(
   'check.c',
+  'config_only.c',
   'contents.c',
   'create.c',
   'format.c',

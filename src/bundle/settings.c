@@ -45,6 +45,22 @@ bundle_same_settings(enum bundle_role role, const char *a, const char *b)
 }
 
 int
+bundle_list_differences(enum bundle_role role, const char *before, const char *after,
+			struct cfg_differences *d)
+{
+	_cleanup_(bundle_config_fini) struct bundle_config a = {0}, b = {0};
+	struct fault                                       f = FAULT_INIT;
+	int r = bundle_config_load(role, "", before, &a, &f);
+
+	r = r ?: bundle_config_load(role, "", after, &b, &f);
+	if (r != 0)
+		return r == -ENOMEM ? r : -EINVAL;
+	return role == BUNDLE_SERVER  ? cfg_server_differences(a.server, b.server, d)
+	       : role == BUNDLE_ADMIN ? cfg_control_differences(a.control, b.control, d)
+				      : cfg_agent_differences(a.agent, b.agent, d);
+}
+
+int
 bundle_report_changes(enum bundle_role role, const char *path, const char *before,
 		      const char *after, bundle_notice_cb notice, struct strbuf *dropped)
 {

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "bundle/config_only.h"
 #include "cli/warnings.h"
 #include "common/escape.h"
 #include "common/fs.h"
@@ -38,16 +39,95 @@ bundle_command_fail(struct cli_error *e, int err, const struct fault *f)
 
 /* ---- output ---- */
 
-void
-bundle_listing_add(const char *path, const char *action, void *listing)
+static void
+add_file(const char *path, const char *action, struct bundle_effect *effect, void *listing)
 {
 	struct bundle_listing *l    = listing;
-	struct bundle_file     file = {strdup(path), action};
+	struct bundle_file     file = {strdup(path), action, *effect};
 
 	if (file.path == NULL || vec_push(&l->files, file) < 0) {
 		free(file.path);
 		l->error = -ENOMEM;
+	} else {
+		effect->differences = (struct cfg_differences){0};
 	}
+}
+
+void
+bundle_listing_add(const char *path, const char *action, void *listing)
+{
+	add_file(path, action, &(struct bundle_effect){0}, listing);
+}
+
+static void
+write_value(struct cli_json *j, const char *key, const char *value)
+{
+	if (value != NULL)
+		cli_json_set_data(j, key, value);
+	else
+		cli_json_set_null(j, key);
+}
+
+static void
+write_effect(struct cli_json *j, const struct bundle_effect *effect)
+{
+	cli_json_set_bool(j, "changed", effect->is_changed);
+	cli_json_set_bool(j, "text_only", effect->is_text_only);
+	cli_json_set_string(j, "apply", cfg_apply_name(effect->apply));
+	cli_json_key(j, "changes");
+	cli_json_array(j);
+	vec_foreach (&effect->differences.list, d) {
+		cli_json_object(j);
+		cli_json_set_string(j, "key", d->key);
+		write_value(j, "old", d->before);
+		write_value(j, "new", d->after);
+		cli_json_set_string(j, "apply", cfg_apply_name(d->apply));
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+}
+
+static void
+write_total(struct cli_json *j, const struct bundle_listing *l)
+{
+	bool           is_changed = false, had_settings = false;
+	enum cfg_apply apply = CFG_APPLY_NONE;
+
+	vec_foreach (&l->files, file) {
+		is_changed |= file->effect.is_changed;
+		had_settings |= file->effect.had_settings;
+		apply = MAX(apply, file->effect.apply);
+	}
+	cli_json_set_bool(j, "changed", is_changed);
+	cli_json_set_bool(j, "had_settings", had_settings);
+	cli_json_set_string(j, "apply", cfg_apply_name(apply));
+}
+
+static void
+write_summary(struct cli_json *j, const struct bundle_summary *s)
+{
+	cli_json_set_string(j, "name", (s->keeps & BUNDLE_KEEPS_NAME) == 0 ? s->name : NULL);
+	if ((s->keeps & BUNDLE_KEEPS_PORT) == 0)
+		cli_json_set_u64(j, "port", s->port);
+	else
+		cli_json_set_null(j, "port");
+	cli_json_set_string(j, "servers", s->servers);
+	cli_json_set_string(j, "replicas",
+			    (s->keeps & BUNDLE_KEEPS_REPLICAS) == 0 ? s->replicas : NULL);
+	cli_json_set_bool(j, "config_only", s->config_only);
+}
+
+static void
+add_summary(struct strbuf *out, const struct bundle_summary *s)
+{
+	static const char kept[] = "as on each host";
+	char              port[16];
+
+	(void)snprintf(port, sizeof(port), "%u", s->port);
+	escape_addf(out, "System %s, port %s\nServers: %s\nReplicas: %s\n",
+		    (s->keeps & BUNDLE_KEEPS_NAME) == 0 ? s->name : kept,
+		    (s->keeps & BUNDLE_KEEPS_PORT) == 0 ? port : kept, s->servers,
+		    (s->keeps & BUNDLE_KEEPS_REPLICAS) == 0 ? s->replicas : kept);
 }
 
 static void
@@ -57,23 +137,23 @@ write_listing(struct cli_json *j, const void *data)
 
 	cli_json_object(j);
 	cli_json_set_bool(j, "dry_run", l->dry_run);
+	if (l->is_installation)
+		write_total(j, l);
 	cli_json_key(j, "files");
 	cli_json_array(j);
 	vec_foreach (&l->files, file) {
 		cli_json_object(j);
 		cli_json_set_string(j, "path", file->path);
 		cli_json_set_string(j, "action", file->action);
+		if (l->is_installation)
+			write_effect(j, &file->effect);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
 	if (l->dropped.len > 0)
 		cli_json_set_string(j, "dropped", strbuf_str(&l->dropped));
-	if (l->summary != NULL) {
-		cli_json_set_string(j, "name", l->summary->name);
-		cli_json_set_u64(j, "port", l->summary->port);
-		cli_json_set_string(j, "servers", l->summary->servers);
-		cli_json_set_string(j, "replicas", l->summary->replicas);
-	}
+	if (l->summary != NULL)
+		write_summary(j, l->summary);
 	cli_json_object_end(j);
 }
 
@@ -93,15 +173,17 @@ bundle_listing_finish(struct bundle_listing *l, struct cli_call *call, int err,
 		escape_addf(&out, "%sdropped %s\n", l->dry_run ? "would be " : "",
 			    strbuf_str(&l->dropped));
 	if (l->summary != NULL)
-		escape_addf(&out, "System %s, port %u\nServers: %s\nReplicas: %s\n",
-			    l->summary->name, l->summary->port, l->summary->servers,
-			    l->summary->replicas);
+		add_summary(&out, l->summary);
 	if (l->files.n > 0) {
-		cli_print(call, strbuf_str(&out));
+		/* A dry run that is refused would do none of this. Its JSON shows the differences. */
+		if (!l->dry_run || r == 0)
+			cli_print(call, strbuf_str(&out));
 		cli_print_envelope(call, write_listing, l, r < 0 ? e : NULL);
 	}
-	vec_foreach (&l->files, file)
+	vec_foreach (&l->files, file) {
 		free(file->path);
+		cfg_differences_fini(&file->effect.differences);
+	}
 	vec_fini(&l->files);
 	strbuf_fini(&l->dropped);
 	return r;
@@ -121,6 +203,23 @@ resolve_dir(struct bundle_args *a, struct fault *f)
 	(void)snprintf(a->absolute_dir, sizeof(a->absolute_dir), "%s", path);
 	a->opts.dir = a->absolute_dir;
 	return 0;
+}
+
+static int
+adapt_config_only(const struct bundle_args *a, struct bundle *b, struct fault *f)
+{
+	_cleanup_(freep) char *path =
+	    fs_join(a->opts.dir, bundle_layout(b->role)->paths[BUNDLE_CONFIG]);
+
+	if (a->opts.keep_config || a->opts.replace_ca) {
+		(void)fault_plain(f, -EINVAL,
+				  "this bundle has no certificates, so %s does not apply",
+				  a->opts.keep_config ? "--keep-config" : "--replace-ca");
+		fault_resolve(f,
+			      "to install certificates, give the bundle from the CA's directory");
+		return -EINVAL;
+	}
+	return path != NULL ? bundle_config_only_adapt(b, path, f) : -ENOMEM;
 }
 
 int
@@ -143,9 +242,12 @@ bundle_command_load(struct bundle_args *a, enum bundle_role role, struct bundle 
 				     bundle_layout(ret->role)->program, bundle_layout(role)->name);
 	r = r ?: bundle_relocate(ret, a->opts.dir, &f);
 	r = r ?: bundle_check(ret, &f);
+	if (r == 0 && ret->config_only)
+		r = adapt_config_only(a, ret, &f);
 	if (r != 0)
 		return bundle_command_fail(e, r, &f);
-	if (stat(a->file, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IROTH) != 0)
+	if (!ret->config_only && stat(a->file, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (st.st_mode & S_IROTH) != 0)
 		bundle_notify(
 		    cli_print_notice,
 		    "%s holds a private key and has mode %04o; delete it after the installation",
@@ -251,12 +353,13 @@ int
 bundle_command_install(struct cli_call *call, struct bundle_args *a, const struct bundle *b,
 		       void *context, struct cli_error *e)
 {
-	struct bundle_listing      l    = {.dry_run = a->opts.dry_run, .context = context};
+	struct bundle_listing l = {
+	    .dry_run = a->opts.dry_run, .is_installation = true, .context = context};
 	struct bundle_install_opts opts = a->opts;
 	struct fault               f    = FAULT_INIT;
 	int                        r;
 
-	opts.cb      = bundle_listing_add;
+	opts.cb      = add_file;
 	opts.arg     = &l;
 	opts.notice  = cli_print_notice;
 	opts.dropped = &l.dropped;

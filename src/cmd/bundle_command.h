@@ -37,13 +37,15 @@ extern const struct cli_option bundle_admin_options[], bundle_client_options[];
 
 /* The files that a command has handled. */
 struct bundle_file {
-	char       *path;
-	const char *action;
+	char                *path;
+	const char          *action;
+	struct bundle_effect effect; /* of an installation */
 };
 
 struct bundle_listing {
 	VEC(struct bundle_file) files;
 	bool                         dry_run;
+	bool                         is_installation;
 	int                          error;
 	struct strbuf                dropped; /* keys of the replaced configuration */
 	void                        *context; /* the command's own */

@@ -194,7 +194,7 @@ commits() {
 	[ "$(jq .daos_bundle ca/{server,admin,client}.bundle | xargs)" = '2 1 1' ]
 
 	refuses 'a file is missing' put daos_server <(jq 'del(.files["engine_qualification.json"])' ca/server.bundle)
-	refuses 'later release' put daos_server <(jq '.daos_bundle = 3' ca/server.bundle)
+	refuses 'later release' put daos_server <(jq '.daos_bundle = 4' ca/server.bundle)
 	refuses 'certs/daosCA.crt is not usable' put daos_server "$TOP/tests/stored/server-2.bundle"
 	put daos_server ca/server.bundle
 	cmp etc/engine_qualification.json "$TOP/tests/stored/qualification-1.json"

@@ -28,8 +28,11 @@ const struct cli_option ds_bundle_create_options[] = {
 		  .help = "Name of the system (default: the template's, or daos_server)"),
     CREATE_OPTION("port", CLI_U32, opts.port, .value_name = "N",
 		  .help = "Control port (default: the template's, or 10001)"),
+    CREATE_OPTION("config-only", CLI_BOOL, opts.config_only,
+		  .help = "No CA and no certificates; each host keeps what is not given"),
     CREATE_OPTION("force", CLI_BOOL, opts.force,
-		  .help = "Replace bundles that differ; DIR must have its CA"),
+		  .help =
+		      "Replace bundles that differ; without --config-only, DIR must have its CA"),
     CREATE_OPTION("key", CLI_STRING, cert.key_type, .value_name = "TYPE",
 		  .help = "Type of new keys, as for cert create"),
     CREATE_OPTION("days", CLI_CUSTOM, cert.days, .value_name = "N", .kind = "number",
@@ -67,6 +70,10 @@ ds_bundle_create(struct cli_call *call, void *args, struct cli_error *e)
 	opts.notice   = cli_print_notice;
 	if (str_empty(opts.dir))
 		return cli_error_set(e, -EINVAL, "the directory's name is empty");
+	if (opts.config_only && (a->cert.key_type != NULL || a->cert.days != 0))
+		return cli_error_set(e, -EINVAL,
+				     "--config-only makes no certificates; " MARK_FIX
+				     "leave out --key and --days");
 	r = cli_refuse_extra(call, e);
 	if (r < 0)
 		return r;
@@ -112,7 +119,7 @@ has_scan_option(const struct ds_generate_args *a)
 }
 
 static void
-ignore_file(const char *path, const char *action, void *arg)
+ignore_file(const char *path, const char *action, struct bundle_effect *effect, void *arg)
 {
 }
 
@@ -317,6 +324,8 @@ check_not_revoked(const struct installation *x, struct cli_error *e)
 	_cleanup_(sec_revocations_fini) struct sec_revocations revoked = {0};
 	int                                                    r       = 0;
 
+	if (x->bundle.config_only)
+		return 0;
 	srv_revocation_read_copies(x->result, &revoked);
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(parts); i++) {
 		const char           *text  = x->bundle.texts[parts[i]];
@@ -334,6 +343,20 @@ check_not_revoked(const struct installation *x, struct cli_error *e)
 		vec_fini(&chain.list);
 	}
 	return r;
+}
+
+/* A reexec refuses this, although it accepts other changes of mgmt_svc_replicas. */
+static bool
+changes_role(const char *host_text, const struct cfg_server *after)
+{
+	_cleanup_(bundle_server_freep) struct cfg_server *before = NULL;
+	_cleanup_(freep) char *was = NULL, *is = NULL, *peers_before = NULL, *peers_after = NULL;
+	struct fault           f = FAULT_INIT;
+
+	return host_text != NULL && bundle_server_validate("", host_text, &before, &f) == 0 &&
+	       !bundle_server_same_system(before, after) &&
+	       srv_replica_addresses(before, &was, &peers_before, NULL) == 0 &&
+	       srv_replica_addresses(after, &is, &peers_after, NULL) == 0 && !str_eq(was, is);
 }
 
 int
@@ -355,10 +378,11 @@ ds_bundle_install(struct cli_call *call, void *args, struct cli_error *e)
 	r = complete_config(&x, e) ?: check_not_revoked(&x, e) ?: list_data_dirs(&x);
 	if (r != 0)
 		return r;
-	x.result->path      = TAKE_PTR(x.path); /* fault_cb must be in its directory */
-	a->opts.system      = x.system;
-	a->opts.data_dirs   = x.data_dirs.v;
-	a->opts.n_data_dirs = x.data_dirs.n;
-	a->opts.check_host  = x.args->skip_host_check ? NULL : check_host;
+	x.result->path       = TAKE_PTR(x.path); /* fault_cb must be in its directory */
+	a->opts.system       = x.system;
+	a->opts.changes_role = changes_role(x.host_text, x.result);
+	a->opts.data_dirs    = x.data_dirs.v;
+	a->opts.n_data_dirs  = x.data_dirs.n;
+	a->opts.check_host   = x.args->skip_host_check ? NULL : check_host;
 	return bundle_command_install(call, a, &x.bundle, &x, e);
 }

@@ -65,8 +65,13 @@ static const struct cli_page pages[] = {
      .description =
 	 "Writes server.bundle, admin.bundle and client.bundle to DIR. It uses the CA and the "
 	 "certificates that DIR has, and creates the missing ones. DIR then holds all keys, "
-	 "and no server needs it: keep it offline.",
-     .examples = "daos_server bundle create /var/lib/daos-ca --servers 'node[1-3]'"},
+	 "and no server needs it: keep it offline.\n"
+	 "With --config-only, the bundles have no certificates, and DIR is any directory but the "
+	 "CA's. Such bundles change hosts that have their certificates already. Each host "
+	 "keeps the system's name, port and replicas unless they are given.",
+     .examples = "daos_server bundle create /var/lib/daos-ca --servers 'node[1-3]'\n"
+		 "daos_server bundle create bundles --config-only --servers 'node[1-3]' "
+		 "--template server.yml"},
     {.path = "bundle install",
      .description =
 	 "Checks the bundle and this host, and writes daos_server.yml, the certificates and "
@@ -75,7 +80,10 @@ static const struct cli_page pages[] = {
 	 "restarted.\n"
 	 "If the bundle has no template and the host has no engines configured, the command "
 	 "scans the hardware as `daos_server config generate` does. Then check that bdev_list "
-	 "has no system disk.",
+	 "has no system disk.\n"
+	 "The JSON has each changed key with its old and new value. Its field `apply` says what a "
+	 "running server needs: none, reload, reexec, restart_engines after a reexec, restart, or "
+	 "format if formatted storage does not fit the change.",
      .examples = "daos_server bundle install --dry-run server.bundle\n"
 		 "daos_server bundle install --start server.bundle"},
     {.path        = "cert",
