@@ -32,13 +32,20 @@ quickstart() { "$TOP/scripts/quickstart" --build "$BUILD_DIR" --dir "$Q" "$@" 3>
 	[ ! -e "$Q/scm0" ]
 }
 
+# type_clone COMMAND: it must clone what the README's variable names. This directory stands in for the clone.
+type_clone() (
+	# shellcheck disable=SC2317 # the command calls it
+	git() { [ "$2" = '/srv/our repository' ] && ln -s . "$3"; }
+	REPOSITORY_URL='/srv/our repository' eval "$1"
+)
+
 # Types the commands on standard input into one shell. The console runs until it has printed its link.
 type_commands() {
 	local command
 	while read -r command; do
 		echo "\$ $command"
 		case $command in
-		'git clone '*) ln -s . "${command##* }" ;; # this directory stands in for the clone
+		'git clone '*) type_clone "$command" ;;
 		scripts/test*) eval "${command%%#*} --help" ;; # it is running
 		'dmg console'*)
 			rm -f "$Q/console"
