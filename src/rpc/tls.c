@@ -105,7 +105,7 @@ bool
 rpc_tls_next_is_costly(const struct rpc_wire *w)
 {
 	/* A server of TLS 1.3 has signed with its first answer; this is the state in which it waits for the client's. */
-	return SSL_get_state(w->ssl) != TLS_ST_EARLY_DATA;
+	return strcmp(SSL_state_string(w->ssl), "TED") != 0; /* "early data"; its number varies */
 }
 
 bool

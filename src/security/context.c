@@ -222,10 +222,12 @@ supply_credentials(const SSL *const_ssl, int where, int ret)
 	struct sec_tls         *tls   = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
 	const struct sec_files *files = &tls->files;
 	struct fault            f     = FAULT_INIT;
-	OSSL_HANDSHAKE_STATE    decided =
-	    SSL_version(ssl) == TLS1_3_VERSION ? TLS_ST_CR_ENCRYPTED_EXTENSIONS : TLS_ST_CR_SRVR_HELLO;
+	/* It has read the encrypted extensions, or the server's hello. The numbers of these states
+	 * differ between releases of libssl.so.3. */
+	const char *decided = SSL_version(ssl) == TLS1_3_VERSION ? "TREE" : "TRSH";
 
-	if (where != SSL_CB_CONNECT_LOOP || SSL_get_state(ssl) != decided || SSL_session_reused(ssl))
+	if (where != SSL_CB_CONNECT_LOOP || strcmp(SSL_state_string(ssl), decided) != 0 ||
+	    SSL_session_reused(ssl))
 		return;
 	if (tls->unparsed.key.data != NULL)
 		load_and_mark(tls, &(struct sec_report){.first = &f});
