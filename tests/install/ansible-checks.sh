@@ -70,12 +70,12 @@ describe() {
 }
 engines() { describe 'pgrep -x daos_engine' "${servers[@]}"; }
 boots() { describe 'cat /proc/sys/kernel/random/boot_id' "${servers[@]}"; }
-processes() { describe "pgrep -x 'daos_(server|engine|agent)'" "${servers[@]}" client1; }
+processes() { describe "pgrep '^daos_[sea]'" "${servers[@]}" client1; }
 # A reexec keeps the processes, but not the place of the program in memory.
 state() {
 	describe "find /etc/daos $ca /run/daos-ansible -type f -printf '%p %T@\n' 2>/dev/null | sort || true
 		dpkg-query -W 'daos-*'
-		for pid in \$(pgrep -x 'daos_(server|engine|agent)'); do echo \$pid; head -c 12 /proc/\$pid/maps; done" \
+		for pid in \$(pgrep '^daos_[sea]'); do echo \$pid; head -c 12 /proc/\$pid/maps; done" \
 		control "${servers[@]}" client1
 }
 differing() { { diff <(echo "$1") <(echo "$2") || true; } | awk '$1 == ">" { print $2 }' | xargs; }
