@@ -16,6 +16,7 @@ same() { [ "$1" = "$2" ] || die "line ${BASH_LINENO[0]} expects something else: 
 run_playbook() {
 	local status=0 began=$SECONDS
 	hosts_on control env ANSIBLE_INVENTORY=inventory.yml ANSIBLE_LOG_PATH=/check/ansible.log PYTHONDONTWRITEBYTECODE=1 \
+		ANSIBLE_PIPELINING="${pipelining:-false}" \
 		ansible-playbook "daos.control_plane.$1" -vvv --diff "${@:2}" </dev/null 2>&1 |
 		tee -a "$hosts_shared/output" >"$hosts_shared/last" || status=$?
 	echo "$*: status $status after $((SECONDS - began)) s"
@@ -70,12 +71,12 @@ describe() {
 }
 engines() { describe 'pgrep -x daos_engine' "${servers[@]}"; }
 boots() { describe 'cat /proc/sys/kernel/random/boot_id' "${servers[@]}"; }
-processes() { describe "pgrep '^daos_[sea]'" "${servers[@]}" client1; }
+processes() { describe "pgrep -x 'daos_[sea][^_]*'" "${servers[@]}" client1; }
 # A reexec keeps the processes, but not the place of the program in memory.
 state() {
 	describe "find /etc/daos $ca /run/daos-ansible -type f -printf '%p %T@\n' 2>/dev/null | sort || true
 		dpkg-query -W 'daos-*'
-		for pid in \$(pgrep '^daos_[sea]'); do echo \$pid; head -c 12 /proc/\$pid/maps; done" \
+		for pid in \$(pgrep -x 'daos_[sea][^_]*'); do echo \$pid; head -c 12 /proc/\$pid/maps; done" \
 		control "${servers[@]}" client1
 }
 differing() { { diff <(echo "$1") <(echo "$2") || true; } | awk '$1 == ">" { print $2 }' | xargs; }

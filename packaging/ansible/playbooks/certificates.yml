@@ -13,7 +13,6 @@
 - name: Install the certificates of one server
   hosts: daos_servers
   gather_facts: false
-  any_errors_fatal: true
   serial: 1
   tasks:
     - name: Install the certificates of one server

@@ -15,7 +15,6 @@
 - name: Reboot one server
   hosts: daos_servers
   gather_facts: false
-  any_errors_fatal: true
   serial: 1
   vars:
     daos_reason: ansible reboot

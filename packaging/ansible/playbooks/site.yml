@@ -15,7 +15,6 @@
 - name: Change one server
   hosts: daos_servers
   gather_facts: false
-  any_errors_fatal: true
   serial: 1
   vars:
     daos_reason: ansible site

@@ -13,7 +13,6 @@
 - name: Upgrade one server
   hosts: daos_servers
   gather_facts: false
-  any_errors_fatal: true
   serial: 1
   tasks:
     - name: Upgrade one server
