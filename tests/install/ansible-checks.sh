@@ -8,7 +8,7 @@ each_server() {
 	for host in "${servers[@]}"; do on "$host" "$1"; done
 }
 install_on() { on "$1" "apt-get install -qy $(printf 'daos-control-plane-%s ' "${@:2}")" >>"$hosts_shared/apt.log"; }
-same() { [ "$1" = "$2" ] || die "line ${BASH_LINENO[0]} expects something else: $(diff <(echo "$1") <(echo "$2"))"; }
+same() { [ "$1" = "$2" ] || die "line ${BASH_LINENO[0]} expects something else: $(diff <(tr ' ' '\n' <<<"$1") <(tr ' ' '\n' <<<"$2"))"; }
 
 # ---- playbooks ----
 
@@ -74,7 +74,8 @@ boots() { describe 'cat /proc/sys/kernel/random/boot_id' "${servers[@]}"; }
 processes() { describe "pgrep -x 'daos_[sea][^_]*'" "${servers[@]}" client1; }
 # A reexec keeps the processes, but not the place of the program in memory.
 state() {
-	describe "find /etc/daos $ca /run/daos-ansible -type f -printf '%p %T@\n' 2>/dev/null | sort || true
+	describe "find /etc/daos /run/daos-ansible -type f -printf '%p %T@\n' 2>/dev/null | sort
+		find $ca -type f -exec cksum {} + 2>/dev/null | sort
 		dpkg-query -W 'daos-*'
 		for pid in \$(pgrep -x 'daos_[sea][^_]*'); do echo \$pid; head -c 12 /proc/\$pid/maps; done" \
 		control "${servers[@]}" client1
