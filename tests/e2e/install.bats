@@ -175,6 +175,18 @@ chosen_helper() {
 	PATH=$PWD/upstream host/opt/daos-control-plane/bin/daos_server nvme scan --ignore-config 2>&1 | grep -om 1 'from-[a-z0-9]*'
 }
 
+@test "the RPM admin has the whole collection where ansible-core looks, and needs no Ansible" {
+	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
+	cd "$BATS_TEST_TMPDIR"
+	build_rpms 1
+	install_rpms 1/*-admin-*.rpm
+	diff -r -x README.md -x .ansible "$TOP/packaging/ansible" host/usr/share/ansible/collections/ansible_collections/daos/control_plane
+	needs=$(rpm -qp --requires --recommends 1/*.rpm)
+	[[ $needs == *jq* && $needs != *ansible* ]]
+	private_rpm --erase daos-control-plane-admin
+	[ ! -e host/usr/share/ansible ]
+}
+
 @test "our helper is selected while the RPM with the SPDK module is installed" {
 	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
 	cd "$BATS_TEST_TMPDIR"
