@@ -12,6 +12,8 @@ test('lint/linters', find_program('../../scripts/lint'), args: ['--build', meson
   protocol: 'tap', timeout: 1200, priority: 10)
 test('lint/packages', find_program('env'), args: ['bats', '--tap', files('packages.bats')], suite: 'lint', protocol: 'tap',
   timeout: 240, env: {'SOURCE_DIR': meson.project_source_root()})
+test('lint/ansible', find_program('env'), args: ['bats', '--tap', files('ansible.bats')], suite: 'lint', protocol: 'tap',
+  timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
 test('lint/build_id', find_program('env'), args: ['bats', '--tap', files('build_id.bats')], suite: 'lint', protocol: 'tap',
   timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
 foreach t : ['caches', 'count', 'generated', 'links', 'linters', 'tiers']
