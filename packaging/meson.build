@@ -23,8 +23,8 @@ endforeach
 install_data('bash-completion/daos_kv', install_dir: get_option('datadir') / 'bash-completion' / 'completions')
 install_subdir('monitoring', install_dir: get_option('datadir') / meson.project_name())
 install_data('reboot-hosts', install_dir: get_option('datadir') / meson.project_name(), install_mode: 'rwxr-xr-x')
-# ansible-core searches share/ansible below /usr. The README is for developers, and .ansible is ansible-lint's cache.
-install_subdir('ansible', strip_directory: true, exclude_files: 'README.md', exclude_directories: '.ansible',
+# ansible-core searches share/ansible below /usr. .ansible is ansible-lint's cache.
+install_subdir('ansible', strip_directory: true, exclude_directories: '.ansible',
   install_dir: get_option('datadir') / 'ansible/collections/ansible_collections/daos/control_plane')
 
 doc_dir = get_option('datadir') / 'doc' / 'daos'

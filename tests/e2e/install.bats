@@ -180,7 +180,7 @@ chosen_helper() {
 	cd "$BATS_TEST_TMPDIR"
 	build_rpms 1
 	install_rpms 1/*-admin-*.rpm
-	diff -r -x README.md -x .ansible "$TOP/packaging/ansible" host/usr/share/ansible/collections/ansible_collections/daos/control_plane
+	diff -r -x .ansible "$TOP/packaging/ansible" host/usr/share/ansible/collections/ansible_collections/daos/control_plane
 	needs=$(rpm -qp --requires --recommends 1/*.rpm)
 	[[ $needs == *jq* && $needs != *ansible* ]]
 	private_rpm --erase daos-control-plane-admin
