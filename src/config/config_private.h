@@ -41,6 +41,8 @@ enum cfg_field_flag {
 	CFG_FIELD_CORRECTIONS = 8,
 	/* Formatted storage depends on it. Of a list of maps: on the number of its entries. */
 	CFG_FIELD_FORMATTED = 16,
+	/* A server with another value cannot work with the others. */
+	CFG_FIELD_COMMON = 32,
 };
 
 /* When a changed key of daos_server.yml takes effect. For the agent, CFG_LIVE means a reload. */

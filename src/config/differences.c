@@ -1,5 +1,5 @@
 /*
- * Walks the field table down to the single keys. The column `applies` and CFG_FIELD_FORMATTED say
+ * Walks the field table down to the single keys. The column `applies` and the flags say
  * what applies a change. changed_keys.c reads the same column for a reexec, and judges variables.
  */
 #include "config/differences.h"
@@ -16,6 +16,7 @@
 struct walk {
 	const enum cfg_apply   *by_column; /* indexed by enum cfg_applies */
 	struct cfg_differences *out;
+	bool                    is_server;
 	bool                    needs_restart; /* the map around this one does */
 	bool has_md_on_ssd;  /* so this engine's ramdisk holds nothing that lasts */
 	bool launch_differs; /* for any engine */
@@ -31,7 +32,7 @@ const char *
 cfg_apply_name(enum cfg_apply apply)
 {
 	static const char *const names[_CFG_APPLY_MAX] = {
-	    "none", "reload", "reexec", "restart_engines", "restart", "format"};
+	    "none", "reload", "reexec", "restart_engines", "restart", "restart_system", "format"};
 
 	return names[apply];
 }
@@ -182,6 +183,10 @@ choose_apply(const struct walk *w, const struct cfg_field *f, const void *a, con
 		*ret = CFG_APPLY_FORMAT;
 		return 0;
 	}
+	if ((f->flags & CFG_FIELD_COMMON) != 0 && w->is_server) {
+		*ret = CFG_APPLY_RESTART_SYSTEM;
+		return 0;
+	}
 	if (cfg_field_has_variables(f))
 		r = cfg_variables_apply(f, a, b, &applies);
 	/* Every engine may override a key of the top level. */
@@ -279,8 +284,8 @@ cfg_server_differences(const struct cfg_server *a, const struct cfg_server *b,
 							    [CFG_AT_LAUNCH] = CFG_APPLY_RESTART_ENGINES,
 							    [CFG_LIVE] = CFG_APPLY_REEXEC};
 	_cleanup_(strbuf_fini) struct strbuf launch      = STRBUF_INIT;
-	struct walk                          w           = {.by_column = by_column, .out = d};
-	int                                  r           = 0;
+	struct walk w = {.by_column = by_column, .out = d, .is_server = true};
+	int         r = 0;
 
 	for (size_t i = 0; r == 0 && i < MIN(a->n_engines, b->n_engines); i++)
 		r = cfg_engine_launch_keys(a, b, i, &launch);

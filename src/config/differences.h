@@ -11,6 +11,7 @@ enum cfg_apply {
 	CFG_APPLY_REEXEC,
 	CFG_APPLY_RESTART_ENGINES, /* after a reexec */
 	CFG_APPLY_RESTART,         /* of the server or the agent */
+	CFG_APPLY_RESTART_SYSTEM,  /* of all servers at once */
 	CFG_APPLY_FORMAT,          /* a restart is not enough for formatted storage */
 	_CFG_APPLY_MAX
 };

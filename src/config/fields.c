@@ -25,7 +25,7 @@
 #define TRANSPORT_ROWS(role, ...)                                                                  \
 	{                                                                                          \
 	    ROW(cfg_transport, allow_insecure, "allow_insecure", BOOL, .def = "false",             \
-		.flags = CFG_FIELD_ALWAYS,                                                         \
+		.flags = CFG_FIELD_ALWAYS | CFG_FIELD_COMMON,                                      \
 		.help  = "true: no TLS, no certificates; anyone on the network is trusted"),        \
 	    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, .applies = CFG_LIVE, __VA_ARGS__,            \
 		.help = "servers only: directory of the certificates of known clients"),           \
@@ -55,7 +55,7 @@ static const struct cfg_schema admin_transport_schema = {
 
 /* Keys of struct cfg_fabric, which stand directly in the map that holds it. */
 #define FABRIC_ROWS(t)                                                                             \
-	ROW(t, fabric.provider, "provider", STRING,                                                \
+	ROW(t, fabric.provider, "provider", STRING, .flags = CFG_FIELD_COMMON,                     \
 	    .help = "fabric provider, e.g. ofi+tcp; required at the top level, for all engines"),  \
 	    ROW(t, fabric.fabric_iface, "fabric_iface", STRING,                                    \
 		.help = "network interface; each engine needs its own key or the top level's"),    \
@@ -70,9 +70,9 @@ static const struct cfg_schema admin_transport_schema = {
 	    ROW(t, fabric.secondary_provider_endpoints, "secondary_provider_endpoints", INT_LIST,  \
 		.range = "1 or more",                                                              \
 		.help  = "unused: endpoints of secondary providers, which are not supported"),      \
-	    ROW(t, fabric.disable_srx, "disable_srx", BOOL,                                        \
+	    ROW(t, fabric.disable_srx, "disable_srx", BOOL, .flags = CFG_FIELD_COMMON,             \
 		.help = "true: no shared receive contexts"),                                       \
-	    ROW(t, fabric.fabric_auth_key, "fabric_auth_key", STRING,                              \
+	    ROW(t, fabric.fabric_auth_key, "fabric_auth_key", STRING, .flags = CFG_FIELD_COMMON,   \
 		.help = "authorization key of the fabric")
 
 static const struct cfg_field tier_fields[] = {
@@ -203,7 +203,7 @@ static const struct cfg_schema metadata_schema = {"control_metadata", 0, metadat
 
 static const struct cfg_field server_fields[] = {
     ROW(cfg_server, port, "port", INT, .def = PORT_TEXT, .range = "1 to 65535",
-	.flags = CFG_FIELD_ALWAYS, .help = "port of the control plane"),
+	.flags = CFG_FIELD_ALWAYS | CFG_FIELD_COMMON, .help = "port of the control plane"),
     ROW(cfg_server, control_iface, "control_iface", STRING, .unset = "all addresses",
 	.help = "listen on the first IPv4 address of this interface only"),
     ROW(cfg_server, control_addr, "control_addr", STRING, .flags = CFG_FIELD_OURS,

@@ -82,8 +82,9 @@ static const struct cli_page pages[] = {
 	 "scans the hardware as `daos_server config generate` does. Then check that bdev_list "
 	 "has no system disk.\n"
 	 "The JSON has each changed key with its old and new value. Its field `apply` says what a "
-	 "running server needs: none, reload, reexec, restart_engines after a reexec, restart, or "
-	 "format if formatted storage does not fit the change.",
+	 "running server needs: none, reload, reexec, restart_engines after a reexec, restart, "
+	 "restart_system for all servers at once, or format if formatted storage does not fit the "
+	 "change.",
      .examples = "daos_server bundle install --dry-run server.bundle\n"
 		 "daos_server bundle install --start server.bundle"},
     {.path        = "cert",

@@ -24,10 +24,12 @@ static const struct {
     {"{}", "{telemetry_port: 9191, ms_backup_dir: /b}",
      "telemetry_port 0 9191 reexec;ms_backup_dir - /b reexec;"},
     {"{}", "transport_config: {allow_insecure: true, cert: /c}",
-     "transport_config.allow_insecure false true restart;"
+     "transport_config.allow_insecure false true restart_system;"
      "transport_config.cert /etc/daos/certs/server.crt /c reexec;"},
     {"mgmt_svc_replicas: [a]", "mgmt_svc_replicas: [a, b, c]",
      "mgmt_svc_replicas [a] [a, b, c] reexec;"},
+    {"provider: ofi+tcp", "{provider: ofi+verbs, port: 10002}",
+     "port 10001 10002 restart_system;provider ofi+tcp ofi+verbs restart_system;"},
     {"name: a", "name: b", "name a b format;"},
     {"{}", "control_metadata: {path: /md}", "control_metadata.path - /md format;"},
     {WITH(""), WITH("log_mask: DEBUG"), "engines[0].log_mask - DEBUG restart_engines;"},
@@ -40,7 +42,7 @@ static const struct {
     {WITH(""), WITH("env_vars: [D_PROVIDER_AUTH_KEY=secret, A=1]"),
      "engines[0].env_vars - [D_PROVIDER_AUTH_KEY=(hidden), A=1] restart;"},
     {WITH("fabric_auth_key: old"), WITH("fabric_auth_key: new"),
-     "engines[0].fabric_auth_key (hidden) (hidden) restart;"},
+     "engines[0].fabric_auth_key (hidden) (hidden) restart_system;"},
     {WITH(""), WITH("nr_xs_helpers: 2"), "engines[0].nr_xs_helpers 0 2 restart;"},
     {WITH(""), "engines: [{targets: 2}]", "engines[0].targets 1 2 format;"},
     {TIERS(RAM("scm_size: 4")), TIERS(RAM("scm_size: 8")),
