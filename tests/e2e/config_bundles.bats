@@ -59,6 +59,9 @@ refuses() {
 	create --replicas 127.0.0.3 --name other --port 10003
 	create
 	[ "$(effect server new --force)" = 'false; none' ]
+	# Nor is a server without engines scanned for drives.
+	sed -i '/^engines:/,/scm_mount:/d' etc/daos_server.yml
+	[ "$(effect server new --force --dry-run)" = 'false; none' ]
 }
 
 @test "the lists of replicas and hosts change, and the other settings of dmg and the agent stay" {

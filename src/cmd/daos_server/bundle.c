@@ -184,7 +184,7 @@ find_engines(struct installation *x, struct cli_error *e)
 		fault_resolve(&f, "correct the file, or move it away");
 		return bundle_command_fail(e, r, &f);
 	}
-	if (x->engines != NULL && x->engines->n_engines > 0)
+	if (x->engines != NULL && (x->engines->n_engines > 0 || x->bundle.config_only))
 		return 0;
 	if (x->host_text != NULL && !opts->force)
 		return cli_error_set(e, -EEXIST,
