@@ -15,9 +15,11 @@ list_of() { seq -f "'host%g'" -s , "${1:5:1}" "${1:7:1}"; }
 
 daos_server() {
 	case $* in
-	"bundle create $BUNDLES --force --servers "*)
-		list_of "$6" >$BUNDLES/admin.bundle
-		[ "$7" != --replicas ] || list_of "$8" | tee $BUNDLES/client.bundle >$BUNDLES/server.bundle
+	"bundle create $BUNDLES --force --servers "*" --replicas "*) list_of "$8" >$BUNDLES/server.bundle ;;
+	"bundle create $HOME/bundles --config-only --force --servers "*" --replicas "*)
+		mkdir -p "$3"
+		list_of "$7" >"$3/admin.bundle"
+		list_of "$9" | tee "$3/client.bundle" >"$3/server.bundle"
 		;;
 	'bundle install --force -') set_list "$H/$HOST/conf/server.yml" mgmt_svc_replicas ;;
 	'bundle install --start -') daos_server bundle install --force - && start_host ours "$HOST" ;;
@@ -28,7 +30,7 @@ daos_server() {
 daos_agent() { [ "$*" = 'bundle install --force -' ] && set_list "$H/conf/agent.yml" access_points; }
 
 dmg() {
-	if [ "$*" = "bundle install --force $BUNDLES/admin.bundle" ]; then
+	if [ "$*" = "bundle install --force $HOME/bundles/admin.bundle" ]; then
 		set_list "$H/conf/control.yml" hostlist <"$4"
 	elif [[ $* == 'system remove '* && -n ${DYING:-} ]]; then
 		dies_in_drain "$@"
@@ -66,7 +68,6 @@ old_site() {
 	mount --bind "$BATS_TEST_TMPDIR/hosts" /etc/hosts
 	mount -t tmpfs none /var/lib
 	mkdir $BUNDLES
-	list_of 'host[1-3]' >$BUNDLES/server.bundle
 
 	new_site 6 upstream
 	each_host config_line 'crt_timeout: 15'
@@ -94,10 +95,11 @@ old_site() {
 # follow STEP...
 follow() {
 	# shellcheck disable=SC2034 # the page's variable
-	local step clients=client status=0
+	local step clients=client status=0 HOME=$BATS_TEST_TMPDIR
+	local blocks=('' renew\ renew-the-hardware.{1,2,3} 'replicas update-the-clients.1' 'renew renew-the-hardware.4')
 	for step; do
 		echo "step $step" | note
-		block renew "renew-the-hardware.$step" >"$H/step.out" 2>&1 </dev/null || status=$?
+		block "${blocks[step]% *}" "${blocks[step]#* }" >"$H/step.out" 2>&1 </dev/null || status=$?
 		note <"$H/step.out"
 		[ $status = 0 ] || return $status
 	done

@@ -1,4 +1,7 @@
 # shellcheck shell=bash
+command -v clush >/dev/null || skip "needs clush"
+export servers='host[1-4]' clients=host4
+
 # serves HOST FILE: the server presents this certificate.
 serves() {
 	local session
@@ -64,18 +67,18 @@ fails block renew
 cmp list /var/lib/daos-ca/revoked_certificates
 mv /var/lib/daos_server/revoked_certificates{.away,}
 block renew
-shown certificates '^replaced .*/(server|admin).crt'
+fails cmp -s "$HOSTS/host4/etc/daos/certs/agent.crt" /var/lib/daos-ca/agent.crt
+ssh host4 systemctl start daos_agent
+block install-certificates
+printed '^replaced .*/server.crt'
+shown certificates '^replaced .*/admin.crt'
 fails cmp -s old.crt /var/lib/daos-ca/server.crt
 for host in host{1..4}; do
 	eventually serves "$host" /var/lib/daos-ca/server.crt
 done
 [ "$(pgrep -x daos_engine)" = "$engines" ]
-fails cmp -s "$HOSTS/host4/etc/daos/certs/agent.crt" /var/lib/daos-ca/agent.crt
-ssh host4 systemctl start daos_agent
-block renew 2
 cmp "$HOSTS/host4/etc/daos/certs/agent.crt" /var/lib/daos-ca/agent.crt
 ssh host4 daos_agent server-version
-ssh host4 systemctl stop daos_agent
 daos_server cert show /var/lib/daos-ca | grep alice
 
 # all_serve FILE: all hosts have reloaded, and the system takes a change.
@@ -89,31 +92,37 @@ all_serve() {
 }
 new_value
 mkdir thief
-cp /var/lib/daos-ca/{server,agent}.crt thief
-block the-key-of-the-servers-or-the-agents
-block the-key-of-the-servers-or-the-agents
-shown certificates '^replaced .*/server.key'
-value_is_intact
+cp /var/lib/daos-ca/{server,agent,admin}.crt thief
+cp /var/lib/daos-ca/admin.crt /var/lib/daos-ca/stolen.crt
+cp /var/lib/daos-ca/admin.key /var/lib/daos-ca/stolen.key
+block the-key-of-a-bundle
+block the-key-of-a-bundle
+block install-certificates
+printed '^replaced .*/server.key'
+printed '^replaced .*/admin.key'
+value_is_intact # with the old key of the agents
 all_serve /var/lib/daos-ca/server.crt
 daos_agent bundle install --force --keep-config /var/lib/daos-ca/client.bundle
-block the-key-of-the-servers-or-the-agents 2
+as stolen system query
+block the-key-of-a-bundle 2
+shown certificates ^Revoked
 value_is_intact
-block the-key-of-the-servers-or-the-agents 2
-holds '.revoked | map(.name) | sort == ["agent", "agent", "server", "server"]' system revoke --list
+block the-key-of-a-bundle 2
+holds '.revoked | map(.name) | sort == ["admin", "agent", "server"]' system revoke --list
 for file in thief/*; do
 	dmg system revoke --list | grep "$(openssl x509 -noout -serial -in "$file" | cut -d= -f2)"
 done
-
-cp /var/lib/daos-ca/admin.crt /var/lib/daos-ca/stolen.crt
-cp /var/lib/daos-ca/admin.key /var/lib/daos-ca/stolen.key
-as stolen system query
-block the-shared-key-of-the-administrators
-shown certificates '^replaced .*key|^Revoked'
 fails as stolen storage scan -l host1
 dmg system query
 
-ssh host4 daos_agent bundle install --force --keep-config - </var/lib/daos-ca/client.bundle
-ssh host4 systemctl start daos_agent
+# Only the administrators' key, without the lines for other hosts.
+cp /var/lib/daos-ca/admin.crt thief/second.crt
+for name in the-key-of-a-bundle.1 install-certificates.1 the-key-of-a-bundle.2; do
+	sed '/^clush/d; s/{server,agent,admin}/admin/' "$BLOCKS/$name" | bash -e
+done
+dmg system revoke --list | grep "$(openssl x509 -noout -serial -in thief/second.crt | cut -d= -f2)"
+all_serve /var/lib/daos-ca/server.crt
+
 block replace-the-ca
 block replace-the-ca
 block replace-the-ca 2
@@ -136,6 +145,7 @@ ssh host4 daos_agent server-version
 
 # The other procedures, and the next replacement, start from the new CA.
 block renew
+block install-certificates
 all_serve /var/lib/daos-ca/server.crt
 block replace-the-ca
 fails cmp -s /var/lib/daos-ca{,.new}/daosCA.crt

@@ -16,10 +16,11 @@ for host in host1 host2 host3 host4; do # as Debian sets them up
 	echo 'multi on' >"$HOSTS/$host/etc/host.conf"
 done
 small_keys
-# The other blocks need the cluster that embedded-engine.md sets up. So do these two procedures of other pages.
+# The other blocks need the cluster that embedded-engine.md sets up. So do these procedures of other pages.
 borrow embedded-engine set-up-a-cluster
 borrow maintenance add-a-host
 borrow configure change-the-template
+borrow configure update-the-cas-bundles
 block set-up-a-cluster
 grep -x '  fabric_iface: eth0' /etc/daos/daos_server.yml
 [ "$(daos_kv get tank box greeting)" = hello ]
@@ -45,17 +46,23 @@ eventually holds '.events | length == 1' system events --id storage_format --hos
 holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
 
 # A system without a template must not get the engines of the sample.
-block change-the-template
-fails block change-the-template 2
+fails block change-the-template
 [ ! -e /etc/daos/daos_server.yml.old-1 ]
 cp "$prefix"/share/doc/daos/examples/server-template.yml ~
+printf '%s\n' 'ms_backup_dir: /var/backups/daos' 'telemetry_port: 9191' >>~/server-template.yml
+clush -bS -w 'host[1-4]' install -d -m 0700 -o daos_server -g daos_server /var/backups/daos
+mv /var/lib/{daos-ca,offline}
 block change-the-template
-block change-the-template 2
 printed '^replaced /etc/daos/daos_server.yml'
 fails printed ' drops '
+clush -bS -f1 -w 'host[1-4]' daos_server reexec
 grep -x 'ms_backup_dir: /var/backups/daos' "$HOSTS/host4/run/daos_server/.daos_server.active.yml"
 dmg telemetry metrics query -l host1 -m daos_server_info
 eventually dmg system health
+mv /var/lib/{offline,daos-ca}
+fails daos_server bundle install --force /var/lib/daos-ca/server.bundle
+block update-the-cas-bundles
+daos_server bundle install /var/lib/daos-ca/server.bundle | grep -x 'kept /etc/daos/daos_server.yml'
 
 systemctl stop daos_agent
 # A configuration below the prefix would take precedence.

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+command -v clush >/dev/null || skip "needs clush"
 # healthy TEXT: all ranks and replicas are back, and the attribute "note" has this value.
 healthy() {
 	eventually replicas_agree 3

@@ -17,11 +17,13 @@ eventually replicas_agree 3
 dmg pool create --scm-size 64M -P svc_rf:1 tank
 agent=$(</run/agent.pid)
 
-for step in 1 2 3 4; do
+borrow replicas update-the-clients
+for step in 1 2 3; do
 	block renew-the-hardware $step
 done
+block update-the-clients
 [ "$({ dmg -j system health || true; } | jq -c "[.response.problems[].id] | unique")" = '["REPLICA_LIST_OUTDATED"]' ]
-block renew-the-hardware 5
+block renew-the-hardware 4
 printed '^Planned step 3 of 3'
 fails printed 'Update mgmt_svc_replicas'
 

@@ -3,8 +3,11 @@ new_system 3
 new_value
 incarnations() { dmg -j system query | jq -c '[.response.members[].incarnation]'; }
 before=$(incarnations)
-block upgrade-the-servers
-printed '1 of 1 engines are running'
+for host in host1 host2 host3; do
+	block upgrade-the-servers 1 $host
+	printed '1 of 1 engines are running'
+done
+dmg system health
 [ "$(incarnations)" = "$before" ]
 value_is_intact
 
