@@ -23,6 +23,8 @@ as() {
 }
 block issue-a-certificate-for-each-person
 block issue-a-certificate-for-each-person 2
+cp /var/lib/daos-ca/bob.crt ~
+sed "s|/etc/daos/certs/admin|$HOME/bob|" /etc/daos/daos_control.yml >~/.daos_control.yml # step 3
 dmg system set-attr by:bob
 rm ~/.daos_control.yml
 eventually holds '.events[0].name == "bob"' system events --id system_set_attr
@@ -155,7 +157,9 @@ block use-a-company-ca
 openssl x509 -req -in server.csr -copy_extensions copy -days 90 -out /etc/daos/certs/server.crt \
 	-CA /var/lib/daos-ca/daosCA.crt -CAkey /var/lib/daos-ca/private/daosCA.key
 install -m 0400 -o daos_server server.key /etc/daos/certs
-block check-and-reload
-shown certificates 'no problems'
+borrow configure check-a-configuration
+block check-a-configuration
+shown configure 'no problems'
+systemctl reload daos_server
 eventually serves host1 /etc/daos/certs/server.crt
 joined 3

@@ -8,12 +8,14 @@ done
 output=$(dmg system rolling-restart --dry-run)
 printed 'will not apply the edit of /etc/daos/daos_server.yml on .*1-3'
 block change-a-running-system
-shown configure '^Checking'
+printed '1 of 1 engines are running'
 # shellcheck disable=SC2034 # printed reads it
 output=$(fails dmg system health)
 printed 'ENGINE_SETTINGS_OUTDATED \(ranks 0-2'
-block change-a-running-system 2
-shown configure '^\[1/3\]|has finished'
+borrow maintenance rolling-restart
+block rolling-restart
+printed '^\[1/3\]'
+shown maintenance 'has finished'
 [ "$(for pid in $(pidof daos_engine); do grep -zx SITE_SETTING=1 "/proc/$pid/environ"; done | tr -cd '\0' | wc -c)" = 3 ]
 eventually dmg system health
 eventually value_is_intact

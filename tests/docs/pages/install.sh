@@ -88,7 +88,8 @@ ssh host4 'rm -r /etc/daos/* /var/lib/daos/scm0*'
 daos_server bundle create /var/lib/daos-ca --servers host1,host4 --replicas host1 --template /etc/daos/daos_server.yml
 block add-a-host
 joined 2
-block add-a-host 2
+# shellcheck disable=SC2034 # printed reads it
+output=$(dmg system extend --hosts host4 --dry-run && dmg system extend --hosts host4 --wait)
 printed 'Would extend 1 of 1 pool'
 printed 'Extended 1 of 1 pool; the rebuilds have ended'
 value_is_intact

@@ -4,7 +4,7 @@ new_system 3
 new_value
 fails block reboot-a-host
 printed 'allow-unavailable'
-block if-the-command-refuses
+dmg system maintenance enter host3 --allow-unavailable --reason 'new kernel'
 [[ $(dmg system health) == WARN* ]]
 ssh host3 systemctl restart daos_server
 block reboot-a-host 2
@@ -35,14 +35,16 @@ dmg system maintenance list | grep -E '^(host4|127.0.0.4).*degraded'
 dmg system maintenance exit host4
 block long-repairs
 shown maintenance ^host4
-block long-repairs 2
-shown maintenance '^Starting|^Reintegrating|^host4'
+output=$(dmg system maintenance exit host4)
+printed '^Reintegrating ranks 3'
+printed '^host4: back in service'
+# shellcheck disable=SC2034 # printed reads it
+output=$(dmg system rolling-restart --dry-run)
+printed '1/4. Would restart ranks 0'
 block rolling-restart
-shown maintenance '1/4. Would restart ranks'
-block rolling-restart 2
 shown maintenance '^The rolling restart has finished'
+dmg system stop
 block power-the-system-off-and-on
-block power-the-system-off-and-on 2
 shown maintenance ' OK|^Rank'
 dmg system health
 block move-the-leadership

@@ -13,7 +13,7 @@ printed 'Fault Domain'
 domains_are() { holds "[.members[].fault_domain] | join(\" \") == \"$1\"" system query; }
 domains_are '/rack0 /rack1 /rack2 /rack2'
 
-block reboot-rack-by-rack
+output=$(dmg system rolling-restart --dry-run)
 [ "$(grep -c 'Would restart ranks' <<<"${output:?}")" = 3 ]
 printed 'Would restart ranks 2-3'
 dmg system maintenance enter 'host[3-4]'

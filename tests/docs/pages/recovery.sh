@@ -32,7 +32,8 @@ printed 'Generation Number: [0-9]'
 printed 'DB Version: [1-9]'
 block recover-from-the-loss-of-quorum 2
 shown recovery ^Successfully
-printed '^tank '
+dmg system replica list
+dmg pool list --no-query | grep '^tank '
 healthy second
 
 block stop-the-whole-system
