@@ -117,6 +117,6 @@ find_no_key() {
 		same '' "$(on "$host" 'journalctl --all -o verbose | grep -cFf /check/pieces | grep -vx 0 || true
 			grep -rlsFf /check/pieces /var/log /tmp /var/tmp /root /run/daos-ansible --exclude-dir=.ssh' || true)"
 		[ "$host" = control ] ||
-			same '' "$(on "$host" 'grep -rlsFf /check/ca-pieces /etc /home /root /run /tmp /var' || true)"
+			same '' "$(on "$host" 'grep -rlsFf /check/ca-pieces /etc /home /srv /root /run /tmp /var' || true)"
 	done
 }
