@@ -16,8 +16,3 @@ daos_restart_agents: false
 daos_drain: false
 daos_allow_unavailable: false
 daos_reboot_timeout: 1800
-
-# Otherwise a run hangs on its open connection to a host that has gone silent.
-ansible_ssh_extra_args: >-
-  {{ lookup('ansible.builtin.config', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh') or '' }}
-  -o ServerAliveInterval=10

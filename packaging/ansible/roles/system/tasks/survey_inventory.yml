@@ -9,7 +9,9 @@
     quiet: true
   run_once: true
 
-- name: Choose the host that runs dmg
+- name: Choose the host that runs dmg, and make SSH notice a host that goes silent
   ansible.builtin.set_fact:
     daos_dmg_host: "{{ (groups.daos_admins | select('in', ansible_play_hosts_all) | list + groups.daos_admins) | first }}"
-  run_once: true
+    ansible_ssh_extra_args: >-
+      {{ ansible_ssh_extra_args | default(lookup('ansible.builtin.config', 'ssh_extra_args', plugin_type='connection',
+                                                 plugin_name='ssh')) or '' }} -o ServerAliveInterval=10
