@@ -10,7 +10,7 @@ endforeach
 # Packages move these to /etc. An installation from source must not overwrite an edited copy there.
 install_subdir('logrotate.d', install_dir: get_option('datadir') / meson.project_name())
 
-# dmg, daos_server, daos_agent and daos_kv generate their pages from their command tables.
+# dmg, daos_server, daos_agent, daos_inspect and daos_kv generate their pages from their command tables.
 install_man('man/daos_engine.8', 'man/daos_firmware_helper.8', 'man/daos_hwprobe.8', 'man/daos_qualify.8',
   'man/daos_server_helper.8')
 # The pages of the configuration files come from the field table, like docs/reference/keys.md.

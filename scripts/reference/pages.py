@@ -8,7 +8,7 @@ from typing import Callable, NamedTuple
 from reference.commands import Command, anchor, read_commands
 from reference.template import Mismatch, Rows, escape, insert, join, relink, require_same, row, table
 
-PROGRAMS = ("dmg", "daos_server", "daos_agent", "daos_kv")
+PROGRAMS = ("dmg", "daos_server", "daos_agent", "daos_inspect", "daos_kv")
 LIST_KEYS = "packaging/list_keys"
 TARGETS = [LIST_KEYS, *(f"src/cmd/{program}.linked" for program in PROGRAMS)]
 STRINGS = r'(?:"(?:\\.|[^"\\])*"\s*)+'  # adjacent literals of C

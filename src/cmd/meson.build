@@ -7,6 +7,7 @@ foreach p : [
   ['dmg', ['proto', 'common', 'config', 'bundle', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
+  ['daos_inspect', ['common', 'loop', 'cli', 'show'], ['jansson']],
   ['daos_server', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
     'replica', 'support', 'server/host', 'server/discovery',
     'server/revocation', 'server/daemon'], []],

@@ -6,7 +6,7 @@ setup() {
 	{ [ "$(id -u)" = 0 ] && [ -d /etc/systemd ] && [ -d /usr/lib/systemd ] && unshare --mount true; } || skip "needs root and namespaces"
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir -p opt/daos-control-plane/{bin,lib/systemd/system} local etc/system lib/system run/systemd/system path
-	touch opt/daos-control-plane/bin/{daos_server,daos_agent,dmg} lib/system/daos_{server,agent}.service
+	touch opt/daos-control-plane/bin/{daos_server,daos_agent,daos_inspect,dmg} lib/system/daos_{server,agent}.service
 	for name in daos_server daos_agent; do
 		echo "ExecStart=/opt/daos-control-plane/bin/$name" >opt/daos-control-plane/lib/systemd/system/$name.service
 	done
@@ -33,7 +33,7 @@ selected() { find etc local ! -type d -printf '%f\n' | LC_ALL=C sort | xargs; }
 
 @test "the server, the agent and their commands are selected together or singly" {
 	switch control-plane
-	[ "$(selected)" = 'daos_agent daos_agent.service daos_server daos_server.service dmg' ]
+	[ "$(selected)" = 'daos_agent daos_agent.service daos_inspect daos_server daos_server.service dmg' ]
 	grep -x 'ExecStart=/opt/daos-control-plane/bin/daos_agent' etc/system/daos_agent.service
 	grep -x -e '--quiet reenable daos_agent.service' calls
 	switch upstream agent
@@ -75,6 +75,6 @@ selected() { find etc local ! -type d -printf '%f\n' | LC_ALL=C sort | xargs; }
 	rm opt/daos-control-plane/bin/{daos_server,dmg}
 	touch daos_server.service.active
 	switch control-plane
-	[[ $(selected) = 'daos_agent daos_agent.service' && $(switch status) = control-plane ]]
+	[[ $(selected) = 'daos_agent daos_agent.service daos_inspect' && $(switch status) = control-plane ]]
 	run -1 switch control-plane server
 }

@@ -116,7 +116,7 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 
 @test "the commands have completions and name their build" {
 	version=$(meson introspect --projectinfo "$BUILD_DIR" | jq -r .version)
-	for name in dmg daos_server daos_agent daos_kv; do
+	for name in dmg daos_server daos_agent daos_inspect daos_kv; do
 		run bash -c ". '$INSTALLED/share/bash-completion/completions/$name'
 			COMP_WORDS=($name vers) COMP_CWORD=1; _$name; echo \$COMPREPLY"
 		[ "$output" = version ]

@@ -1,6 +1,6 @@
 # help_test.c takes the place of cli_main() in a copy of each program.
 drivers = []
-foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
+foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_inspect', 'daos_kv']
   driver = executable('unit_help_' + name, 'help_test.c', objects: programs[name][0].extract_all_objects(recursive: false),
     dependencies: [cmocka] + programs[name][1], override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main',
     include_directories: public_include)
