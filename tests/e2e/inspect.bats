@@ -1,0 +1,264 @@
+#!/usr/bin/env bats
+# daos_inspect with a stand-in for upstream's daos and libdaos. tests/upstream/inspect.bats has the real ones.
+# shellcheck disable=SC2154 # run sets stderr
+bats_require_minimum_version 1.5.0
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+
+RECORDED=$TOP/tests/data/daos-client
+TANK=00000001-0000-4000-8000-000000000000
+SCRATCH=00000002-0000-4000-8000-000000000000
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	export FAKE_DAOS=$PWD
+	unset D_LOG_FILE
+	install -D "$TOP/tests/lib/fake_daos" bin/daos
+	install -D "$LIB/fake_libdaos.so" lib64/libdaos.so.2
+	PATH=$PWD/bin:$PATH
+	jq '.response.pools = []' "$RECORDED/pool-list.json" >pools
+	echo 0 >count
+	N_POOLS=0 N_CONTAINERS=0
+}
+
+edit() { jq "${@:2}" "$1" >new && mv new "$1"; }
+
+# pool LABEL RD_FAC: the first one is $TANK. Later containers belong to it.
+pool() {
+	printf -v POOL '%08d-0000-4000-8000-000000000000' $((++N_POOLS))
+	local id="{uuid: \"$POOL\", \"label\": \"$1\"}"
+	edit pools --slurpfile all "$RECORDED/pool-list.json" ".response.pools += [\$all[0].response.pools[0] + $id]"
+	jq ".response += $id" "$RECORDED/pool-query.json" | tee "query-$POOL" >"query-$1"
+	jq '.response = []' "$RECORDED/container-list.json" >"list-$POOL"
+	echo "$2" >"rd_fac-$POOL"
+	echo $N_POOLS >count
+}
+
+# container LABEL RECORDING: sets $CONTAINER, and $REPLY_FILE to the file with its properties.
+container() {
+	printf -v CONTAINER '%08d-1111-4000-8000-000000000000' $((++N_CONTAINERS))
+	# shellcheck disable=SC2016 # a variable of jq
+	edit "list-$POOL" --arg name "$1" ".response += [{uuid: \"$CONTAINER\", \"label\": \$name}]"
+	REPLY_FILE=prop-$POOL-$CONTAINER
+	install -m 0644 "$RECORDED/$2.json" "$REPLY_FILE"
+}
+
+# script FILE COMMANDS: daos runs them instead of printing the file.
+script() { printf '#!/bin/bash\n%s\n' "$2" | install /dev/stdin "$1"; }
+
+# inspect STATUS ARGUMENT...
+inspect() {
+	run --separate-stderr daos_inspect "${@:2}"
+	printf '%s\n' "$output" "$stderr"
+	[ "$status" = "$1" ]
+}
+has_row() { tr -s ' ' <<<"$output" | sed 's/ $//' | grep -Fx -- "$1"; }
+states() { jq -r '[.response.pools[].containers[]?.state] | join(" ")' <<<"$output"; }
+holds() { jq -e "$1" <<<"$output"; }
+
+@test "all pools are checked by default, with four commands that only read" {
+	inspect 0 containers
+	[[ $output == 'OK: 0 containers in 0 pools'* ]]
+	pool tank 1
+	container box healthy
+	container '' healthy
+	pool scratch 0
+	container bare no-redundancy
+	container by-rank by-rank
+	pool empty 2
+	inspect 0 containers
+	has_row 'tank 1 2 0 0 0'
+	has_row 'scratch 0 2 0 0 0'
+	has_row 'empty - 0 0 0 0'
+	[[ ${lines[-1]} == 'OK: 4 containers in 3 pools'* && -z $stderr ]]
+	inspect 0 --json containers scratch
+	[ -z "$stderr" ]
+	holds '.error == null and .status == 0 and .response.status == "ok" and (.response.pools | length) == 1'
+	[ "$(cut -d' ' -f2,3 calls | sort -u | xargs)" = 'container get-prop container list pool list pool query' ]
+}
+
+@test "closed, unchecked and less redundant containers each have their status, the worst first" {
+	pool tank 1
+	container box healthy
+	container bare no-redundancy
+	container by-rank by-rank
+	inspect 3 containers
+	has_row 'tank bare less-redundant rd_fac 0, rd_lvl node'
+	has_row 'tank by-rank less-redundant rd_fac 1, rd_lvl rank'
+	[[ $output != *box* && $output != *OK* && $stderr == *'2 containers have less redundancy'*drain* ]]
+
+	container foreign container-denied
+	inspect 1 containers
+	has_row 'tank foreign unchecked permission denied'
+	[[ $stderr == *'less redundancy'*'ERROR: daos_inspect: this user may not open 1 container'*owner* ]]
+
+	container '' closed
+	inspect 2 containers
+	has_row 'tank 1 5 1 2 1'
+	has_row "tank $CONTAINER closed rd_fac 0, rd_lvl node"
+	[[ $stderr == *'ERROR: daos_inspect: 1 container is closed'*'Reopen closed containers'* ]]
+	inspect 2 --json containers
+	[ "$(states)" = 'ok less-redundant less-redundant unchecked closed' ]
+	holds '.response.status == "closed" and .status != 0 and (.error | startswith("1 container is closed"))'
+	holds ".response.pools[0].containers[4] == {uuid: \"$CONTAINER\", \"label\": null, state: \"closed\", rd_fac: 0, rd_lvl: \"node\", error: null}"
+	holds '.response.warnings | length == 2'
+}
+
+@test "a pool that daos does not list, or cannot open, is never OK" {
+	pool tank 1
+	container box healthy
+	echo 3 >count
+	inspect 1 --json containers
+	holds '.response.status == "incomplete" and .response.unlisted_pools == 2'
+	[[ $stderr == *'2 further pools'*'daos_inspect containers POOL'* ]]
+	inspect 0 containers tank
+
+	cp "$RECORDED/pool-denied.json" query-private
+	for name in private missing 'a b' ''; do
+		inspect 1 --json containers tank "$name"
+		holds '.response.pools | .[0].containers[0].state == "ok" and .[1].containers == null and .[1].error != null'
+	done
+
+	pool scratch 1
+	cp "$RECORDED/pool-denied.json" "list-$SCRATCH"
+	inspect 1 containers
+	has_row 'scratch - - - - -'
+	[[ $output == *'scratch *'*DER_NO_PERM* && $stderr == *'1 pool and 0 containers could not be read'* ]]
+
+	cp "$RECORDED/no-agent.json" pools
+	inspect 1 containers
+	[[ -z $output && $stderr == *'cannot list the pools'*DER_AGENT_COMM*daos_agent* ]]
+}
+
+@test "without a pool's rd_fac, closed containers are still found, and --rd-fac completes the check" {
+	pool tank -1001
+	container box healthy
+	inspect 1 --json containers
+	[[ $(states) = open && $stderr == *--rd-fac* ]]
+	holds '.response.pools[0] | .rd_fac == null and (.error | test("DER_NO_PERM"))'
+
+	echo junk >lib64/libdaos.so.2
+	inspect 1 containers --rd-fac 1
+	[[ $stderr == *'cannot be counted'*libdaos.so.2* ]]
+	inspect 0 containers --rd-fac 1 tank
+	inspect 3 containers --rd-fac 2 tank
+	container bare closed
+	inspect 2 containers tank
+}
+
+@test "labels reach neither daos nor the terminal as anything but data" {
+	pool -x:1. 1
+	container -a:b._ closed
+	container $'two\nlines \e[2J $(touch made) %s' closed
+	inspect 2 containers -- -x:1. "$TANK" -x:1.
+	[ "$(grep -c closed <<<"$output")" = 2 ]
+	has_row '-x:1. -a:b._ closed rd_fac 0, rd_lvl node'
+	[[ $output == *'two\nlines \x1b[2J'* && ! -e made ]]
+	inspect 2 --json containers
+	holds '.response.pools[0].containers[1].label | startswith("two\nlines \u001b")'
+}
+
+@test "a container counts as gone only if the pool no longer lists it" {
+	pool tank 1
+	container box healthy
+	cp "list-$TANK" later
+	container brief container-missing
+	inspect 1 --json containers
+	[ "$(states)" = 'ok unchecked' ]
+
+	cp "list-$TANK" first
+	script "$REPLY_FILE" "cp later list-$TANK; cat '$RECORDED/container-missing.json'; exit 1"
+	inspect 0 --json containers
+	[ "$(states)" = 'ok gone' ]
+
+	cp first "list-$TANK"
+	script "$REPLY_FILE" "rm list-$TANK; cat '$RECORDED/pool-missing.json'; exit 1"
+	inspect 1 --json containers
+	[ "$(states)" = 'ok unchecked' ]
+}
+
+@test "a daos that is missing, crashes or prints something else gives no OK at any step" {
+	pool tank 1
+	container box healthy
+	for file in pools query-tank "list-$TANK" "$REPLY_FILE"; do
+		mv "$file" good
+		# shellcheck disable=SC2016 # for the script
+		for behavior in 'kill -KILL $$' true 'echo Usage:' 'head -n 5 good' 'cat good good' 'cat good; exit 3' \
+			'jq ".response = 7" good' 'jq ".response = [{}]" good' 'jq "del(.response)" good' 'jq ".status = -1" good'; do
+			script "$file" "$behavior"
+			# shellcheck disable=SC2046 # no word, or one
+			inspect 1 containers $([ "$file" = pools ] || echo tank)
+			[[ $output != *OK* ]]
+		done
+		mv good "$file"
+	done
+	for change in '.[0].value = "NEW"' '.[1].value = "9"' '.[2].value = "rack"' 'del(.[0])'; do
+		jq ".response |= ($change)" "$RECORDED/healthy.json" >"$REPLY_FILE"
+		inspect 1 containers
+		has_row 'tank box unchecked daos printed a result of an unknown form'
+	done
+	script "$REPLY_FILE" 'echo "panic: nil map" >&2; exit 2'
+	inspect 1 containers
+	has_row 'tank box unchecked daos ended with exit status 2: panic: nil map'
+
+	echo '#!/missing' >bin/daos
+	inspect 1 containers
+	[[ $stderr == *"cannot run $PWD/bin/daos"* ]]
+	run -1 env PATH="$PWD" "$BIN/daos_inspect" containers
+	[[ $output == *'daos is not in PATH'*daos-client* ]]
+}
+
+# hanging_containers N: each records its process in `hung`.
+hanging_containers() {
+	for ((n = 0; n < $1; n++)); do
+		container "hangs$n" healthy
+		script "$REPLY_FILE" 'echo $$ >>hung; exec sleep 600'
+	done
+}
+are_hanging() { [ -e hung ] && [ "$(wc -l <hung)" = "$1" ]; }
+none_hangs() { while read -r pid; do has_ended "$pid" || return; done <hung; }
+
+@test "a pool that stops answering is left out, and the next one is checked" {
+	pool tank 1
+	hanging_containers 12
+	pool scratch 1
+	container bare closed
+	inspect 2 --json containers --timeout 4s --rd-fac 1 tank scratch
+	holds '.response.pools[0] | (.error | test("stopped answering")) and all(.containers[]; .state == "unchecked")'
+	holds '.response.pools[0].containers | .[0].error == "daos gave no answer within 4 s" and .[11].error == null'
+	none_hangs
+}
+
+@test "a list of pools that hangs ends with the way around it" {
+	script pools 'exec sleep 600'
+	inspect 1 containers --timeout 1s
+	[[ $stderr == *'no answer within 1 s'*'daos_inspect containers POOL'* ]]
+}
+
+@test "four runs of daos at most; a signal ends them, and what was found is printed" {
+	pool tank 1
+	container bare closed
+	hanging_containers 6
+	for signal in INT TERM; do
+		rm -f hung calls
+		env --default-signal=INT daos_inspect --json containers >out 2>err 3>&- &
+		pid=$!
+		wait_until 60 are_hanging 4
+		kill "-$signal" $pid
+		status=0 && wait $pid || status=$?
+		[ "$(kill -l $status)" = $signal ]
+		none_hangs
+		[ "$(grep -c get-prop calls)" = 5 ]
+		output=$(<out)
+		[ "$(states)" = 'closed unchecked unchecked unchecked unchecked unchecked unchecked' ]
+		grep interrupted err
+	done
+}
+
+@test "wrong options are refused before daos runs" {
+	for option in --timeout=0s --timeout=soon --rd-fac=5 --rd-fac=-1 --force; do
+		inspect 1 containers $option
+		[[ $stderr == *"${option%=*}"* || $stderr == *'unknown flag'* ]]
+	done
+	[ ! -e calls ]
+}
