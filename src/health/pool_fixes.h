@@ -7,6 +7,7 @@
 #define HELD_TEXT  "ranks of the pool are held, so new clients wait until they run again"
 #define FIX_RANKS  FIX(INSPECT, "bring the ranks back; to see why they are down: " RUN_QUERY)
 #define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: " RUN_MAINTENANCE_EXIT_RANK_HOSTS)
+#define FIX_KEEP   health_fix_for_last_copies()
 #define FIX_WAIT                                                                                   \
 	FIX(INSPECT, "first bring back the pool's ranks that are down. Until then a "              \
 		     "reintegration would erase what may be the only copy of some data")
