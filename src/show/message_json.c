@@ -153,6 +153,17 @@ show_message_fields_since(struct cli_json *j, const ProtobufCMessage *m, const c
 }
 
 void
+show_message_new_fields(struct cli_json *j, const ProtobufCMessage *m, uint32_t first_new)
+{
+	for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &m->descriptor->fields[i];
+
+		if (field->id >= first_new && !has_default(m, field))
+			write_field(j, m, field);
+	}
+}
+
+void
 show_message_fields(struct cli_json *j, const ProtobufCMessage *m, const char *const *omit)
 {
 	show_message_fields_since(j, m, omit, UINT32_MAX);

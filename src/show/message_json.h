@@ -25,3 +25,5 @@ void show_message_fields(struct cli_json *j, const ProtobufCMessage *m, const ch
  */
 void show_message_fields_since(struct cli_json *j, const ProtobufCMessage *m,
 			       const char *const *omit, uint32_t first_new);
+/* Only those new fields, for an object whose other keys are written by hand. */
+void show_message_new_fields(struct cli_json *j, const ProtobufCMessage *m, uint32_t first_new);

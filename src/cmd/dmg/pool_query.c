@@ -8,10 +8,14 @@
 #include "common/escape.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
+#include "control/pool/pool_answer.h"
 #include "control/pool/pool_redundancy.h"
 #include "control/server_version.h"
 #include "pool.h"
 #include "pool_values.h"
+#include "show/message_json.h"
+
+#define FIRST_NEW_POOL_FIELD 26 /* the number after the last one of DAOS 2.8 */
 
 /* ---- JSON ---- */
 
@@ -140,6 +144,7 @@ dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p, const char *cond
 	cli_json_set_u64(j, "mem_file_bytes", p->mem_file_bytes);
 	cli_json_set_bool(j, "md_on_ssd_active", p->md_on_ssd);
 	cli_json_set_string(j, "self_heal_policy", p->self_heal);
+	show_message_new_fields(j, &ctl_pool_answer(p)->base, FIRST_NEW_POOL_FIELD);
 	write_usage(j, p);
 	dmg_json_pool_values(j, p);
 	if (condition != NULL)

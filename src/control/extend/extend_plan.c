@@ -251,13 +251,10 @@ take_answer(const ProtobufCMessage *message, void *arg)
 	const Mgmt__PoolQueryResp *m      = (const Mgmt__PoolQueryResp *)message;
 	const Health__PoolStatus   status = health_status_of_query(m);
 	struct answer             *answer = arg;
-	struct ctl_arena          *a      = NULL;
-	int                        r      = ctl_arena_new(&a);
 
-	answer->pool.memory = a;
-	if (r != 0 || m->total_engines == 0)
-		return r ?: -EBADMSG;
-	return ctl_pool_take(a, m, &answer->pool) ?: ctl_arena_error(a) ?: health_pool_ranks(&status, &answer->ranks) ?: health_whole_ranks(&status, &answer->whole);
+	if (m->total_engines == 0)
+		return -EBADMSG;
+	return ctl_pool_init(&answer->pool, m) ?: health_pool_ranks(&status, &answer->ranks) ?: health_whole_ranks(&status, &answer->whole);
 }
 
 /* Release *ret also after a failure. */

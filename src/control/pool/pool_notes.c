@@ -41,27 +41,23 @@ copy_set(struct ctl_arena *a, const Embedded__ValueSet *m)
 
 int
 ctl_pool_take_values(struct ctl_arena *a, const ProtobufCMessage *resp,
-		     struct ctl_pool_health *health)
+		     const struct daosctl_pool_values **ret)
 {
 	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
-	int                                                r   = pool_ext_read(resp, &ext);
+	struct daosctl_pool_values                        *values;
+	int                                                r = pool_ext_read(resp, &ext);
 
 	if (ext == NULL || ext->values == NULL)
 		return r;
-	health->has_values = true;
-	health->values     = (struct daosctl_pool_values){
-		.copies         = ext->values->copies,
-		.unavailable    = copy_set(a, ext->values->unavailable),
-		.lost           = copy_set(a, ext->values->lost),
-		.draining_ranks = ctl_arena_text(a, ext->values->draining_ranks),
-        };
+	values = ctl_arena_alloc(a, 1, sizeof(*values));
+	if (values == NULL)
+		return -ENOMEM;
+	*values = (struct daosctl_pool_values){
+	    .copies         = ext->values->copies,
+	    .unavailable    = copy_set(a, ext->values->unavailable),
+	    .lost           = copy_set(a, ext->values->lost),
+	    .draining_ranks = ctl_arena_text(a, ext->values->draining_ranks),
+	};
+	*ret = values;
 	return 0;
-}
-
-const struct daosctl_pool_values *
-daosctl_pool_get_values(const struct daosctl_pool *p)
-{
-	const struct ctl_pool_health *health = (const struct ctl_pool_health *)p->rebuild;
-
-	return health != NULL && health->has_values ? &health->values : NULL;
 }

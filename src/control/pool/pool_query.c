@@ -8,10 +8,19 @@
 #include "common/der.h"
 #include "common/foreign_phrases.h"
 #include "control/control_private.h"
+#include "control/pool/pool_answer.h"
 #include "control/pool/pool_notes.h"
 #include "control/pool/pool_wire.h"
+#include "transport/message.h"
 
 #define NO_UUID "00000000-0000-0000-0000-000000000000"
+
+/* What `memory` of a struct daosctl_pool points to, once the pool has answered. */
+struct pool_memory {
+	struct ctl_arena                 *arena; /* has this too; NULL if the pool does not own it */
+	const Mgmt__PoolQueryResp        *answer;
+	const struct daosctl_pool_values *values;
+};
 
 /* ---- answers ---- */
 
@@ -70,22 +79,19 @@ derived_state(int state, int32_t status)
 }
 
 static int
-take_rebuild(struct ctl_arena *a, const Mgmt__PoolQueryResp *resp, struct daosctl_pool *ret)
+take_rebuild(struct ctl_arena *a, const Mgmt__PoolRebuildStatus *m, struct daosctl_pool *ret)
 {
-	const Mgmt__PoolRebuildStatus *m = resp->rebuild;
-	struct ctl_pool_health        *health;
-	static const char *const       names[] = {"busy", "idle", "done"}; /* by number */
-	struct daosctl_pool_rebuild   *r;
-	const char                    *derived;
+	static const char *const     names[] = {"busy", "idle", "done"}; /* by number */
+	struct daosctl_pool_rebuild *r;
+	const char                  *derived;
 
 	if (m == NULL)
 		return 0;
 	if ((unsigned)m->state >= ARRAY_SIZE(names)) /* further ones are derived on this side */
 		return -EBADMSG;
-	health = ctl_arena_alloc(a, 1, sizeof(*health));
-	if (health == NULL)
+	r = ctl_arena_alloc(a, 1, sizeof(*r));
+	if (r == NULL)
 		return -ENOMEM;
-	r            = &health->rebuild;
 	derived      = derived_state((int)m->state, m->status);
 	*r           = (struct daosctl_pool_rebuild){.status        = m->status,
 						     .state         = names[m->state],
@@ -94,7 +100,38 @@ take_rebuild(struct ctl_arena *a, const Mgmt__PoolQueryResp *resp, struct daosct
 						     .records       = m->records,
 						     .degraded      = m->degraded};
 	ret->rebuild = r;
-	return ctl_pool_take_values(a, &resp->base, health);
+	return 0;
+}
+
+static int
+keep_answer(struct ctl_arena *a, const Mgmt__PoolQueryResp *m, struct daosctl_pool *p)
+{
+	struct pool_memory *memory = ctl_arena_alloc(a, 1, sizeof(*memory));
+
+	if (memory == NULL)
+		return -ENOMEM;
+	memory->answer = ctl_message_copy_to(a, &m->base);
+	if (memory->answer == NULL)
+		return -ENOMEM;
+	p->memory = memory;
+	return ctl_pool_take_values(a, &m->base, &memory->values);
+}
+
+const Mgmt__PoolQueryResp *
+ctl_pool_answer(const struct daosctl_pool *p)
+{
+	static const Mgmt__PoolQueryResp none   = MGMT__POOL_QUERY_RESP__INIT;
+	const struct pool_memory        *memory = p->memory;
+
+	return memory != NULL ? memory->answer : &none;
+}
+
+const struct daosctl_pool_values *
+daosctl_pool_get_values(const struct daosctl_pool *p)
+{
+	const struct pool_memory *memory = p->memory;
+
+	return memory != NULL ? memory->values : NULL;
 }
 
 const char *
@@ -157,31 +194,36 @@ ctl_pool_take(struct ctl_arena *a, const Mgmt__PoolQueryResp *m, struct daosctl_
 	p->md_on_ssd        = m->md_on_ssd_active;
 	p->self_heal        = ctl_arena_text(a, m->self_heal_policy);
 	p->system_self_heal = ctl_arena_text(a, m->sys_self_heal_policy);
-	return take_rebuild(a, m, p);
+	return take_rebuild(a, m->rebuild, p) ?: keep_answer(a, m, p);
+}
+
+int
+ctl_pool_init(struct daosctl_pool *ret, const Mgmt__PoolQueryResp *m)
+{
+	_cleanup_(ctl_arena_freep) struct ctl_arena *a = NULL;
+	struct daosctl_pool                          p = {.uuid = NO_UUID, .label = ""};
+	int r = ctl_arena_new(&a) ?: ctl_pool_take(a, m, &p) ?: ctl_arena_error(a);
+
+	if (r != 0)
+		return r;
+	((struct pool_memory *)p.memory)->arena = TAKE_PTR(a);
+	*ret                                    = p;
+	return 0;
 }
 
 static int
 take_query(const ProtobufCMessage *message, void *arg)
 {
-	struct daosctl_pool                         *ret = arg;
-	_cleanup_(ctl_arena_freep) struct ctl_arena *a   = NULL;
-	int                                          r   = ctl_arena_new(&a);
-
-	if (r != 0)
-		return r;
-	*ret = (struct daosctl_pool){.uuid = NO_UUID, .label = ""};
-	r    = ctl_pool_take(a, (const Mgmt__PoolQueryResp *)message, ret);
-	if (r == 0)
-		r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_pool_init(arg, (const Mgmt__PoolQueryResp *)message);
 }
 
 void
 daosctl_pool_fini(struct daosctl_pool *p)
 {
-	(void)ctl_arena_free(p->memory);
+	const struct pool_memory *memory = p->memory;
+
+	if (memory != NULL)
+		(void)ctl_arena_free(memory->arena);
 	*p = (struct daosctl_pool){0};
 }
 
@@ -193,6 +235,7 @@ add_self_heal(struct daosctl *c, struct daosctl_pool *p, struct daosctl_error *e
 {
 	struct daosctl_pool_props props;
 	struct daosctl_error      inner;
+	struct ctl_arena         *a    = ((struct pool_memory *)p->memory)->arena;
 	const char               *text = POOL_SELF_HEAL_DEFAULT;
 	int r = daosctl_pool_get_props(c, p->uuid, "self_heal", &props, &inner);
 
@@ -208,9 +251,9 @@ add_self_heal(struct daosctl *c, struct daosctl_pool *p, struct daosctl_error *e
 	}
 	if (props.n > 0 && !str_eq(props.v[0].text, FOREIGN_PROP_NOT_SET))
 		text = props.v[0].text;
-	p->self_heal = ctl_arena_text(p->memory, text);
+	p->self_heal = ctl_arena_text(a, text);
 	daosctl_pool_props_fini(&props);
-	return ctl_arena_error(p->memory) == 0 ? 0 : ctl_error_set(e, -ENOMEM, "out of memory");
+	return ctl_arena_error(a) == 0 ? 0 : ctl_error_set(e, -ENOMEM, "out of memory");
 }
 
 int

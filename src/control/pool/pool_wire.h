@@ -26,3 +26,5 @@ const char *ctl_pool_state(const Mgmt__PoolQueryResp *m);
  * the arena's, see ctl_arena_error().
  */
 int ctl_pool_take(struct ctl_arena *a, const Mgmt__PoolQueryResp *m, struct daosctl_pool *p);
+/* The same for a pool with memory of its own, which daosctl_pool_fini() releases. */
+int ctl_pool_init(struct daosctl_pool *ret, const Mgmt__PoolQueryResp *m);

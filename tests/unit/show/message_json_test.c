@@ -183,6 +183,25 @@ test_newer_fields_need_a_value(void **state)
 	    "{\"uuid\":\"\",\"label\":\"a\",\"replicas\":[0],\"last_update_ns\":4294967296}");
 }
 
+static void
+write_only_new_fields(struct cli_json *j, const void *message)
+{
+	cli_json_object(j);
+	show_message_new_fields(j, message, 2);
+	cli_json_object_end(j);
+}
+
+static void
+test_new_fields_come_without_the_old_ones(void **state)
+{
+	Sysdb__Pool pool = SYSDB__POOL__INIT;
+
+	pool.uuid = TEXT("old");
+	assert_string_equal(json_of(write_only_new_fields, &pool), "{}");
+	pool.label = TEXT("a");
+	assert_string_equal(json_of(write_only_new_fields, &pool), "{\"label\":\"a\"}");
+}
+
 int
 main(void)
 {
@@ -194,6 +213,7 @@ main(void)
 	    cmocka_unit_test(test_oneof_has_only_its_case),
 	    cmocka_unit_test(test_fields_join_an_open_object),
 	    cmocka_unit_test(test_newer_fields_need_a_value),
+	    cmocka_unit_test(test_new_fields_come_without_the_old_ones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
