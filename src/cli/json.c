@@ -299,13 +299,6 @@ cli_json_set_null(struct cli_json *j, const char *key)
 }
 
 void
-cli_json_set_float(struct cli_json *j, const char *key, float v)
-{
-	cli_json_key(j, key);
-	cli_json_float(j, v);
-}
-
-void
 cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, size_t n)
 {
 	cli_json_key(j, key);

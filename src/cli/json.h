@@ -50,7 +50,6 @@ void cli_json_set_u64(struct cli_json *j, const char *key, uint64_t v);
 void cli_json_set_i64(struct cli_json *j, const char *key, int64_t v);
 void cli_json_set_bool(struct cli_json *j, const char *key, bool v);
 void cli_json_set_null(struct cli_json *j, const char *key);
-void cli_json_set_float(struct cli_json *j, const char *key, float v);
 /* An array of strings, `null` when n is 0. */
 void cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, size_t n);
 
