@@ -490,25 +490,39 @@ ctl_fold_take(struct ctl_fold *f, struct daosctl_host_errors *ret_errors,
 }
 
 int
-ctl_fold_finish(struct ctl_fold *f, struct daosctl_storage_resp *ret)
+ctl_fold_take_entries(struct ctl_fold *f, size_t size, ctl_entry_fn fill, struct ctl_folded *ret)
 {
-	struct daosctl_storage_resp  resp = {0};
-	struct daosctl_host_storage *hosts;
-	struct ctl_group            *groups;
-	int                          r;
+	struct ctl_folded all = {.entries = ctl_arena_alloc(f->arena, f->values.list.n, size)};
+	struct ctl_group *groups;
+	int               r = ctl_fold_take(f, &all.errors, &groups, &all.n, &all.memory);
 
-	hosts = ctl_arena_alloc(f->arena, f->values.list.n, sizeof(*hosts));
-	r     = ctl_fold_take(f, &resp.errors, &groups, &resp.n_hosts, &resp.memory);
 	if (r != 0)
 		return r;
-	for (size_t i = 0; i < resp.n_hosts; i++)
-		hosts[i] = (struct daosctl_host_storage){
-		    .hosts   = groups[i].hosts,
-		    .n_hosts = groups[i].n_hosts,
-		    .hash    = groups[i].hash,
-		    .storage = *(const struct daosctl_storage *)groups[i].value,
-		};
-	resp.hosts = hosts;
-	*ret       = resp;
+	for (size_t i = 0; i < all.n; i++)
+		fill((char *)all.entries + i * size, &groups[i]);
+	*ret = all;
 	return 0;
+}
+
+static void
+fill_storage(void *entry, const struct ctl_group *g)
+{
+	struct daosctl_host_storage *h = entry;
+
+	*h = (struct daosctl_host_storage){.hosts   = g->hosts,
+					   .n_hosts = g->n_hosts,
+					   .hash    = g->hash,
+					   .storage = *(const struct daosctl_storage *)g->value};
+}
+
+int
+ctl_fold_finish(struct ctl_fold *f, struct daosctl_storage_resp *ret)
+{
+	struct ctl_folded all;
+	int r = ctl_fold_take_entries(f, sizeof(*ret->hosts), fill_storage, &all);
+
+	if (r == 0)
+		*ret = (struct daosctl_storage_resp){
+		    .errors = all.errors, .hosts = all.entries, .n_hosts = all.n, .memory = all.memory};
+	return r;
 }

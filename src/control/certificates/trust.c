@@ -295,29 +295,29 @@ ask_hosts(struct daosctl *c, struct survey *s, struct daosctl_error *e)
 				     &m.base, s->others.v, s->others.n, take_host, s, e);
 }
 
+static void
+fill_entry(void *entry, const struct ctl_group *g)
+{
+	struct daosctl_host_trust *h = entry;
+
+	*h         = *(const struct daosctl_host_trust *)g->value;
+	h->hosts   = g->hosts;
+	h->n_hosts = g->n_hosts;
+}
+
 static int
 finish(struct survey *s, struct daosctl_trust_resp *ret)
 {
-	struct daosctl_trust_resp  resp = {.unchecked = s->unchecked};
-	struct daosctl_host_trust *hosts;
-	struct ctl_group          *groups;
-	int r = ctl_fold_take(s->fold, &resp.errors, &groups, &resp.n_hosts, &resp.memory);
+	struct ctl_folded all;
+	int               r = ctl_fold_take_entries(s->fold, sizeof(*ret->hosts), fill_entry, &all);
 
-	if (r != 0)
-		return r;
-	hosts = ctl_arena_alloc(resp.memory, resp.n_hosts, sizeof(*hosts));
-	if (ctl_arena_error(resp.memory) != 0) {
-		daosctl_trust_resp_fini(&resp);
-		return -ENOMEM;
-	}
-	for (size_t i = 0; i < resp.n_hosts; i++) {
-		hosts[i]         = *(const struct daosctl_host_trust *)groups[i].value;
-		hosts[i].hosts   = groups[i].hosts;
-		hosts[i].n_hosts = groups[i].n_hosts;
-	}
-	resp.hosts = hosts;
-	*ret       = resp;
-	return 0;
+	if (r == 0)
+		*ret = (struct daosctl_trust_resp){.errors    = all.errors,
+						   .hosts     = all.entries,
+						   .n_hosts   = all.n,
+						   .memory    = all.memory,
+						   .unchecked = s->unchecked};
+	return r;
 }
 
 int

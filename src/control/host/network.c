@@ -107,30 +107,27 @@ take_network(const char *host, const struct rpc_status *status, const ProtobufCM
 	ctl_fold_value(fold, host, &key, &h, sizeof(h));
 }
 
+static void
+fill_entry(void *entry, const struct ctl_group *g)
+{
+	struct daosctl_host_fabric *h = entry;
+
+	*h         = *(const struct daosctl_host_fabric *)g->value;
+	h->hosts   = g->hosts;
+	h->n_hosts = g->n_hosts;
+	h->hash    = g->hash;
+}
+
 static int
 finish(struct ctl_fold *fold, struct daosctl_network_resp *ret)
 {
-	struct daosctl_network_resp resp = {0};
-	struct daosctl_host_fabric *hosts;
-	struct ctl_group           *groups;
-	int r = ctl_fold_take(fold, &resp.errors, &groups, &resp.n_hosts, &resp.memory);
+	struct ctl_folded all;
+	int r = ctl_fold_take_entries(fold, sizeof(*ret->hosts), fill_entry, &all);
 
-	if (r != 0)
-		return r;
-	hosts = ctl_arena_alloc(resp.memory, resp.n_hosts, sizeof(*hosts));
-	if (hosts == NULL && resp.n_hosts > 0) {
-		daosctl_network_resp_fini(&resp);
-		return -ENOMEM;
-	}
-	for (size_t i = 0; i < resp.n_hosts; i++) {
-		hosts[i]         = *(const struct daosctl_host_fabric *)groups[i].value;
-		hosts[i].hosts   = groups[i].hosts;
-		hosts[i].n_hosts = groups[i].n_hosts;
-		hosts[i].hash    = groups[i].hash;
-	}
-	resp.hosts = hosts;
-	*ret       = resp;
-	return 0;
+	if (r == 0)
+		*ret = (struct daosctl_network_resp){
+		    .errors = all.errors, .hosts = all.entries, .n_hosts = all.n, .memory = all.memory};
+	return r;
 }
 
 int
