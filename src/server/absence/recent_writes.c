@@ -2,6 +2,7 @@
  * Observes the recent writes that a stop or a movement of data could damage, and gives the writers
  * time to pause. health/fault_gate.h says which writes matter for which engines.
  */
+#include "common/rank_table.h"
 #include "server/absence/machine_private.h"
 
 #define CEASE_MS       30000 /* for the writers to pause, and the engines to commit */
@@ -12,27 +13,19 @@
 static int
 record_updates(struct avail_pool *p, struct avail_updates seen, uint64_t now_ms)
 {
-	size_t lo = 0, hi = p->updates.n;
+	size_t at = rank_table_position(&p->updates, seen.rank);
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (p->updates.v[mid].rank < seen.rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	if (lo == p->updates.n || p->updates.v[lo].rank != seen.rank) {
+	if (at == p->updates.n || p->updates.v[at].rank != seen.rank) {
 		if (vec_push(&p->updates, seen) < 0)
 			return -ENOMEM;
-		memmove(&p->updates.v[lo + 1], &p->updates.v[lo],
-			(p->updates.n - lo - 1) * sizeof(seen));
-	} else if (p->updates.v[lo].count == seen.count) {
+		memmove(&p->updates.v[at + 1], &p->updates.v[at],
+			(p->updates.n - at - 1) * sizeof(seen));
+	} else if (p->updates.v[at].count == seen.count) {
 		return 0;
 	} else {
 		p->risen_ms = now_ms;
 	}
-	p->updates.v[lo] = seen;
+	p->updates.v[at] = seen;
 	p->updated_ms    = now_ms;
 	return 0;
 }

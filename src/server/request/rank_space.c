@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "common/pool_shares.h"
+#include "common/rank_table.h"
 
 #define SHARE_MAX      0x1p61 /* a record has the size that was asked for, which can be absurd */
 #define OVERHEAD_BYTES MIB    /* of a file system, for the files of a pool */
@@ -88,23 +89,6 @@ srv_space_view_fini(struct srv_space_view *view)
 	vec_fini(&view->rows);
 }
 
-/* The index of the first row with at least this rank. */
-static size_t
-position(const struct srv_space_view *view, uint32_t rank)
-{
-	size_t lo = 0, hi = view->rows.n;
-
-	while (lo < hi) {
-		size_t mid = lo + ((hi - lo) / 2);
-
-		if (view->rows.v[mid].rank < rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
-}
-
 static bool
 divides_alike(const struct srv_rank_space *a, const struct srv_rank_space *b)
 {
@@ -122,7 +106,7 @@ add_shards(struct srv_space_view *view, const struct sys_pool *pool, const struc
 	for (size_t t = 0; t < MIN(pool->n_tiers, (size_t)SYS_POOL_TIERS); t++)
 		shard.bytes[t] = (double)pool->tier_bytes[t];
 	for (size_t i = 0; i < ranks->n; i++) {
-		for (size_t at = position(view, ranks->v[i].lo);
+		for (size_t at = rank_table_position(&view->rows, ranks->v[i].lo);
 		     at < view->rows.n && view->rows.v[at].rank <= ranks->v[i].hi; at++) {
 			struct srv_space_row *row = &view->rows.v[at];
 
@@ -148,7 +132,7 @@ srv_space_view_add_pool(struct srv_space_view *view, const struct sys_pool *pool
 {
 	add_shards(view, pool, ranks);
 	for (size_t i = 0; i < pool->n_replicas; i++) {
-		size_t at = position(view, pool->replicas[i]);
+		size_t at = rank_table_position(&view->rows, pool->replicas[i]);
 
 		if (at < view->rows.n && view->rows.v[at].rank == pool->replicas[i])
 			view->rows.v[at].usage.replicas++;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/rank_table.h"
 #include "common/str.h"
 #include "loop/loop.h"
 #include "server/db/db.h"
@@ -68,27 +69,10 @@ srv_space_free(struct srv_space *s)
 
 /* ---- the table ---- */
 
-/* The index of the rank's entry, or else of the first one after it. */
-static size_t
-position(const struct srv_space *s, uint32_t rank)
-{
-	size_t lo = 0, hi = s->entries.n;
-
-	while (lo < hi) {
-		size_t mid = lo + ((hi - lo) / 2);
-
-		if (s->entries.v[mid].rank < rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
-}
-
 static struct entry *
 find_rank(const struct srv_space *s, uint32_t rank)
 {
-	size_t at = position(s, rank);
+	size_t at = rank_table_position(&s->entries, rank);
 
 	return at < s->entries.n && s->entries.v[at].rank == rank ? &s->entries.v[at] : NULL;
 }
@@ -113,7 +97,7 @@ store(struct srv_space *s, struct entry *fresh)
 	if (e != NULL) {
 		vec_fini(&e->space.drives);
 	} else {
-		size_t at = position(s, fresh->rank);
+		size_t at = rank_table_position(&s->entries, fresh->rank);
 
 		if (vec_reserve(&s->entries, s->entries.n + 1) < 0)
 			return -ENOMEM;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/rank_table.h"
 #include "loop/loop.h"
 #include "system/system.h"
 #include "transport/fanout.h"
@@ -53,28 +54,11 @@ srv_targets_free(struct srv_targets *s)
 
 /* ---- the table ---- */
 
-/* The index of the rank's entry, or else of the first one after it. */
-static size_t
-position(const struct srv_targets *s, uint32_t rank)
-{
-	size_t lo = 0, hi = s->entries.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (s->entries.v[mid].rank < rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
-}
-
 /* NULL unless its host was asked in this incarnation. */
 static const struct entry *
 find(const struct srv_targets *s, const struct sys_member *m)
 {
-	size_t              at = position(s, m->rank);
+	size_t              at = rank_table_position(&s->entries, m->rank);
 	const struct entry *e  = at < s->entries.n ? &s->entries.v[at] : NULL;
 
 	return e != NULL && e->rank == m->rank && e->incarnation == m->incarnation ? e : NULL;
@@ -84,7 +68,7 @@ find(const struct srv_targets *s, const struct sys_member *m)
 static int
 store(struct srv_targets *s, const struct entry *fresh)
 {
-	size_t        at = position(s, fresh->rank);
+	size_t        at = rank_table_position(&s->entries, fresh->rank);
 	struct entry *e;
 
 	if (vec_reserve(&s->entries, s->entries.n + 1) < 0)
