@@ -412,7 +412,7 @@ check_clocks(struct health_run *run)
 
 /* ---- versions ---- */
 
-/* As the summary shows it. Returns buf. */
+/* The host's build ID, cut to the length that a summary shows. Returns buf. */
 static const char *
 build_of(const Health__Host *host, char buf[BUILD_LEN + 1])
 {

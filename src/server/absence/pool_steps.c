@@ -132,7 +132,7 @@ reason_to_pause(const struct avail_step *s, const struct avail_pool *p)
 		return NULL;
 	if (rank_set_empty(&s->protected_ranks) && rank_set_empty(&s->overdue))
 		return NULL;
-	/* An earlier leader has treated it. */
+	/* A saved policy means that an earlier leader has made the pool wait. */
 	if (p->stored->saved != NULL)
 		return NULL;
 	if (p->asked || p->lacked_quorum)
