@@ -1,7 +1,7 @@
 # The end of a test run's output: the time of each phase, the failures, and the counts. Sourced after lib.sh.
 # shellcheck shell=bash
 
-passed=0 failed=0 skipped=0
+passed=0 failed=0 skipped=0 known_defects=0
 phase_rows='' # one line for each phase that has ended
 failures=''   # for each failure a line that begins with FAILED, and its indented details
 phase_name='' phase_start_s=0 phase_start_cpu_s=0
@@ -46,12 +46,13 @@ failure_details() {
 # run_counted NAME COMMAND…: runs a test driver as one phase, and adds its summary to this one. A driver that fails without
 # counting a failure, or that ends without its counts, counts as one failure.
 run_counted() {
-	local log status=0 known=$failures row p f s
+	local log status=0 known=$failures row p f s k
 	log=$(mktemp)
 	phase "$1"
 	(set -o pipefail && "${@:2}" 2>&1 | tee "$log") || status=$?
 	end_phase
 	read -r p f s <<<"$(sed -En '$s/^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?.*/\1 \2 \4/p' "$log")"
+	k=$(sed -En 's/^known defects: ([0-9]+)$/\1/p' "$log" | tail -n 1)
 	while IFS= read -r row; do
 		[[ $row != *' s CPU  '* ]] || phase_rows+=${row/CPU/CPU  }$'\n'
 	done < <(summary_section times "$log")
@@ -60,7 +61,7 @@ run_counted() {
 	[ "$f" = 0 ] || [ "$failures" != "$known" ] ||
 		add_failures <(echo "FAILED  $1: exit status $status" && failure_details "$log" | sed 's/^/    /')
 	rm -f "$log"
-	passed=$((passed + ${p:-0})) failed=$((failed + f)) skipped=$((skipped + ${s:-0}))
+	passed=$((passed + ${p:-0})) failed=$((failed + f)) skipped=$((skipped + ${s:-0})) known_defects=$((known_defects + ${k:-0}))
 }
 
 # As an ordinary user, unless this is root on a machine that allows no change of the user.
@@ -76,6 +77,7 @@ run_everyday_tier() {
 report_summary() {
 	end_phase
 	printf '== times\n%s%5d s in total\n' "$phase_rows" $SECONDS
+	echo "known defects: $known_defects"
 	if [ -n "$failures" ]; then
 		printf '== failures\n%s== result\n' "$failures"
 		grep -a '^FAILED' <<<"$failures"

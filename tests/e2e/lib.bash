@@ -10,6 +10,8 @@
 BIN=${BUILD_DIR:?}/bin
 TOP=${SOURCE_DIR:?}
 LIB=$BUILD_DIR/tests/lib
+# shellcheck source=../lib/known_defect.bash
+. "${BASH_SOURCE[0]%/*}/../lib/known_defect.bash"
 PATH=$BIN:$PATH # this engine, whatever else is installed
 unset DAOS_CONTROL_CONFIG DAOS_KV_CONFIG
 export TERM=xterm NO_COLOR=1 # whatever terminal runs the tests; terminal.bats turns the colours on

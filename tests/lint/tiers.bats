@@ -237,6 +237,17 @@ mock_seeded_programs() {
 	[[ $output == *"an earlier release could not be built"* ]]
 }
 
+@test "CI adds up the known defects of its parts, and keeps them out of its last line" {
+	local counts
+	run -0 .ci/run
+	[ "${lines[-2]}" = "known defects: 0" ]
+	counts=${lines[-1]}
+	echo "echo 'ok 2 sums # skip known defect: sums'" >>tests/note
+	sed -i 's/1\.\.1/1..2/' tests/note
+	run -0 .ci/run
+	[[ ${lines[-1]} = "$counts" && ${lines[-2]} = "known defects: ${counts%% *}" ]]
+}
+
 @test "a run that ends without its count fails CI" {
 	echo broken >>meson.build
 	run -1 .ci/run

@@ -1,19 +1,28 @@
 #!/usr/bin/env bats
 # The cases of daos_qualify, on hosts with drives: each defect shows without its correction, and not with it.
-# SERVER=upstream runs the cases that begin with "off" or "client" behind upstream's server.
+# SERVER=upstream runs the cases that begin with "off" or "known" behind upstream's server.
 bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
 
+# run_case DEFECT HOSTS [OPTION OF case.py...]: sets $outcome.
+run_case() {
+	logging_site "$2"
+	outcome=$("$BATS_TEST_DIRNAME/case.py" "$1" "$H" "$DMG" "${@:3}" 3>&- | tail -n 1)
+	note <<<"$outcome"
+}
+has_ended_as() { echo "$outcome" && [[ $outcome =~ ^$1 ]]; }
 # ends PATTERN DEFECT HOSTS [OPTION OF case.py...]
 ends() {
-	local outcome
-	logging_site "$3"
-	outcome=$("$BATS_TEST_DIRNAME/case.py" "$2" "$H" "$DMG" "${@:4}" 3>&- | tail -n 1)
-	note <<<"$outcome"
-	[[ $outcome =~ ^$1 ]]
+	run_case "${@:2}"
+	has_ended_as "$1"
 }
 shows() { ends "shown: .*$1" "${@:2}" --until-shown; }
+# The case should end clean, but has no correction.
+remains() {
+	run_case "${@:2}" --until-shown
+	known_defect "$2" "^shown: .*$1" has_ended_as clean
+}
 engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 
 @test "off: the reintegration of a pool's leader skips objects" {
@@ -184,22 +193,22 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 }
 
 # The server cannot correct the following. engine_faults.bats has the first with synchronous commits.
-@test "off: a restart under writes gives stale reads" {
-	BATCHED=32 shows 'missed an acknowledged write' stale-reads 3
+@test "known: a restart under writes gives no stale read" {
+	BATCHED=32 remains 'missed an acknowledged write' stale-reads 3
 }
 
-@test "off: reads miss values during a second rebuild" {
-	shows 'only during the rebuild' moved-shards 3
+@test "known: reads find all values during a second rebuild" {
+	remains 'only during the rebuild' moved-shards 3
 }
 
-@test "off: a degraded read returns wrong bytes while aggregation removes the parity" {
-	shows 'wrong bytes during aggregation' racing-reads 3
+@test "known: a degraded read is right while aggregation removes the parity" {
+	remains 'wrong bytes during aggregation' racing-reads 3
 }
 
-@test "client: a snapshot's file is read with the length of the live file" {
-	shows 'reads with' live-length 3 --dfuse
+@test "known: a snapshot's file is read with its own length" {
+	remains 'reads with' live-length 3 --dfuse
 }
 
-@test "client: a truncation to one byte beyond a chunk shortens only to the chunk's end" {
-	shows 'has the size 131072 instead of 65537' truncation-past-chunk 3 --dfuse
+@test "known: a truncation to one byte beyond a chunk gives that length" {
+	remains 'has the size 131072 instead of 65537' truncation-past-chunk 3 --dfuse
 }

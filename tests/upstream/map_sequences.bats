@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The corrections of the pool's map, in the model of map_model/README.md. It starts no engine.
 bats_require_minimum_version 1.5.0
+# shellcheck source=../lib/known_defect.bash
+. "$BATS_TEST_DIRNAME/../lib/known_defect.bash"
 
 setup_file() {
 	local installed=$UPSTREAM_BIN/.. source=${UPSTREAM_SOURCE:-}/src
@@ -15,11 +17,18 @@ setup_file() {
 		-lpool -lrebuild -ldaos -ldaos_common -lcart -lgurt -luuid
 }
 
-# holds ARGUMENT...: no sequence goes wrong. Revived shards are a known defect, and only counted.
+# holds ARGUMENT...: no sequence goes wrong. Revived shards are only counted; cases of their own follow below.
 holds() {
 	run "$MODEL" "$@"
 	echo "# $*: ${lines[-1]}" >&3
 	[ "$status" = 0 ]
+}
+
+# is_right SHAPE STEP...
+is_right() {
+	run "$MODEL" "$@"
+	echo "$output"
+	[[ $status = 0 && $output = '1 right, 0 revived, 0 wrong' ]]
 }
 
 # shows FAULT WITHOUT STEP...: the sequence is right with all corrections, and has that fault without these.
@@ -67,16 +76,19 @@ shows() {
 	shows LOST failed-addition die:1 settle die:6 settle back:1 start die:1
 }
 
-@test "a known defect: a delayed task can outlast its rebuild, until the pool has another leader" {
-	local steps=(drain:6 degrade:4 start wait:5 die:5 resume)
-	run -1 "$MODEL" hosts "${steps[@]}"
-	[[ ${lines[0]} = STUCK:* ]]
-	holds hosts "${steps[@]}" wait:60 leader
+DELAYED=(drain:6 degrade:4 start wait:5 die:5 resume)
+
+@test "known: a delayed task ends with its rebuild" {
+	known_defect 'a delayed task outlasts its rebuild' '^STUCK:' is_right hosts "${DELAYED[@]}"
 }
 
-@test "a second engine on an old host changes the layouts only if targets are out" {
+@test "another leader of the pool ends a delayed task" { holds hosts "${DELAYED[@]}" wait:60 leader; }
+
+@test "a pool is extended to a second engine on an old host, and to a new host while targets are out" {
 	holds second extend:5
 	holds second drain:4 settle extend:6
-	run -1 "$MODEL" second drain:4 settle extend:5
-	[[ ${lines[0]} = STALE:* ]]
+}
+
+@test "known: a pool is extended to a second engine on an old host while targets are out" {
+	known_defect 'a further rank on a host changes the layouts' '^STALE:' is_right second drain:4 settle extend:5
 }

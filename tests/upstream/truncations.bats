@@ -47,7 +47,8 @@ health_reports_failures() {
 
 # ---- faults of the client, which remain ----
 
-@test "client: a snapshot's file is read with the length of the live file, unless the reads end with it" {
+# The live file becomes shorter than that of the snapshot, which is mounted.
+shorten_after_snapshot() {
 	modelled_site 3
 	posix_box box rd_fac:1 --file-oclass RP_2G1
 	both box 'head -c 1500k $DATA >file'
@@ -55,23 +56,38 @@ health_reports_failures() {
 	both box 'truncate -s 600k file'
 	DFUSE_OPTIONS=--snap-epoch=$((snapshot)) mount_box box "$H/snapshot"
 	[ "$(stat -c %s "$H/snapshot/file")" = 1536000 ]
+}
+
+check_box() { upstream_path "$BATS_TEST_DIRNAME/workload_check.py" tank "$H/copies" box; }
+is_restored() { cmp "$H/restored" "$H/copies/snap/box/$snapshot/file"; }
+
+# The checker only counts this defect.
+copies_whole_file() {
+	check_box
 	cp "$H/snapshot/file" "$H/restored"
-	[ "$(stat -c %s "$H/restored")" -lt 1536000 ]
+	is_restored
+}
 
+@test "known: cp restores a file from a snapshot" {
+	shorten_after_snapshot
+	known_defect live-length ' 1 more read with the length of the live file.cmp: EOF on [^ ]*/restored' copies_whole_file
+}
+
+@test "remedy: a file is restored from a snapshot if the reads end with it" {
+	shorten_after_snapshot
 	file=$H/snapshot/file copy=$H/restored block engine-faults restore-a-file-from-a-snapshot.1
-	cmp "$H/restored" "$H/copies/snap/box/$snapshot/file"
-	run -0 upstream_path "$BATS_TEST_DIRNAME/workload_check.py" tank "$H/copies" box
-	[[ $output == *' 1 more read with the length of the live file' ]]
+	is_restored
+	check_box
 
-	# That excuses no other difference in the file.
+	# The checker excuses no other difference in the file.
 	printf other | dd of="$H/copies/snap/box/$snapshot/file" bs=1 seek=1500000 conv=notrunc status=none
 	finds "$WRONG_SNAPSHOT"
 }
 
-@test "client: a truncation to one byte beyond a chunk zeroes that byte, and shortens only to the chunk's end" {
+@test "known: a truncation to one byte beyond a chunk keeps that byte, and gives that length" {
 	modelled_site 3
 	posix_box box rd_fac:1 --file-oclass RP_2G1
 	both box 'tr "\0" x <$DATA >file; truncate -s 1048577 file'
-	finds "$WRONG_LIVE"
-	[[ $output == *'has the size 2097152 and returns 2097152 of 1048577 bytes; 1 are wrong, from 1048576'* ]]
+	known_defect truncation-past-chunk \
+		"has the size 2097152 and returns 2097152 of 1048577 bytes; 1 are wrong, from 1048576.*$WRONG_LIVE" check_box
 }
