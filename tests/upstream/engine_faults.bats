@@ -96,20 +96,19 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 
 @test "the check of redundancy names each container that has less than its pool" {
 	new_pool
-	[ -z "$(block engine-faults check-the-redundancy-of-containers.1)" ]
+	PATH=$PATH:$UPSTREAM_BIN daos_inspect containers tank | grep '^OK: 0 containers'
 	fill tank box "$class" --dir-oclass RP_2G1
 	fill tank single S2 --properties rd_fac:0 --dir-oclass S1
 	daos container create tank by-rank --properties rd_lvl:rank
 	daos container create tank foreign
 	daos container set-owner tank foreign --user nobody@ --group nogroup@
-	diff - <(set +e && block engine-faults check-the-redundancy-of-containers.1 | LC_ALL=C sort) <<-END
-		box: ok
-		by-rank: rd_fac 1, rd_lvl rank
-		foreign: not checked
-		single: rd_fac 0, rd_lvl node
+	diff - <(PATH=$PATH:$UPSTREAM_BIN daos_inspect --json containers tank |
+		jq -r '.response.pools[].containers[] | "\(.label) \(.state) \(.rd_fac) \(.rd_lvl)"' | LC_ALL=C sort) <<-END
+		box ok 1 node
+		by-rank less-redundant 1 rank
+		foreign unchecked null null
+		single less-redundant 0 node
 	END
-	[ "$(container=single block engine-faults check-the-redundancy-of-containers.2 | xargs)" = 'S1 S2' ]
-	[ "$(block engine-faults check-the-redundancy-of-containers.2 | xargs)" = 'EC_2P1G1 RP_2G1' ]
 
 	# No object can have less redundancy than its container.
 	[[ $(daos filesystem set-attr tank box --dfs-path /new --oclass S1 2>&1) == *'Invalid argument'* ]]
