@@ -78,14 +78,15 @@ find_gaps(struct report *r)
 	}
 	if (failed > 0 || r->all.unread_pools > 0)
 		strbuf_addf(add_problem(r, INSP_VERDICT_INCOMPLETE),
-			    "%zu pool%s and %zu container%s could not be read; " MARK_FIX
+			    "%zu pool%s and %zu container%s could not be read, so containers may "
+			    "be closed unnoticed; " MARK_FIX
 			    "remove the cause, and repeat the check. If a pool does not answer, an "
 			    "administrator finds the reason with: " CMD("dmg system health"),
 			    r->all.unread_pools, plural(r->all.unread_pools), failed,
 			    plural(failed));
 	if (r->all.denied > 0)
 		strbuf_addf(add_problem(r, INSP_VERDICT_INCOMPLETE),
-			    "this user may not open %zu container%s; " MARK_FIX
+			    "this user may not open %zu container%s, which may be closed; " MARK_FIX
 			    "have each owner run the check, because root has no special rights",
 			    r->all.denied, plural(r->all.denied));
 	if (s->unlisted_pools == INSP_UNKNOWN)
