@@ -284,10 +284,11 @@ announce(struct request *x)
 		add_note_take(x, str_format("Drain: ranks %s leave %s %s", ranks_text(x, &x->ranks),
 					    noun, strbuf_str(&pools)));
 	else if (x->like.degrade)
-		add_note_take(x,
-			      str_format("Degrade: %s %s will exclude the ranks. A container there "
-					 "that has less redundancy than its pool loses its data",
-					 noun, strbuf_str(&pools)));
+		add_note_take(
+		    x, str_format("Degrade: %s %s will exclude the ranks. A container there "
+				  "that has less redundancy than its pool loses its data; on a "
+				  "client, " CMD_NAME("daos_inspect containers") " finds those",
+				  noun, strbuf_str(&pools)));
 	else
 		add_note_take(x, describe_hold(x, noun, strbuf_str(&pools)));
 	if (n > NAME_LIST_SHOWN)

@@ -13,15 +13,15 @@
 #include "health/health_private.h"
 
 #define ACKNOWLEDGE RUN_POOL_ACKNOWLEDGE
-#define GET_STATUS  RUN_CONTAINER_GET_PROP_STATUS
+#define CHECK_EACH  "check each container on a client: " RUN_INSPECT_CONTAINERS
 #define RESTORE_OR_DESTROY                                                                         \
-	"restore or destroy each container that is UNCLEAN in: " GET_STATUS "; then: " ACKNOWLEDGE
+	"restore or destroy each container that is closed in: " RUN_INSPECT_CONTAINERS             \
+	"; then: " ACKNOWLEDGE
 #define REOPEN     HEALTH_REOPEN_WITH(RUN_POOL_KEEP_DATA)
 #define FLAG_ALONE "Setting status:healthy alone returns wrong bytes"
 #define STEP_REOPEN_IF_CLOSED                                                                      \
 	STEP(REOPEN_CONTAINERS,                                                                    \
-	     "check each container: " GET_STATUS                                                   \
-	     ". If one is UNCLEAN, these ranks may have its only copy: " REOPEN)
+	     CHECK_EACH ". If one is closed, these ranks may have its only copy: " REOPEN)
 
 bool
 health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_loss *loss)
@@ -157,9 +157,9 @@ report_failure(struct health_run *run, const Health__Pool *pool, enum health_che
 	fix = fix_for_failure(check, health_ranks_overlap(run, excluded_ranks(pool), &ranks));
 	if (is_due_to_drives(run, pool, &ranks))
 		fix =
-		    FIXES(STEP(INSPECT, "check each container: " GET_STATUS),
+		    FIXES(STEP(INSPECT, CHECK_EACH),
 			  STEP(ACKNOWLEDGE_POOL,
-			       "If one is UNCLEAN and the drive is lost for good, restore or "
+			       "If one is closed and the drive is lost for good, restore or "
 			       "destroy that container. Afterwards, or if none is: " ACKNOWLEDGE));
 	health_add_pool_failure(run, check, failure,
 				(struct health_finding){.summary = what, .fix = fix, .pool = pool});
@@ -340,13 +340,19 @@ health_reintegration_doubts(const Health__SystemFacts *facts, const char *pool,
 			name_list_add(&pools, health_pool_name(facts->pools[i]));
 	}
 	name_list_write(&pools, NULL, &names);
-	if (pools.n > 0)
+	if (pools.n > 0) {
+		const char *named = pools.n == 1 ? strbuf_str(&names) : "POOL";
+
 		escape_addf(out,
 			    "the reintegration erases the ranks, and nobody has confirmed that "
 			    "their exclusion has closed no container in these pools: %s\n"
-			    "to keep the data of a container that is UNCLEAN, " HEALTH_REOPEN_WITH(
+			    "to find out, " HEALTH_INSPECT_ARG "\n",
+			    strbuf_str(&names), named);
+		escape_addf(out,
+			    "to keep the data of a container that is closed, " HEALTH_REOPEN_WITH(
 				CMD("dmg pool reintegrate " ARG " --keep-data")) "\n",
-			    strbuf_str(&names), pools.n == 1 ? strbuf_str(&names) : "POOL");
+			    named);
+	}
 	health_note_error(&run, strbuf_error(&names) ?: strbuf_error(out));
 	return health_run_finish(&run, &unused);
 }

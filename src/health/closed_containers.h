@@ -4,6 +4,7 @@
 #include "common/str.h"
 #include "health/health.h"
 
+#define HEALTH_INSPECT_ARG   "run on a client: " CMD("daos_inspect containers " ARG)
 #define HEALTH_FOLLOW_REOPEN "follow \"Reopen closed containers\" in docs/repair.md"
 /* `command` is RUN_POOL_KEEP_DATA or its like. The clauses are left out for DAOS 2.6. */
 #define HEALTH_KEEP_CLAUSE(command) ", which takes the ranks back with " command

@@ -160,6 +160,9 @@ describe_harms(const Health__SystemFacts *facts, const struct departure *d, stru
 		name_list_write(&pools[i], NULL, &names);
 		if (pools[i].n > 0)
 			escape_addf(out, "%s: %s\n", texts[i], strbuf_str(&names));
+		if (pools[i].n > 0 && i == LOSS_WEAK_CONTAINERS)
+			escape_addf(out, "to find such containers, " HEALTH_INSPECT_ARG "\n",
+				    pools[i].n == 1 ? strbuf_str(&names) : "POOL");
 		health_note_error(&run, strbuf_error(&pools[i].shown) ?: strbuf_error(&names));
 		name_list_fini(&pools[i]);
 	}

@@ -7,12 +7,9 @@
 #include "common/marks.h"
 
 /* Harmless */
-#define RUN_CHRONYC_MAKESTEP CMD("chronyc makestep")
-#define RUN_CONTAINER_GET_PROP_STATUS                                                              \
-	CMD("daos container get-prop {pool} CONTAINER --properties status")
-#define RUN_CONTAINER_GET_PROP_STATUS_ANY                                                          \
-	CMD("daos container get-prop POOL CONTAINER --properties status")
-#define RUN_CONTAINER_GET_PROP          CMD("daos container get-prop {pool} CONTAINER")
+#define RUN_CHRONYC_MAKESTEP            CMD("chronyc makestep")
+#define RUN_INSPECT_CONTAINERS          CMD("daos_inspect containers {pool}")
+#define RUN_INSPECT_CONTAINERS_ALL      CMD("daos_inspect containers")
 #define RUN_CONTAINER_CHECK             CMD("daos container check {pool} CONTAINER")
 #define RUN_CERT_ISSUE_AGENT            CMD("daos_server cert issue CA_DIR --role agent --name NAME")
 #define RUN_CERT_RENEW                  CMD("daos_server cert renew CA_DIR")

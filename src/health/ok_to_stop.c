@@ -290,8 +290,10 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	health_format_fix(
 	    fix, sizeof(fix),
 	    "stop the hosts without an exclusion%s: " HARM_MAINTENANCE_ENTER_RANK_HOSTS
-	    "; or check each container: " RUN_CONTAINER_GET_PROP,
-	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "");
+	    "; or check each container on a client: " CMD(
+		"daos_inspect containers --rd-fac %zu {pool}"),
+	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "",
+	    loss->failed_domains);
 	health_add_condition(run, HEALTH_STOP_CONTAINERS,
 			     (struct health_finding){.summary = summary,
 						     .fix     = FIX(ENTER_MAINTENANCE, fix),

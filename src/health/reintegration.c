@@ -9,8 +9,8 @@
 #define PAIRS_MAX 32768 /* of a pool and a rank, that the server accepts in one command */
 #define CHECK_ALL_POOLS                                                                            \
 	"in each pool that lacks the ranks, check each "                                           \
-	"container: " RUN_CONTAINER_GET_PROP_STATUS_ANY                                            \
-	". If one is UNCLEAN, these ranks may have its only copy: " HEALTH_REOPEN_WITH(            \
+	"container on a client: " RUN_INSPECT_CONTAINERS_ALL                                       \
+	". If one is closed, these ranks may have its only copy: " HEALTH_REOPEN_WITH(             \
 	    RUN_POOL_KEEP_DATA_ANY)
 
 /* The ranks that a pool is advised to take back now, indexed like the pools. */

@@ -80,7 +80,7 @@ bats_require_minimum_version 1.5.0
 	expect '^Yes: ' ok-to-stop --strict "$NET.3"
 	fill mirrored safe RP_2GX
 	fill mirrored bare SX --properties rd_fac:0
-	expect '^STOP_CONTAINER_REDUNDANCY (pool mirrored.*rd_fac of at least 1' ok-to-stop "$NET.3"
+	expect '^STOP_CONTAINER_REDUNDANCY (pool mirrored.*rd_fac of at least 1.*daos_inspect containers --rd-fac 1 mirrored' ok-to-stop "$NET.3"
 	dmg_json system ok-to-stop "$NET.3" |
 		jq -e '.response | .ok_to_stop and .reasons == [] and .conditions[0].pool == "mirrored"'
 	expect '^No$' ok-to-stop --strict "$NET.3"
@@ -101,7 +101,7 @@ bats_require_minimum_version 1.5.0
 	expect "^.WARN. CONTAINERS_UNCHECKED (pool mirrored, ranks $rank).*rd_fac below 1" health
 	is_intact mirrored/safe
 	is_damaged single/box
-	expect 'CONTAINERS_UNCHECKED.*UNCLEAN in: daos container get-prop mirrored CONTAINER --properties status' health
+	expect 'CONTAINERS_UNCHECKED.*closed in: daos_inspect containers mirrored' health
 	[[ $(daos container get-prop mirrored bare --properties status) == *UNCLEAN* ]]
 	[[ $(daos container get-prop single box --properties status) == *UNCLEAN* ]]
 	[[ $(daos container get-prop mirrored safe --properties status) == *HEALTHY* ]]

@@ -161,7 +161,8 @@ const struct cli_page dmg_pool_help[] = {
      .description =
 	 "After a pool has lost ranks or risked its data, or after a restore or an import, "
 	 "`dmg system health` asks you to check the pool. Run this command when you have done "
-	 "so. It only clears the report, and changes nothing in the pool.\n"
+	 "so. It only clears the report, and changes nothing in the pool. "
+	 "`daos_inspect containers` finds closed containers.\n"
 	 "Name the pools, or give --all.",
      .examples = "dmg pool acknowledge tank scratch\n"
 		 "# After a restore, when you have checked every pool\n"

@@ -319,7 +319,8 @@ announce(struct restart *x)
 	if (x->like.degrade && health_name_pools(x->w.facts, &x->w.ranks, &pools) > 0)
 		ctl_work_warn(&x->w,
 			      "Degrade: a container of %s that has less redundancy than its pool "
-			      "loses its data",
+			      "loses its data; on a client, " CMD_NAME(
+				  "daos_inspect containers") " finds those",
 			      strbuf_str(&pools));
 }
 

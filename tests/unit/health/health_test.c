@@ -2714,6 +2714,7 @@ a_returned_host_gets_one_command(void **state)
 {
 	return_host_to_three_pools();
 	assert_true(advises("in each pool that lacks the ranks, check each container"));
+	assert_true(advises("on a client: daos_inspect containers. If one is closed"));
 	assert_true(advises("Otherwise: dmg system reintegrate --ranks 14-15"));
 	assert_false(advises("pool reintegrate a") || advises("pool reintegrate b"));
 	assert_true(advises("dmg pool reintegrate POOL --keep-data"));
