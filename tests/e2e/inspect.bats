@@ -141,6 +141,7 @@ holds() { jq -e "$1" <<<"$output"; }
 	inspect 1 containers --rd-fac 1
 	[[ $stderr == *'cannot be counted'*libdaos.so.2* ]]
 	inspect 0 containers --rd-fac 1 tank
+	[[ ${lines[-1]} == OK:*'than --rd-fac asks' ]]
 	inspect 3 containers --rd-fac 2 tank
 	container bare closed
 	inspect 2 containers tank

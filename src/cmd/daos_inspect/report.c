@@ -42,6 +42,12 @@ plural(size_t n)
 	return n == 1 ? "" : "s";
 }
 
+static const char *
+yardstick(const struct report *r)
+{
+	return r->survey->has_given_rd_fac ? "--rd-fac asks" : "the pool";
+}
+
 static void
 count(const struct insp_pool *pool, struct counts *counts)
 {
@@ -122,12 +128,13 @@ judge(struct report *r)
 			    closed, closed == 1 ? " is" : "s are");
 	find_gaps(r);
 	if (weak > 0)
-		strbuf_addf(add_problem(r, INSP_VERDICT_LESS_REDUNDANT),
-			    "%zu container%s less redundancy than the pool; " MARK_FIX
-			    "drain ranks instead of excluding them, because an exclusion that the "
-			    "pool tolerates can close such a container. Its redundancy cannot be "
-			    "changed, but its owner can copy the data to a new container",
-			    weak, weak == 1 ? " has" : "s have");
+		strbuf_addf(
+		    add_problem(r, INSP_VERDICT_LESS_REDUNDANT),
+		    "%zu container%s less redundancy than %s; " MARK_FIX
+		    "drain ranks instead of excluding them, because even an exclusion that "
+		    "the pool tolerates can close such a container. Its redundancy cannot be "
+		    "changed, but its owner can copy the data to a new container",
+		    weak, weak == 1 ? " has" : "s have", yardstick(r));
 }
 
 /* ---- text ---- */
@@ -217,9 +224,9 @@ print_text(const struct cli_call *call, const struct report *r)
 	if (r->verdict == INSP_VERDICT_OK)
 		strbuf_addf(&out,
 			    "%sOK: %zu container%s in %zu pool%s; none is closed or less redundant "
-			    "than its pool\n",
-			    n > 0 ? "\n" : "", r->all.present, plural(r->all.present), n,
-			    plural(n));
+			    "than %s\n",
+			    n > 0 ? "\n" : "", r->all.present, plural(r->all.present), n, plural(n),
+			    yardstick(r));
 	if (err < 0 || strbuf_error(&out) != 0)
 		cli_print_error("out of memory: the output is incomplete");
 	if (out.len > 0)

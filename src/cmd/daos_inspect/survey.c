@@ -298,6 +298,7 @@ on_rd_fac(const struct insp_reply *reply, void *arg)
 static void
 read_rd_facs(const struct tools *t, const struct insp_request *request, struct insp_survey *s)
 {
+	s->has_given_rd_fac = request->has_rd_fac;
 	vec_foreach (&s->pools, pool) {
 		if (request->has_rd_fac)
 			pool->rd_fac = (int)request->rd_fac;

@@ -43,9 +43,10 @@ struct insp_pool {
 struct insp_survey {
 	VEC(struct insp_pool) pools;
 	/* daos leaves a pool out of its list if it does not admit the user, or does not answer. */
-	int64_t unlisted_pools; /* or INSP_UNKNOWN */
-	char   *error;          /* why that is unknown */
-	int     signum;         /* that has interrupted the survey, or 0 */
+	int64_t unlisted_pools;   /* or INSP_UNKNOWN */
+	char   *error;            /* why that is unknown */
+	int     signum;           /* that has interrupted the survey, or 0 */
+	bool    has_given_rd_fac; /* the pools have that of the request, and not their own */
 };
 
 struct insp_request {
