@@ -92,3 +92,12 @@ DELAYED=(drain:6 degrade:4 start wait:5 die:5 resume)
 @test "known: a pool is extended to a second engine on an old host while targets are out" {
 	known_defect 'a further rank on a host changes the layouts' '^STALE:' is_right second drain:4 settle extend:5
 }
+
+@test "known: no shard is revived if the pool's leader changes before a reclaim has ended" {
+	is_right hosts extend:7 end wait:2 settle die:7
+	known_defect 'stale shards that remain' '^REVIVED:' is_right hosts extend:7 end wait:2 leader settle die:7
+}
+
+@test "known: no shard is revived if three changes arrive before a rebuild starts" {
+	known_defect 'stale shards that remain' '^REVIVED:' is_right hosts drain:1 extend:7 die:6
+}
