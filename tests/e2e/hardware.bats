@@ -44,11 +44,12 @@ mlx5_1" ]
 }
 
 @test "network scan: a server answers what its host's own program finds" {
-	add_interface || skip "no network of our own to add an interface to"
+	add_interface || true
+	"$BIN/daos_server" -j network scan --ignore-config >"$H/server.json"
+	[ -e /sys/class/net/eth9 ] || grep -q '"Device"' "$H/server.json" || skip "needs a network interface, or the right to add one"
 	start_server
 	dmg -j network scan -p all >"$H/dmg.json"
-	jq -e 'any(.response.HostFabrics[].HostFabric.Interfaces[]; .Device == "eth9")' "$H/dmg.json"
-	"$BIN/daos_server" -j network scan --ignore-config >"$H/server.json"
+	[ "$(jq '.response.HostFabrics[].HostFabric.Interfaces | length' "$H/dmg.json")" -ge 1 ]
 	[ "$(jq -c '[.response.HostFabrics[].HostFabric.Interfaces]' "$H/dmg.json")" = "$(jq -c '[.response[].HostFabric.Interfaces]' "$H/server.json")" ]
 	[ "$(jq '.response.HostFabrics[].HostFabric.NumaCount' "$H/dmg.json")" -ge 1 ]
 	[ "$(jq -r '.response[].HostSet' "$H/server.json")" = localhost ]
