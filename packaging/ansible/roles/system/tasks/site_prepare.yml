@@ -56,14 +56,12 @@
   when: daos_plan | length > 0
   changed_when: ansible_check_mode and daos_host.needs.server | default([]) | length > 0
   vars:
-    daos_plan: "{{ lookup('ansible.builtin.template', 'plan.j2').splitlines() }}"
+    daos_plan: "{{ (lookup('ansible.builtin.template', 'plan.j2') or '').splitlines() }}"
 
 - name: Stop at what this run may not do
   ansible.builtin.fail:
     msg: "{{ daos_refusal }}"
   when: "'server' in daos_roles and not ansible_check_mode and daos_refusal | length > 0"
-  vars:
-    daos_refusal: "{{ lookup('ansible.builtin.template', 'refusal.j2') | trim }}"
 
 - name: Choose the servers that get a step of their own
   ansible.builtin.set_fact:

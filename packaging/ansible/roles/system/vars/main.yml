@@ -23,3 +23,5 @@ daos_is_held_by_others: "{{ daos_member.maintenance not in ['', daos_reason] }}"
 daos_server_needs: "{{ (daos_host.needs.server + daos_drift.needs.server) | unique | list }}"
 daos_server_stays_up: "{{ daos_server_needs | difference(['enable', 'reload', 'reexec', 'restart_engines']) | length == 0 }}"
 daos_server_has_work: "{{ daos_server_needs | length > 0 or 'server' in daos_drift.differs or daos_is_held }}"
+# ansible-core 2.19 returns None for a template that prints nothing.
+daos_refusal: "{{ (lookup('ansible.builtin.template', 'refusal.j2') or '') | trim }}"
