@@ -43,7 +43,7 @@ def describe(host: Host) -> Json:
     if "server" in new and services["server"].running:
         raise Failure("daos_server runs, but not with /etc/daos/daos_server.yml, the file that Ansible manages.")
     addresses = re.findall(r"(\S+)\n\s+/32 host LOCAL", read("/proc/net/fib_trie"))
-    return {"new": new, "unselected": unselected,
+    return {"new": new, "empty": new == roles, "unselected": unselected,
             "needs": {role: services[role].needs() if role in services else [] for role in roles},
             "packages": list_packages(host),
             "addresses": sorted({address for address in addresses if not address.startswith("127.")}),

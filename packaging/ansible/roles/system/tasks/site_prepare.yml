@@ -29,7 +29,7 @@
     # A directory that is offline looks like a new one.
     create: >-
       {{ groups.daos_servers | difference(ansible_play_hosts_all) | length == 0 and
-         daos_selected_servers_info | rejectattr('new', 'contains', 'server') | list | length == 0 }}
+         daos_selected_hosts_info | rejectattr('empty') | list | length == 0 }}
   run_once: true
   when: daos_selected_hosts_info | map(attribute='new') | flatten | length > 0
 
