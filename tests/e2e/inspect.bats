@@ -56,6 +56,12 @@ has_row() { tr -s ' ' <<<"$output" | sed 's/ $//' | grep -Fx -- "$1"; }
 states() { jq -r '[.response.pools[].containers[]?.state] | join(" ")' <<<"$output"; }
 holds() { jq -e "$1" <<<"$output"; }
 
+@test "a caller that ignores SIGCHLD gets the result" {
+	pool tank 1
+	container box healthy
+	env --ignore-signal=CHLD daos_inspect containers --timeout 20s
+}
+
 @test "all pools are checked by default, with four commands that only read" {
 	inspect 0 containers
 	[[ $output == 'OK: 0 containers in 0 pools'* ]]

@@ -144,6 +144,7 @@ insp_runner_new(uint64_t timeout_ms, struct insp_runner **ret)
 
 	if (r == NULL)
 		return -ENOMEM;
+	(void)signal(SIGCHLD, SIG_DFL); /* if the caller ignores it, no exit status is kept */
 	err = loop_new(&r->loop);
 	for (size_t i = 0; err == 0 && i < INSP_RUNNING_MAX; i++) {
 		r->slots[i].timeout_ms = timeout_ms;
