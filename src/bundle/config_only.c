@@ -69,7 +69,10 @@ check_certificates(const struct adaptation *x, struct fault *f)
 			  "nothing was installed: neither the bundle nor this host has usable "
 			  "certificates. " MARK_REASON "%s",
 			  cause.set ? cause.description : strerror(-r));
-	fault_resolve(f, "first install %s.bundle from the directory of the system's CA",
+	/* With former replicas, a server's format could begin a second system. */
+	fault_resolve(f,
+		      "follow \"Update the CA's bundles\" in docs/configure.md, and first install "
+		      "%s.bundle from the directory of the system's CA",
 		      layout->name);
 	return r;
 }

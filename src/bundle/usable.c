@@ -120,9 +120,9 @@ check_system(const struct bundle *b, const struct bundle_kept *k, const struct c
 	    f, -EEXIST,
 	    "nothing was installed: this host could form a second system. " MARK_REASON "%s",
 	    strbuf_str(&text));
-	fault_resolve(f, "give --force without --keep-config, or correct the file. " MARK_OR
-			 "If the bundle is "
-			 "outdated, create it again with the system's --replicas");
+	fault_resolve(f, "create the bundle again with the system's present --replicas. " MARK_OR
+			 "Only if the file is wrong, correct it, or give --force without "
+			 "--keep-config");
 	return -EEXIST;
 }
 

@@ -416,6 +416,7 @@ on_host1() {
 	refuses 'could form a second system' keep 'mgmt_svc_replicas: [host1]'
 	cp ca/server.crt etc/certs
 	refuses 'could form a second system' keep 'mgmt_svc_replicas: [host1]' --force
+	refuses 'Only if the file is wrong' keep 'mgmt_svc_replicas: [host1]' --force
 	rm -r etc/certs
 	run keep 'mgmt_svc_replicas: [host3, "192.0.2.2:10001", HOST1]'
 	[[ $status = 0 && $output != *outdated* ]]

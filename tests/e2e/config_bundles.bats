@@ -166,7 +166,7 @@ refuses() {
 	rm etc/certs/agent.key
 	refuses 'agent.key' put client new --force
 	rm -r etc
-	for role in server admin client; do refuses "first install $role.bundle" put $role new --force; done
+	for role in server admin client; do refuses "Update the CA's bundles\" in docs/configure.md, and first install $role.bundle" put $role new --force; done
 	[ ! -e etc ]
 }
 
