@@ -47,7 +47,7 @@ warns() {
 	dmg_json "${@:2}" >"$H/out" 2>&1
 	jq -e '.status == 0' "$H/out"
 	jq -r '(.response.warnings // .warnings // [])[]' "$H/out" | tee "$H/warnings"
-	if [ -n "$1" ]; then grep -q "$1" "$H/warnings"; else ! grep -v "^still excluded from the pool" "$H/warnings"; fi
+	if [ -n "$1" ]; then grep -q "$1" "$H/warnings"; else [ "$(grep -cv "^still excluded from the pool" "$H/warnings")" = 0 ]; fi
 }
 
 @test "the exclusion of a rank that is being drained succeeds only if the map shows it" {
