@@ -49,6 +49,8 @@ def renew(directory: Path, params: Json, dry_run: bool) -> Json:
         verb = "Kept" if name not in due else "Would renew" if dry_run else "Renewed"
         if name in (*ROLES, *holders):
             report.append(f"{verb} {name}.crt, valid until {entry['not_after']}")
+        elif name == "daosCA":  # `cert renew` decides on it
+            report.append(f"The certificate of the CA is valid until {entry['not_after']}")
         elif entry["name"] and entry["state"] != "revoked":
             report.append(f"Not renewed, because no daos_issued names it: {name}.crt, valid until {entry['not_after']}")
     return {"changed": bool(due), "report": report, "directory": str(certificate_dir),

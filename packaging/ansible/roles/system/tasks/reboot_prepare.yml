@@ -16,7 +16,7 @@
     daos_left_out: >-
       {{ 'Ansible runs on it; run the playbook for it from another host'
            if daos_host.boot_id == lookup('ansible.builtin.file', '/proc/sys/kernel/random/boot_id') else
-         'the unfinished run has rebooted it, or did not include it' if daos_continues and not daos_host.reboot_due else
+         'this run only finishes an interrupted one, in which it is not due' if daos_continues and not daos_host.reboot_due else
          'it has no rank that can join' if daos_system.answers and not daos_member.ranks else '' }}
 
 - name: Choose the servers that get a step
