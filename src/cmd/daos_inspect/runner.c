@@ -12,6 +12,7 @@
 
 #define OUTPUT_MAX_BYTES (256U << 20) /* the list of a million containers fits */
 #define QUOTE_MAX_BYTES  200
+#define GRACE_MS         3000
 #define LOG_LINE_PART    " DAOS[" /* libdaos logs errors also in a run that succeeds */
 
 static const int signals[] = {SIGINT, SIGTERM};
@@ -49,7 +50,8 @@ release(struct slot *s)
 static void
 deliver(struct slot *s, const struct insp_reply *reply)
 {
-	s->cb(reply, s->arg);
+	if (s->cb != NULL)
+		s->cb(reply, s->arg);
 	release(s);
 }
 
@@ -117,14 +119,18 @@ on_deadline(struct loop_timer *timer, void *arg)
 	deliver(s, &(struct insp_reply){.error = strbuf_str(&why), .has_timed_out = true});
 }
 
+/* A child that is killed while it connects leaves a handle that the agent does not know. */
 static void
 on_signal(int signum, void *arg)
 {
 	struct insp_runner *r = arg;
 
 	r->signum = signum;
-	for (size_t i = 0; i < INSP_RUNNING_MAX; i++)
-		release(&r->slots[i]);
+	for (struct slot *s = r->slots; s < r->slots + INSP_RUNNING_MAX; s++) {
+		if (s->child != NULL && s->cb != NULL)
+			loop_timer_start(s->deadline, GRACE_MS, 0);
+		s->cb = NULL;
+	}
 }
 
 /* A shell ignores SIGINT for a job in the background. */
