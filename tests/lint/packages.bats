@@ -40,7 +40,7 @@ hide_commands() {
 	for dir in $(pkg-config --variable pc_path pkg-config | tr : ' '); do
 		[ ! -d "$dir" ] || find "$dir" -name '*.pc' ! -name libfabric.pc -exec ln -sf -t modules {} +
 	done
-	export PKG_CONFIG_LIBDIR=$PWD/modules
+	export PKG_CONFIG_LIBDIR=$PWD/modules PKG_CONFIG_PATH=
 	run -1 pkg-config --exists libfabric
 	# shellcheck disable=SC2016
 	bash -ec '. "$SOURCE_DIR/scripts/lib.sh" && is_present pc:libfabric'
