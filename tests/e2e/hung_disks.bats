@@ -155,7 +155,8 @@ stops_cleanly() {
 @test "a reexec is refused for a backup that has only just begun to hang" {
 	start_system_with_backup_disk
 	freeze "$H/1/backups"
-	backup_hangs() { grep -qs '^State:.D' /proc/"${HOSTS[1]}"/task/*/status; }
+	# Not any thread in state D: on a busy disk, one of the database is too.
+	backup_hangs() { grep -qsE 'percpu|sb_start' /proc/"${HOSTS[1]}"/task/*/wchan; }
 	wait_until 60 backup_hangs
 	run -1 timeout 60 "$BIN/daos_server" reexec -o "$H/1/conf/server.yml" --timeout 10
 	[[ $output == *"the file system of $H/1/backups does not answer"* ]]
