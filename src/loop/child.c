@@ -221,6 +221,8 @@ child_main(const struct loop_child_opts *o, int out_fd, int err_fd, int status_f
 		(void)signal(s, SIG_DFL); /* SIGKILL and SIGSTOP refuse, rightly */
 	sigemptyset(&empty);
 	(void)sigprocmask(SIG_SETMASK, &empty, NULL);
+	if (o->own_group && setpgid(0, 0) != 0)
+		goto fail;
 	if (o->real_ids && (setresgid(getgid(), getgid(), getgid()) != 0 ||
 			    setresuid(getuid(), getuid(), getuid()) != 0))
 		goto fail;
@@ -484,7 +486,8 @@ loop_child_free(struct loop_child *c)
 	if (c == NULL)
 		return NULL;
 	if (!c->reaped) {
-		(void)kill(c->pid, SIGKILL); /* not reaped, so the pid is still its own */
+		/* not reaped, so the pid is still its own */
+		(void)kill(c->opts.own_group ? -c->pid : c->pid, SIGKILL);
 		reap(c);
 	}
 	if (c->memory->pid == c->pid)

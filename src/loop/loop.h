@@ -106,6 +106,7 @@ struct loop_child_opts {
 	char *const	  *envp; /* NULL-terminated; exactly the child's environment */
 	bool		   die_with_parent; /* PR_SET_PDEATHSIG = SIGKILL */
 	bool		   real_ids;	    /* set effective to real uid and gid */
+	bool		   own_group;	    /* out of a terminal's reach; loop_child_free() kills the group */
 	loop_child_line_cb on_line;	    /* NULL: output goes to /dev/null */
 	loop_child_exit_cb on_exit;	    /* after the last line of output, once */
 	void		  *arg;

@@ -262,6 +262,32 @@ none_hangs() { while read -r pid; do has_ended "$pid" || return; done <hung; }
 	done
 }
 
+@test "Ctrl-C lets the running checks end, so that they close their handles" {
+	pool tank 1
+	container slow healthy
+	mkfifo go
+	script "$REPLY_FILE" 'echo $$ >>hung; read -r <go; touch closed'
+	exec {go}<>go
+	setsid env --default-signal=INT daos_inspect containers >out 2>err 3>&- &
+	local job=$!
+	wait_until 60 are_hanging 1
+	kill -STOP $job # holds back its grace period
+	kill -INT -- -$job
+	echo >&"$go"
+	wait_until 60 none_hangs || true
+	kill -CONT $job
+	status=0 && wait $job || status=$?
+	[ "$(kill -l $status)" = INT ]
+	[ -e closed ]
+}
+
+@test "a timeout also ends the daos behind a wrapper" {
+	script pools 'sleep 600 3>&- & echo $! >>hung; wait'
+	inspect 1 containers --timeout 4s
+	are_hanging 1
+	wait_until 60 none_hangs
+}
+
 @test "wrong options are refused before daos runs" {
 	for option in --timeout=0s --timeout=soon --rd-fac=5 --rd-fac=-1 --force; do
 		inspect 1 containers $option

@@ -97,10 +97,12 @@ has_child() { pgrep -P "$1" -f get-prop >/dev/null; }
 	echo "# $n containers: $(<"$H/time"); load $(cut -d' ' -f1 /proc/loadavg)" >&3
 	grep "^OK: $n containers" "$H/out"
 
-	daos_inspect containers >"$H/out" 2>&1 3>&- &
-	wait_until 60 has_child $!
-	kill $!
-	wait $! || [ $? = 143 ]
-	grep interrupted "$H/out"
+	for signal in TERM INT; do # to the process group, as a terminal sends it
+		setsid env --default-signal=INT daos_inspect containers >"$H/out" 2>&1 3>&- &
+		wait_until 60 has_child $!
+		kill -$signal -- -$!
+		wait $! || [ "$(kill -l $?)" = $signal ]
+		grep interrupted "$H/out"
+	done
 	wait_until 120 dmg pool destroy --recursive tank # refused while a handle is open
 }

@@ -225,6 +225,7 @@ insp_runner_start(struct insp_runner *r, const char *name, const char *const *ar
 							     .argv            = (char *const *)argv,
 							     .envp            = environ,
 							     .die_with_parent = true,
+							     .own_group       = true,
 							     .on_line         = on_line,
 							     .on_exit         = on_child_exit,
 							     .arg             = s},
