@@ -8,7 +8,7 @@ from .programs import Host, Json
 
 # Health can lag behind the start or the return of a host.
 SETTLE_SECONDS = 60
-NO_SERVICE = {"SYSTEM_UNREACHABLE", "MS_NO_QUORUM", "MS_NO_LEADER"}
+NO_SERVICE = {"SYSTEM_UNREACHABLE", "SYSTEM_UNFORMATTED", "MS_NO_QUORUM", "MS_NO_LEADER"}
 
 
 def dmg(host: Host, *argv: str) -> Json:
@@ -40,7 +40,9 @@ class Health:
         answer = host.attempt("dmg", "--json", "system", "health", "--refresh")
         self.problems: List[Json] = answer.response.get("problems") or []
         ids = {problem["id"] for problem in self.problems}
-        self.unformatted = "SYSTEM_UNFORMATTED" in ids
+        # A system that has lost its database has this problem too, but health offers no format for it.
+        self.unformatted = any(action["action"] == "format-system" for problem in self.problems
+                               if problem["id"] == "SYSTEM_UNFORMATTED" for action in problem["actions"])
         self.answers = bool(answer.response) and (self.unformatted or not ids & NO_SERVICE)
 
     def errors(self) -> Set[str]:
@@ -58,6 +60,11 @@ def await_health(host: Host, is_good: Callable[[Health], bool]) -> Health:
         time.sleep(1)
         health = Health(host)
     return health
+
+
+def show_health(host: Host) -> str:
+    answer = host.attempt("dmg", "system", "health")
+    return answer.text or answer.error
 
 
 def resolve(name: str) -> Set[str]:

@@ -2,7 +2,7 @@
 from typing import Dict, List, Set
 
 from ..module_utils.programs import Failure, Host, Json, run_module
-from ..module_utils.system import Health, Members, await_health, dmg, ranks_of, resolve
+from ..module_utils.system import Health, Members, await_health, dmg, ranks_of, resolve, show_health
 
 DOCUMENTATION = """
 module: engines
@@ -45,8 +45,10 @@ class Engines:
         ranks = [rank for name in self.params["started"] if not self.servers[name]["maintenance"]
                  for rank in self.servers[name]["ranks"]]
         if ranks and not self.host.dry_run:
-            dmg(self.host, "system", "start", "--wait", "--ranks", ",".join(map(str, ranks)))
+            answer = self.host.attempt("dmg", "system", "start", "--wait", "--ranks", ",".join(map(str, ranks)))
             self.health = Health(self.host)
+            if not answer.ok:
+                raise Failure(f"{answer.error}\n{answer.text}Health: {show_health(self.host)}")
 
     def check_one_system(self, new: List[str]) -> None:
         replicas = self.params["replicas"]

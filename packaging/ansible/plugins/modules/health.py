@@ -1,6 +1,6 @@
 """Waits until health has no error beyond the known ones."""
 from ..module_utils.programs import Failure, Host, Json, run_module
-from ..module_utils.system import Health, await_health
+from ..module_utils.system import Health, await_health, show_health
 
 DOCUMENTATION = """
 module: health
@@ -16,10 +16,7 @@ def check(host: Host) -> Json:
         return health.answers and health.errors() <= set(host.params["known"])
 
     health = await_health(host, is_good)
-    report = "OK"
-    if health.problems or not health.answers:
-        answer = host.attempt("dmg", "system", "health")
-        report = answer.text or answer.error
+    report = show_health(host) if health.problems or not health.answers else "OK"
     if not is_good(health) and not host.dry_run:
         raise Failure(f"The system has an error. Remove it, and repeat the run.\n{report}")
     return {"report": f"Health: {report}".splitlines()}
