@@ -4,6 +4,7 @@
     address: "{{ daos_member.address or inventory_hostname }}"
     state: present
     reason: "{{ daos_reason }}"
+    held: "{{ daos_is_held }}"
     drain: "{{ daos_drain }}"
     allow_unavailable: "{{ daos_allow_unavailable }}"
     reboot: "{{ daos_reason == 'ansible reboot' }}"
