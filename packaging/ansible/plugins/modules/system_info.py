@@ -10,11 +10,16 @@ options:
   servers: {description: The names of the servers., type: list, elements: str, required: true}
   addresses: {description: The own addresses of each server., type: list, elements: list, required: true}
   replicas: {description: Fail unless these names include each replica., type: list, elements: str}
+  names: {description: Fail unless dmg can resolve these., type: list, elements: str, default: []}
   ask: {description: Whether dmg is set up., type: bool, default: true}
 """
 
 
 def describe(host: Host) -> Json:
+    unknown = [name for name in host.params["names"] if not resolve(name)]
+    if unknown:
+        raise Failure(f"The host that runs dmg cannot resolve {', '.join(unknown)}. The inventory's names go into the "
+                      "files of dmg and the agents, so list each server by a name that all hosts resolve.")
     health = Health(host) if host.params["ask"] else None
     answers = health is not None and health.answers
     members = Members(host, health is not None and answers and not health.unformatted)
@@ -31,4 +36,5 @@ def describe(host: Host) -> Json:
 if __name__ == "__main__":
     run_module(describe, servers={"type": "list", "elements": "str", "required": True},
                addresses={"type": "list", "elements": "list", "required": True},
+               names={"type": "list", "elements": "str", "default": []},
                replicas={"type": "list", "elements": "str"}, ask={"type": "bool", "default": True})
