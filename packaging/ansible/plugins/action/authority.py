@@ -16,8 +16,9 @@ def list_certificates(directory: Path) -> Dict[str, Json]:
     found = {Path(entry["path"]).stem: entry for entry in reversed(answer.response.get("certificates", []))
              if Path(entry["path"]).parent.name != "clients"}
     if "daosCA" not in found:
-        raise Failure(f"New and renewed certificates need the CA. Bring its directory back to {directory}, or set "
-                      "daos_ca_dir. Only a run without --limit on empty hosts creates a CA.")
+        raise Failure(f"New and renewed certificates need the CA. Bring its directory back to {directory} and let "
+                      "Ansible's user own it, or set daos_ca_dir. Only a run without --limit on empty hosts creates "
+                      f"a CA.\n{answer.error}")
     return found
 
 
