@@ -56,7 +56,7 @@
   when: daos_plan | length > 0
   changed_when: ansible_check_mode and daos_host.needs.server | default([]) | length > 0
   vars:
-    daos_plan: "{{ (lookup('ansible.builtin.template', 'plan.j2') or '').splitlines() }}"
+    daos_plan: "{{ (lookup('ansible.builtin.template', 'plan.j2') or '').strip().splitlines() }}"
 
 - name: Stop at what this run may not do
   ansible.builtin.fail:

@@ -11,7 +11,8 @@
 
 - name: Choose the host that runs dmg, and make SSH notice a host that goes silent
   ansible.builtin.set_fact:
-    daos_dmg_host: "{{ (groups.daos_admins | select('in', ansible_play_hosts_all) | list + groups.daos_admins) | first }}"
+    daos_dmg_host: >-
+      {{ (groups.daos_admins | select('in', ansible_play_hosts_all + daos_limit) | list + groups.daos_admins) | first }}
     ansible_ssh_extra_args: >-
       {{ ansible_ssh_extra_args | default(lookup('ansible.builtin.config', 'ssh_extra_args', plugin_type='connection',
                                                  plugin_name='ssh')) or '' }} -o ServerAliveInterval=10

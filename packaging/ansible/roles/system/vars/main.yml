@@ -9,6 +9,8 @@ daos_description:
   template: "{{ daos_template }}"
   ca_dir: "{{ daos_ca_dir }}"
 daos_managed_roles: "{{ [] if daos_keep_config | bool else daos_roles }}"
+# Also the hosts outside the play. The lookup does not read a limit of the form @FILE.
+daos_limit: "{{ [] if '@' in ansible_limit | default('') else query('inventory_hostnames', ansible_limit | default('all')) }}"
 
 # These follow --limit, and are meant for plays without `serial` that have all groups.
 daos_selected_servers: "{{ groups.daos_servers | select('in', ansible_play_hosts_all) | list }}"
