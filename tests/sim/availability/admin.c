@@ -150,8 +150,7 @@ fill(struct world *w, struct pool *p, enum avail_command command, unsigned rank)
 	unsigned ranks = leader_command(w, command, BIT(rank), false);
 
 	check_filling(w, ranks, command == AVAIL_CMD_POOL_PLACE);
-	p->second_out |= ranks & ~p->ranks;
-	p->ranks |= ranks;
+	pool_add_ranks(w, p, ranks);
 	(void)pool_reintegrate(w, p, ranks, false);
 }
 

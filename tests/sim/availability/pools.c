@@ -78,6 +78,14 @@ take_second_out(struct world *w, struct pool *p, unsigned ranks)
 	p->second_out |= ranks;
 }
 
+/* The target of a faulty drive stays out, and counts as out since the extension. */
+void
+pool_add_ranks(struct world *w, struct pool *p, unsigned ranks)
+{
+	take_second_out(w, p, ranks & ~p->ranks);
+	p->ranks |= ranks;
+}
+
 unsigned
 pool_stuck_ranks(const struct world *w, const struct pool *p)
 {

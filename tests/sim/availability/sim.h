@@ -289,6 +289,7 @@ void pool_query(const struct world *w, const struct pool *p, bool lists_targets,
 /* The engine takes the second target of the rank out. */
 /* The ranks whose exclusion the engine that leads the pool skips. */
 unsigned pool_stuck_ranks(const struct world *w, const struct pool *p);
+void     pool_add_ranks(struct world *w, struct pool *p, unsigned ranks);
 void     pool_exclude_target(struct world *w, struct pool *p, unsigned rank);
 /* The server leaves out a target on a faulty drive. Returns an error, POOL_DECLINES, or NULL. */
 const char       *pool_reintegrate(struct world *w, struct pool *p, unsigned ranks,
