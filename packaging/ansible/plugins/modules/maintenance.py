@@ -1,5 +1,5 @@
 """Begins or ends the maintenance of one host."""
-from ..module_utils.programs import Answer, Failure, Host, Json, run_module
+from ..module_utils.programs import Failure, Host, Json, run_module
 from ..module_utils.system import dmg
 
 DOCUMENTATION = """
@@ -10,23 +10,23 @@ options:
   address: {description: The host's address in the system., required: true}
   state: {description: Whether the host is in maintenance., choices: [present, absent], required: true}
   reason: {description: What C(dmg system maintenance list) shows.}
-  held: {description: An earlier run has left the host in maintenance., type: bool, default: false}
+  held: {description: Another run has put the host into maintenance., type: bool, default: false}
   drain: {description: Move the data away first., type: bool, default: false}
   allow_unavailable: {description: Also hold pools without redundancy., type: bool, default: false}
   reboot: {description: Refuse a host whose pools a reboot could erase., type: bool, default: false}
 """
 
 
-def ask_to_enter(host: Host, *options: str) -> Answer:
-    params = host.params
-    return host.attempt("dmg", "--json", "system", "maintenance", "enter", params["address"], "--reason",
-                        params["reason"], *["--drain"] * params["drain"],
-                        *["--allow-unavailable"] * params["allow_unavailable"], *options)
-
-
 def enter(host: Host, *options: str) -> None:
     params = host.params
-    answer = ask_to_enter(host, *options).checked()
+    answer = host.attempt("dmg", "--json", "system", "maintenance", "enter", params["address"], "--reason",
+                          params["reason"], *["--drain"] * params["drain"],
+                          *["--allow-unavailable"] * params["allow_unavailable"], *options)
+    # The other run can be a colleague's that is still at work.
+    if params["held"] and not answer.ok:
+        raise Failure(f"{answer.error}\nAnother run has begun this maintenance. No --force is needed. Only if that run "
+                      f"has stopped, repeat this one after: dmg system maintenance exit {params['address']}")
+    answer.checked()
     if params["reboot"] and answer.response.get("conditions"):
         raise Failure("\n".join([f"A reboot of {params['address']} could erase pools. See docs/ramdisks.md.",
                                  *answer.warnings]))
@@ -42,18 +42,16 @@ def check_start(host: Host) -> None:
 
 
 def change(host: Host) -> Json:
-    is_wanted = host.params["state"] == "present"
-    # An earlier run's maintenance can be a colleague's, or half ended. A new one passes all checks again.
-    if not is_wanted or (host.params["held"] and not ask_to_enter(host, "--dry-run").ok):
-        if host.dry_run:
-            return {"changed": True}
-        dmg(host, "system", "maintenance", "exit", host.params["address"])
-    if is_wanted:
+    if host.params["state"] == "present":
         enter(host, "--dry-run")
-    if is_wanted and not host.dry_run:
-        enter(host)
-        if host.params["reboot"]:
-            check_start(host)
+    if host.dry_run:
+        return {"changed": True}
+    if host.params["state"] == "absent":
+        dmg(host, "system", "maintenance", "exit", host.params["address"])
+        return {"changed": True}
+    enter(host)
+    if host.params["reboot"]:
+        check_start(host)
     return {"changed": True}
 
 
