@@ -112,12 +112,6 @@ earliest_safe_epoch(const void *stripe)
 	return 0;
 }
 
-static bool
-probe(void)
-{
-	return is_error(IN_PROGRESS, "DER_INPROGRESS");
-}
-
 static const struct dependency dependencies[] = {
     {"ds_cont_ec_timestamp_update", (void *)&record_write},
     {"d_hlc_get", (void *)&now},
@@ -127,6 +121,6 @@ static const struct dependency dependencies[] = {
 };
 
 struct import aggregation_import = {OBJECT_MODULE, "cont_aggregate_interval", aggregate,
-				    dependencies, probe};
+				    dependencies,  .error = IN_PROGRESS,      "DER_INPROGRESS"};
 struct import rebuild_import     = {"librebuild.so", "ds_pool_child_lookup", look_up_for_rebuild};
 struct import last_write_import  = {"libvos_srv.so", "vos_ilog_last_update", last_write_to_key};

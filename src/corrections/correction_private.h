@@ -22,8 +22,6 @@ typedef uintptr_t word; /* a whole register */
 bool corrects(enum engine_defect defect);
 /* For a wrapper that changes nothing because a structure is not as expected. Revokes all its users. */
 void correction_revoke(const struct import *import);
-/* For probes: whether the engine has this name for the error number. */
-bool is_error(int number, const char *name);
 
 extern struct import absent_import, aggregation_import, boundary_import, change_import,
     compare_import, container_write_import, discard_import, entry_import, fetch_import,

@@ -87,7 +87,8 @@ probe(void)
 	const struct name a = {{(word) "a", 1, 1}}, b = {{(word) "b", 1, 1}};
 
 	return (uint8_t)are_equal(&a, &a, 0, 0, 0, 0) == 1 &&
-	       (uint8_t)are_equal(&a, &b, 0, 0, 0, 0) == 0 && is_error(NO_MEMORY, "DER_NOMEM");
+	       (uint8_t)are_equal(&a, &b, 0, 0, 0, 0) == 0;
 }
 
-struct import compare_import = {OBJECT_MODULE, "daos_iov_cmp", are_equal, NULL, probe};
+struct import compare_import = {OBJECT_MODULE, "daos_iov_cmp", are_equal,  NULL,
+				probe,         NO_MEMORY,      "DER_NOMEM"};

@@ -26,7 +26,9 @@ struct import {
 	const char *function;
 	void       *wrapper;
 	const struct dependency *dependencies; /* optional; ends with zeroes */
-	bool (*probe)(void); /* optional: whether the wrapper fits; the engine has no pool yet */
+	bool (*probe)(void);    /* optional: whether the wrapper fits; the engine has no pool yet */
+	int         error;      /* optional: a number that the wrapper uses */
+	const char *error_name; /* which the engine must have for it */
 
 	/* Set by import_find(). */
 	void              *original;

@@ -67,12 +67,13 @@ corrects(enum engine_defect defect)
 	return (installed & defect) != 0;
 }
 
-bool
-is_error(int number, const char *name)
+static bool
+is_as_known(const struct import *i)
 {
 	const char *(*name_of)(int) = dlsym(RTLD_DEFAULT, "d_errstr");
 
-	return name_of != NULL && strcmp(name_of(number), name) == 0;
+	return (i->error == 0 || (name_of && strcmp(name_of(i->error), i->error_name) == 0)) &&
+	       (i->probe == NULL || i->probe());
 }
 
 /* Returns NULL, or why the wrapper is not to be used. */
@@ -92,7 +93,7 @@ wrap(struct import *import)
 		memcpy(d->pointer, (const void *)&address, sizeof(address));
 	}
 	why = import_find(import);
-	if (why == NULL && import->probe != NULL && !import->probe())
+	if (why == NULL && !is_as_known(import))
 		why = "it does not behave as in the known release";
 	why = why ?: import_redirect(import, import->wrapper);
 	if (why == NULL)

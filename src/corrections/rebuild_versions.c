@@ -86,17 +86,12 @@ start_task(void *uuid, void *ret_version, void *ret_is_idle, word r4, word r5, w
 	return rc;
 }
 
-static bool
-probe(void)
-{
-	return is_error(STALE, "DER_STALE");
-}
-
 static const struct dependency dependencies[] = {{"ds_pool_lookup", (void *)&find_pool},
 						 {"ds_pool_put", (void *)&put_pool},
 						 {"ds_rebuild_query", (void *)&query_status},
 						 {"d_hlc_get", (void *)&now},
 						 {0}};
 
-struct import start_import = {"librebuild.so", "ds_pool_svc_query_map_dist", start_task,
-			      dependencies, probe};
+struct import start_import = {"librebuild.so", "ds_pool_svc_query_map_dist",
+			      start_task,      dependencies,
+			      .error = STALE,  "DER_STALE"};

@@ -17,11 +17,5 @@ fetch_boundary(void *cache, unsigned char *container, word r3, word r4, word r5,
 	return rc == NO_SUCH_CONTAINER ? fetch(cache, container, r3, r4, r5, r6) : rc;
 }
 
-static bool
-probe(void)
-{
-	return is_error(NO_SUCH_CONTAINER, "DER_CONT_NONEXIST");
-}
-
 struct import boundary_import = {OBJECT_MODULE, "ds_cont_fetch_ec_agg_boundary", fetch_boundary,
-				 NULL, probe};
+				 .error = NO_SUCH_CONTAINER, "DER_CONT_NONEXIST"};

@@ -74,10 +74,10 @@ merge_versions(uint64_t handle, struct epochs *epochs, void *yield, struct param
 static bool
 prepare(void)
 {
-	return is_error(IN_PROGRESS, "DER_INPROGRESS") &&
-	       (key != NULL || create_key(NULL, &key) == 0);
+	return key != NULL || create_key(NULL, &key) == 0;
 }
 
-struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object, dependencies, prepare};
-struct import merge_versions_import = {"libcont.so", "vos_aggregate", merge_versions, dependencies,
-				       prepare};
+struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object,     dependencies,
+			     prepare,       IN_PROGRESS,        "DER_INPROGRESS"};
+struct import merge_versions_import = {"libcont.so", "vos_aggregate", merge_versions,  dependencies,
+				       prepare,      IN_PROGRESS,     "DER_INPROGRESS"};

@@ -53,13 +53,8 @@ discard_moved(word container, void *object, struct epochs *epochs, word yield, w
 	return ORIGINAL(moved_import, discard_moved)(container, object, epochs, yield, arg, r6);
 }
 
-static bool
-probe(void)
-{
-	return is_error(NO_SUCH_EXTENT, "DER_ENOENT");
-}
-
-struct import returning_import = {"libpool.so", "vos_discard", discard_returning, NULL, probe};
+struct import returning_import = {"libpool.so", "vos_discard", discard_returning,
+				  .error = NO_SUCH_EXTENT, "DER_ENOENT"};
 struct import layout_import    = {"librebuild.so", "pl_obj_layout_contains", is_in_layout};
 struct import moved_import     = {"librebuild.so", "vos_discard", discard_moved,
 				  (const struct dependency[]){{"d_hlc_get", (void *)&now}, {0}}};

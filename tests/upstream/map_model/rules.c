@@ -22,14 +22,6 @@ correction_revoke(const struct import *import)
 	abort(); /* one of its structures differs from upstream's header */
 }
 
-bool
-is_error(int number, const char *name)
-{
-	const char *(*name_of)(int) = dlsym(RTLD_DEFAULT, "d_errstr");
-
-	return strcmp(name_of(number), name) == 0;
-}
-
 static void
 wrap(struct import *import, enum engine_defect defect)
 {
