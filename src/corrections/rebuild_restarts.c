@@ -17,7 +17,7 @@
 
 struct report { /* struct rebuild_iv */
 	unsigned char uuid[UUID_SIZE];
-	uint64_t      counts[9];
+	uint64_t      counts[4], term, more[4];
 	uint32_t      unused[3], rank, leader, version, generation, flags;
 	int32_t       error;
 };
@@ -28,7 +28,8 @@ static PER_TARGET struct discard { /* on the stack of its user-level thread */
 } *waiting;
 
 static struct status *(*find_running)(void *uuid, uint32_t version, uint32_t generation);
-static void (*put_running)(struct status *running);
+static uint32_t *(*find_job)(void *uuid, uint32_t operation, uint32_t version, uint32_t generation);
+static void (*put_running)(struct status *running), (*put_job)(uint32_t *job);
 static void (*query_local)(void *uuid, uint32_t operation, uint32_t *ret_version, void *, void *);
 static void (*abort_local)(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
 static int (*sleep_ms)(uint64_t ms);
@@ -59,11 +60,26 @@ led_task(void *uuid)
 static bool
 is_outdated(struct report *r)
 {
+	void *map = r->version == local_version(r->uuid, REBUILD) ? map_of(r->uuid) : NULL;
 	const struct status *led = led_task(r->uuid);
-	void                *map = map_of(r->uuid);
 
-	return map != NULL && r->version == local_version(r->uuid, REBUILD) &&
-	       r->version < pool_map.get_version(map) && (led == NULL || led->state != COMPLETED);
+	return map != NULL && r->version < pool_map.get_version(map) &&
+	       (led == NULL || led->state != COMPLETED);
+}
+
+/* For an engine that has missed the end. The record is a struct rebuild_tgt_pool_tracker. */
+static void
+end_local_rebuild(struct report *r)
+{
+	uint32_t *job = find_job(r->uuid, REBUILD, r->version, r->generation);
+
+	if (job == NULL)
+		return;
+	if (job[54] == (uint32_t)r->term) /* rt_leader_term */
+		job[75] |= 0x40;          /* rt_global_done */
+	else
+		correction_revoke(&report_import);
+	put_job(job);
 }
 
 /* Each engine reports to the leader every two seconds, and the leader to all. */
@@ -71,17 +87,21 @@ static int
 send_report(void *channel, struct report *r, word shortcut, word mode, word repeats, word r6)
 {
 	__typeof__(send_report) *send = report_import.original;
+	bool has_map = false; /* all engines; one without it can refuse a message */
 
 	for (const struct discard *d = waiting; d != NULL; d = d->next)
 		if (memcmp(d->uuid, r->uuid, UUID_SIZE) == 0)
 			r->error = r->error ?: STALE;
+	if (r->version < local_version(r->uuid, ANY)) /* of the latest task */
+		end_local_rebuild(r);
 	if (r->rank != r->leader || !is_outdated(r))
 		return send(channel, r, shortcut, mode, repeats, r6);
 	r->flags = 0;
 	r->error = r->error ?: STALE;
 	(void)send(channel, r, 0, 0, false, r6); /* to itself; a stopped rebuild keeps its error */
 	r->flags = HAS_ENDED;                    /* nobody else would end that of a former leader */
-	return send(channel, r, 0, TO_ALL, repeats, r6);
+	(void)((int (*)(void *, void *, bool *))start_import.original)(r->uuid, NULL, &has_map);
+	return has_map || led_task(r->uuid) ? send(channel, r, 0, TO_ALL, repeats, r6) : 0;
 }
 
 /* The caller has locked the map, so no change can follow this check. */
@@ -122,14 +142,15 @@ find_pool(void *uuid, void *ret, word r3, word r4, word r5, word r6)
 static bool
 probe(void)
 {
-	return dladdr1(discard_handler, &(Dl_info){0}, (void **)&discard_symbol, RTLD_DL_SYMENT) !=
-		   0 &&
-	       discard_symbol != NULL;
+	(void)dladdr1(discard_handler, &(Dl_info){0}, (void **)&discard_symbol, RTLD_DL_SYMENT);
+	return discard_symbol != NULL;
 }
 
 static const struct dependency dependencies[] = {
     {"rebuild_global_pool_tracker_lookup", (void *)&find_running},
     {"rgt_put", (void *)&put_running},
+    {"rpt_lookup", (void *)&find_job},
+    {"rpt_put", (void *)&put_job},
     {"ds_rebuild_running_query", (void *)&query_local},
     {"ds_rebuild_abort", (void *)&abort_local},
     {"dss_sleep", (void *)&sleep_ms},

@@ -141,6 +141,15 @@ a_host_beside() { seq 6 | grep -vx "${@/#/-e}" | tail -n 1; }
 	survives_loss_of 4
 }
 
+# lossy_site HOSTS: after lose_messages, the engines hear no more from the leader about the running rebuild.
+lossy_site() {
+	LOST_MESSAGES=$BATS_TEST_TMPDIR
+	"${CC:-cc}" -shared -fPIC -o "$LOST_MESSAGES/lost_messages.so" "$BATS_TEST_DIRNAME/lost_messages.c" -ldl
+	ENGINE_PRELOAD=${ENGINE_PRELOAD:+$ENGINE_PRELOAD:}$LOST_MESSAGES/lost_messages.so \
+		ENGINE_VARIABLES=LOST_MESSAGES=$LOST_MESSAGES filled_site "$1"
+}
+lose_messages() { touch "$LOST_MESSAGES/$(pool_field .version)"; }
+
 # dies_in HOST DMG_ARGUMENT...: the host dies while the command waits for its data. The command fails, and sets $output.
 dies_in() {
 	local job status=0
@@ -148,6 +157,7 @@ dies_in() {
 	dmg "${@:2}" --wait=8m >"$H/wait.out" 2>&1 3>&- &
 	job=$!
 	await_moving "$1"
+	[ -z "${LOST_MESSAGES:-}" ] || lose_messages
 	cut_power "$1"
 	tc qdisc del dev "host$1" root
 	in_host "$1" tc qdisc del dev eth0 root || true # the power cut may have removed it
@@ -165,6 +175,42 @@ dies_in() {
 	dies_in 5 pool reintegrate tank --ranks "$(rank_of 5)"
 	is_rebuilt tank 2
 	survives_loss_of 4
+}
+
+@test "writes go on if the engines miss the end of a failed reintegration" {
+	local host
+	lossy_site 5
+	host=$(a_host_beside "$(host_of "$(pool_field .svc_ldr)")" 6)
+	moves 2 dmg pool drain tank --ranks "$(rank_of "$host")"
+	dies_in "$host" pool reintegrate tank --ranks "$(rank_of "$host")"
+	await_steps 10
+	stop_writers
+	read_all
+}
+
+# has_lost_maps_above VERSION: by the third attempt, the leader has found the rebuild outdated.
+has_lost_maps_above() {
+	[ "$(grep -ohP 'failed to distribute pool map \K\d+' "$H"/*/log/engine0.log* | awk -v old="$1" '$1 > old' | wc -l)" -ge 3 ]
+}
+
+@test "writes go on if the engines get the map late after the leader's death, and no task follows" {
+	local leader other version
+	lossy_site 5
+	leader=$(host_of "$(pool_field .svc_ldr)")
+	other=$(a_host_beside "$leader" 6)
+	dmg pool drain tank --ranks "$(rank_of "$other")"
+	dmg pool set-prop tank self_heal:exclude
+	await_moving "$other"
+	version=$(pool_field .version)
+	touch "$LOST_MESSAGES/maps"
+	cut_power "$leader"
+	tc qdisc del dev "host$other" root
+	in_host "$other" tc qdisc del dev eth0 root
+	wait_until 240 has_lost_maps_above "$version"
+	rm "$LOST_MESSAGES/maps"
+	await_steps 10
+	stop_writers
+	read_all
 }
 
 # reports_failed_extension PATTERN: with that advice, and without a problem of the pool's data.

@@ -88,9 +88,27 @@ report(uint32_t version, uint32_t rank)
 	return rebuilding_pool.led.error;
 }
 
+/* Whether a rank ends its part of a rebuild that nobody leads. Rank 0 leads the pool. */
+static bool
+ends_orphan(uint32_t rank, uint32_t later_version, bool sends_map)
+{
+	struct rebuild_report r = {{7}, .term = 3, .rank = rank, .version = 4};
+
+	rebuilding_pool.led           = (struct rebuild_status){0};
+	rebuilding_pool.local_version = r.version;
+	rebuilding_pool.local_job[54] = (uint32_t)r.term;
+	rebuilding_pool.later_version = later_version;
+	rebuilding_pool.sends_map     = sends_map;
+	assert(rebuild_iv_update(NULL, &r, 1, 0, false) == 0);
+	rebuilding_pool.later_version = 0;
+	return rebuilding_pool.local_version == 0;
+}
+
 bool
 continues_outdated_rebuild(void)
 {
 	assert(report(5, 0) == 0 && report(4, 1) == 0);
-	return report(4, 0) != STALE;
+	assert(!ends_orphan(1, 0, false)); /* an uncorrected leader may resume it */
+	assert(!ends_orphan(0, 0, true));  /* the others could miss the message */
+	return report(4, 0) != STALE || !ends_orphan(1, 5, false) || !ends_orphan(0, 0, false);
 }

@@ -1,5 +1,6 @@
 /* The records of a pool's rebuilds, in the stand-in's library. */
 #include <assert.h>
+#include <stddef.h>
 
 #include "stand_in.h"
 
@@ -21,7 +22,10 @@ ds_pool_put(void *pool)
 int
 ds_pool_svc_query_map_dist(void *uuid, uint32_t *ret_version, bool *ret_is_idle)
 {
-	*ret_version = rebuilding_pool.map->version;
+	if (ret_version != NULL)
+		*ret_version = rebuilding_pool.map->version;
+	if (ret_is_idle != NULL)
+		*ret_is_idle = !rebuilding_pool.sends_map;
 	return 0;
 }
 
@@ -37,6 +41,23 @@ ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, 
 			 void *generation)
 {
 	*ret_version = rebuilding_pool.local_version;
+	if (operation != REBUILD && rebuilding_pool.later_version != 0)
+		*ret_version = rebuilding_pool.later_version;
+}
+
+void *
+rpt_lookup(void *uuid, uint32_t operation, uint32_t version, uint32_t generation)
+{
+	assert(operation == REBUILD && rebuilding_pool.local_version != 0);
+	return rebuilding_pool.local_job;
+}
+
+void
+rpt_put(void *job)
+{
+	assert(job == rebuilding_pool.local_job);
+	if (rebuilding_pool.local_job[75] == 0x40)
+		rebuilding_pool.local_version = rebuilding_pool.local_job[75] = 0;
 }
 
 void

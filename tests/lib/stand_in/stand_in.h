@@ -250,7 +250,7 @@ struct rebuild_status {
 };
 
 struct rebuild_report {
-	uint64_t uuid[2], counts[9];
+	uint64_t uuid[2], counts[4], term, more[4];
 	uint32_t unused[3], rank, leader, version, generation;
 	unsigned has_ended : 1, others : 3, is_for_all : 1;
 	int32_t  error;
@@ -261,18 +261,23 @@ extern struct rebuilding_pool {
 	struct pool_map      *map;
 	struct rebuild_status led;           /* version 0 if this engine leads no task */
 	uint32_t              local_version; /* 0 if it works on none */
+	uint32_t              local_job[76]; /* the record of that task */
+	uint32_t              later_version; /* of a cleanup beside it, or 0 */
+	bool                  sends_map;
 } rebuilding_pool;
 
-int  ds_pool_lookup(void *uuid, struct rebuilding_pool **ret);
-void ds_pool_put(void *pool);
-int  ds_pool_svc_query_map_dist(void *uuid, uint32_t *ret_version, bool *ret_is_idle);
-int  ds_rebuild_query(void *uuid, struct rebuild_status *ret);
-void ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, void *epoch,
-			      void *generation);
-void ds_rebuild_abort(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
-int  rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcut,
-		       unsigned mode, bool repeats);
-void rgt_put(void *status);
+int   ds_pool_lookup(void *uuid, struct rebuilding_pool **ret);
+void  ds_pool_put(void *pool);
+int   ds_pool_svc_query_map_dist(void *uuid, uint32_t *ret_version, bool *ret_is_idle);
+int   ds_rebuild_query(void *uuid, struct rebuild_status *ret);
+void  ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, void *epoch,
+			       void *generation);
+void  ds_rebuild_abort(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
+int   rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcut,
+			unsigned mode, bool repeats);
+void  rgt_put(void *status);
+void  rpt_put(void *job);
+void *rpt_lookup(void *uuid, uint32_t operation, uint32_t version, uint32_t generation);
 struct rebuild_status *rebuild_global_pool_tracker_lookup(void *uuid, uint32_t version,
 							  uint32_t generation);
 

@@ -269,7 +269,10 @@ ds_pool_lookup(const uuid_t uuid, struct ds_pool **ret)
 int
 ds_pool_svc_query_map_dist(uuid_t uuid, uint32_t *ret_version, bool *ret_is_idle)
 {
-	*ret_version = the_pool.sp_map_version;
+	if (ret_version != NULL)
+		*ret_version = the_pool.sp_map_version;
+	if (ret_is_idle != NULL)
+		*ret_is_idle = true;
 	return 0;
 }
 
