@@ -31,9 +31,11 @@ wrap(struct import *import, enum engine_defect defect)
 		assert(address != NULL);
 		memcpy(d->pointer, (const void *)&address, sizeof(address));
 	}
+	if (import_find(import) != NULL) /* another wrapper may call the original */
+		abort();
 	if (!corrects(defect))
 		return;
-	if (import_find(import) != NULL || (import->probe != NULL && !import->probe()) ||
+	if ((import->probe != NULL && !import->probe()) ||
 	    import_redirect(import, import->wrapper) != NULL)
 		abort();
 	import->is_installed = true;
