@@ -47,12 +47,15 @@ start_pool() {
 	expect '^OK$' health
 }
 
+is_checked() { [[ $(dmg system health) != *POOL_UNCHECKED* ]]; }
+
 @test "the rebuild that reopens containers ends although the excluded hosts had lost power" {
 	SITE_BUFFERS=1 start_pool 5 rd_fac:1
 	fill tank coded EC_2P1GX --dir-oclass RP_2G1
 	ranks=$(rank_of 4),$(rank_of 5)
 	cut_power 4 5
 	expect RANK_AWAITED health
+	wait_until 240 is_checked # its leader may have been on those hosts
 	run -0 dmg system exclude --ranks "$ranks"
 	[[ $output == *'are closed and data becomes unavailable: tank'* ]]
 	wait_until 400 is_rebuilt tank 4
