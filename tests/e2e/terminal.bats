@@ -13,6 +13,8 @@ shell() {
 }
 plain() { tr '\r' '\n' <<<"$output" | sed "s/$ESC\[[0-9;]*[mK]//g"; }
 fits() { [ "$(plain | wc -L)" -le "$1" ]; }
+# Other programs write to the engines' file system. The two columns go by position, so a moved cell still shows.
+without_free_space() { sed -E '/^127\.0\.0\.1 .* % /s/^(.{20}).{18}/\1/' <<<"$output"; }
 
 @test "states and severities have colour only on a terminal that allows it" {
 	new_system 2
@@ -60,9 +62,9 @@ fits() { [ "$(plain | wc -L)" -le "$1" ]; }
 		'system frobnicate' 'pool query a-pool-with-a-long-name' 'pool destroy nothing' 'pool create --scm-size 32M tank' \
 		'storage query usage' 'storage scan -l 127.0.0.1:1' "-j system query --ranks 0 --ranks 1"; do
 		run shell 50 "d $command 2>&1 | cat"
-		piped=$output
+		piped=$(without_free_space)
 		run shell 50 "d $command"
-		diff <(echo "$piped") <(echo "$output")
+		diff <(echo "$piped") <(without_free_space)
 	done
 	jq -e '.response.warnings[0] | contains("is ignored")' <<<"$output"
 	# As upstream's functional tests read the result.
