@@ -20,12 +20,15 @@ teardown_file() { end_host; }
 	[ "$(dmg_json pool list | jq -c .response.pools)" = null ]
 }
 
-@test "all engines of a disk can be given their share of it" {
+shares_fit() {
 	local avail total
 	avail=$(df --output=avail -B1 "$H" | tail -1)
 	total=$(dmg_json storage query usage | jq '[.response.HostStorage[].storage.scm_namespaces[].mount.usable_bytes] | add')
-	[ "$total" -gt 0 ]
-	[ "$total" -le "$avail" ]
+	[ "$total" -gt 0 ] && [ "$total" -le "$avail" ]
+}
+
+@test "all engines of a disk can be given their share of it" {
+	wait_until 20 shares_fit # another program can free space between the two readings
 	# What cannot succeed does not take space either.
 	run dmg pool create --scm-size "$(df --output=size -B1 "$H" | tail -1)B" --ranks 0 huge
 	[[ $output == *DER_NOSPACE* ]]
