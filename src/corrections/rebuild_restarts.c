@@ -87,12 +87,11 @@ static int
 send_report(void *channel, struct report *r, word shortcut, word mode, word repeats, word r6)
 {
 	__typeof__(send_report) *send = report_import.original;
-	bool has_map = false; /* all engines; one without it can refuse a message */
 
 	for (const struct discard *d = waiting; d != NULL; d = d->next)
 		if (memcmp(d->uuid, r->uuid, UUID_SIZE) == 0)
 			r->error = r->error ?: STALE;
-	if (r->version < local_version(r->uuid, ANY)) /* of the latest task */
+	if (r->rank != r->leader && r->version < local_version(r->uuid, ANY)) /* the latest task */
 		end_local_rebuild(r);
 	if (r->rank != r->leader || !is_outdated(r))
 		return send(channel, r, shortcut, mode, repeats, r6);
@@ -100,8 +99,7 @@ send_report(void *channel, struct report *r, word shortcut, word mode, word repe
 	r->error = r->error ?: STALE;
 	(void)send(channel, r, 0, 0, false, r6); /* to itself; a stopped rebuild keeps its error */
 	r->flags = HAS_ENDED;                    /* nobody else would end that of a former leader */
-	(void)((int (*)(void *, void *, bool *))start_import.original)(r->uuid, NULL, &has_map);
-	return has_map || led_task(r->uuid) ? send(channel, r, 0, TO_ALL, repeats, r6) : 0;
+	return send(channel, r, 0, TO_ALL, true, r6); /* an engine refuses until it has the map */
 }
 
 /* The caller has locked the map, so no change can follow this check. */

@@ -68,7 +68,7 @@ configure_host() {
 	on "$1" config_set "/^control_addr/d; s/^port:.*/port: 10001/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$2]/"
 	on "$1" config_set "s/^provider:.*/provider: ${UPSTREAM_PROVIDER:-ofi+tcp;ofi_rxm}/" # upstream's ofi+tcp needs libfabric 1.18
 	on "$1" config_line 'disable_vmd: true'
-	[ -z "${UNCORRECTED:-}" ] || on "$1" config_line 'disable_engine_corrections: true'
+	[[ -z ${UNCORRECTED:-} && $1 != "${UNCORRECTED_HOST:-}" ]] || on "$1" config_line 'disable_engine_corrections: true'
 	if has_drives; then
 		mkdir "$H/$1"/{meta,slots}
 		if [ -n "${METADATA_DEVICE:-}" ]; then

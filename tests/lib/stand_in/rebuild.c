@@ -104,11 +104,18 @@ ends_orphan(uint32_t rank, uint32_t later_version, bool sends_map)
 	return rebuilding_pool.local_version == 0;
 }
 
+static bool
+announces_end(uint32_t later_version, bool sends_map)
+{
+	rebuilding_pool.all_have_ended = false;
+	return ends_orphan(0, later_version, sends_map) && rebuilding_pool.all_have_ended;
+}
+
 bool
 continues_outdated_rebuild(void)
 {
 	assert(report(5, 0) == 0 && report(4, 1) == 0);
 	assert(!ends_orphan(1, 0, false)); /* an uncorrected leader may resume it */
-	assert(!ends_orphan(0, 0, true));  /* the others could miss the message */
-	return report(4, 0) != STALE || !ends_orphan(1, 5, false) || !ends_orphan(0, 0, false);
+	return report(4, 0) != STALE || !ends_orphan(1, 5, false) || !announces_end(0, false) ||
+	       !announces_end(0, true) || !announces_end(5, false);
 }

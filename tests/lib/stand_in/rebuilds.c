@@ -73,8 +73,11 @@ rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcu
 {
 	if (!report->is_for_all && rebuilding_pool.led.error == 0)
 		rebuilding_pool.led.error = report->error;
-	if (report->is_for_all && report->has_ended && mode != 0)
+	if (report->is_for_all && report->has_ended && mode != 0) {
 		rebuilding_pool.local_version = 0;
+		/* An engine that lacks the map refuses the first attempt. */
+		rebuilding_pool.all_have_ended = repeats || !rebuilding_pool.sends_map;
+	}
 	return 0;
 }
 

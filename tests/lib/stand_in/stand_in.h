@@ -263,7 +263,7 @@ extern struct rebuilding_pool {
 	uint32_t              local_version; /* 0 if it works on none */
 	uint32_t              local_job[76]; /* the record of that task */
 	uint32_t              later_version; /* of a cleanup beside it, or 0 */
-	bool                  sends_map;
+	bool                  sends_map, all_have_ended;
 } rebuilding_pool;
 
 int   ds_pool_lookup(void *uuid, struct rebuilding_pool **ret);
