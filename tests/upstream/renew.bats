@@ -60,7 +60,7 @@ clush() {
 
 # ---- the site ----
 
-# old_site: hosts 1 to 3 run under fio. Hosts 4 to 6 are blank and off.
+# old_site SVC_RF: hosts 1 to 3 have a pool with files. Hosts 4 to 6 are blank and off.
 old_site() {
 	local box i
 	DAOS_DTX_BATCHED_ULT_MAX=0
@@ -86,10 +86,20 @@ old_site() {
 		mount_box $box
 		for i in 1 2 3 4 5 6; do cp "$H/data" "$H/$box/old$i"; done # fio would overwrite what a step has lost
 	done
+	wait_until 60 dmg system health
+}
+
+start_job() {
 	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
 	LOAD_PID=$!
 	wait_until 200 test -s "$H/round"
-	wait_until 60 dmg system health
+}
+
+unmount_boxes() {
+	local box
+	kill -KILL "${DFUSE_PIDS[@]}"
+	for box in "${BOXES[@]}"; do umount --lazy "$H/$box"; done
+	DFUSE_PIDS=()
 }
 
 # follow STEP...
@@ -128,9 +138,7 @@ survives_loss_of() {
 	echo "fio has written and verified $(<"$H/round") rounds" | note
 	[ "$(dmg_json system query | jq -c '[.response.members[].addr] | sort')" = "[\"$(address 4)\",\"$(address 5)\",\"$(address 6)\"]" ]
 
-	kill -KILL "${DFUSE_PIDS[@]}"
-	for box in "${BOXES[@]}"; do umount --lazy "$H/$box"; done
-	DFUSE_PIDS=()
+	unmount_boxes
 	cut_power 1 2 3
 	moves $(($(pool_field .disabled_targets) + 2)) cut_power "$1"
 	for box in "${BOXES[@]}"; do
@@ -142,6 +150,7 @@ survives_loss_of() {
 
 @test "three new hosts replace three replicas under fio, and then survive the loss of one" {
 	old_site 1
+	start_job
 	follow 1 2 3 4 5
 	grep -q 'Planned step 3 of 3' "$H/step.out"
 	grep -q 'too few fault domains would remain for the default class' "$H/step.out"
@@ -152,6 +161,7 @@ survives_loss_of() {
 @test "a new host dies in the drain and is replaced, and the three then survive the loss of another" {
 	local rank is_done=yes
 	old_site 2
+	start_job
 	follow 1 2 3 4
 	rank=$(rank_of 4)
 	DYING=4
@@ -168,4 +178,23 @@ survives_loss_of() {
 	[ -n "$is_done" ] || follow 5
 	wait_until 120 dmg system health --ignore CONTAINERS_UNCHECKED,POOL_TOO_FEW_DOMAINS
 	survives_loss_of 5
+}
+
+# Otherwise the new engines' aggregation may fetch the pool's map by chance, while an old rank can still answer.
+@test "a pool that aggregates nothing in the renewal rebuilds after later writes and the loss of a new host" {
+	local box i
+	old_site 1
+	unmount_boxes
+	follow 1 2 3 4
+	dmg pool set-prop tank reclaim:disabled
+	follow 5
+	dmg pool set-prop tank reclaim:time
+
+	for box in "${BOXES[@]}"; do mount_box "$box"; done
+	for i in 1 2 3 4 5 6; do # a partial stripe makes aggregation read from other ranks
+		dd if="$H/data" of="$H/EC_2P1G1/old$i" bs=4k count=1 conv=notrunc status=none
+	done
+	start_job
+	wait_until 400 has_round 15 # aggregation leaves the latest writes alone
+	survives_loss_of 4
 }
