@@ -106,7 +106,7 @@ unmount_boxes() {
 follow() {
 	# shellcheck disable=SC2034 # the page's variable
 	local step clients=client status=0 HOME=$BATS_TEST_TMPDIR
-	local blocks=('' renew\ renew-the-hardware.{1,2,3} 'replicas update-the-clients.1' 'renew renew-the-hardware.4')
+	local blocks=('' renew\ renew-the-hardware.{1,2,3} 'replicas update-the-clients.1' renew\ renew-the-hardware.{4,5})
 	for step; do
 		echo "step $step" | note
 		block "${blocks[step]% *}" "${blocks[step]#* }" >"$H/step.out" 2>&1 </dev/null || status=$?
@@ -151,7 +151,7 @@ survives_loss_of() {
 @test "three new hosts replace three replicas under fio, and then survive the loss of one" {
 	old_site 1
 	start_job
-	follow 1 2 3 4 5
+	follow 1 2 3 4 5 6
 	grep -q 'Planned step 3 of 3' "$H/step.out"
 	grep -q 'too few fault domains would remain for the default class' "$H/step.out"
 	wait_until 120 reports_only POOL_TOO_FEW_DOMAINS
@@ -162,10 +162,10 @@ survives_loss_of() {
 	local rank is_done=yes
 	old_site 2
 	start_job
-	follow 1 2 3 4
+	follow 1 2 3 4 5
 	rank=$(rank_of 4)
 	DYING=4
-	follow 5 || is_done=
+	follow 6 || is_done=
 	[ -z "$DYING" ]
 
 	# repair.md, "Replace a rank"
@@ -175,7 +175,7 @@ survives_loss_of() {
 	start_host ours 4
 	dmg storage format --replace -l host4 --wait
 	dmg pool reintegrate tank --ranks "$rank" --wait | note
-	[ -n "$is_done" ] || follow 5
+	[ -n "$is_done" ] || follow 6
 	wait_until 120 dmg system health --ignore CONTAINERS_UNCHECKED,POOL_TOO_FEW_DOMAINS
 	survives_loss_of 5
 }
@@ -187,7 +187,7 @@ survives_loss_of() {
 	unmount_boxes
 	follow 1 2 3 4
 	dmg pool set-prop tank reclaim:disabled
-	follow 5
+	follow 5 6
 	dmg pool set-prop tank reclaim:time
 
 	for box in "${BOXES[@]}"; do mount_box "$box"; done

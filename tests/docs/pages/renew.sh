@@ -24,6 +24,7 @@ done
 block update-the-clients
 [ "$({ dmg -j system health || true; } | jq -c "[.response.problems[].id] | unique")" = '["REPLICA_LIST_OUTDATED"]' ]
 block renew-the-hardware 4
+block renew-the-hardware 5
 printed '^Planned step 3 of 3'
 fails printed 'Update mgmt_svc_replicas'
 
