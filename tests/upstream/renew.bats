@@ -60,12 +60,16 @@ clush() {
 
 # ---- the site ----
 
+# Only once: a second mount would cover this file, and bats could not remove it.
+setup_file() {
+	{ cat /etc/hosts && seq 6 | sed "s/.*/$NET.& host&/"; } >"$BATS_FILE_TMPDIR/hosts"
+	mount --bind "$BATS_FILE_TMPDIR/hosts" /etc/hosts
+}
+
 # old_site SVC_RF: hosts 1 to 3 have a pool with files. Hosts 4 to 6 are blank and off.
 old_site() {
 	local box i
 	DAOS_DTX_BATCHED_ULT_MAX=0
-	{ cat /etc/hosts && seq 6 | sed "s/.*/$NET.& host&/"; } >"$BATS_TEST_TMPDIR/hosts"
-	mount --bind "$BATS_TEST_TMPDIR/hosts" /etc/hosts
 	mount -t tmpfs none /var/lib
 	mkdir $BUNDLES
 
