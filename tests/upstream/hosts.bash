@@ -275,19 +275,21 @@ lose_storage() {
 
 # launch DIR: upstream allows one daos_server among the processes that it sees, so each has a PID namespace.
 # With NO_FORMAT set, blank storage waits for dmg. The logs of earlier starts move to log/earlier.
-# A file $H/meminfo replaces /proc/meminfo.
+# A file $H/meminfo replaces /proc/meminfo. With NEW_PIDS set, the engines of each start get other pids than before.
 launch() {
-	local options=(--auto-format) preload=
+	local options=(--auto-format) preload='' last_pid=''
 	[ -z "${NO_FORMAT:-}" ] || options=()
 	[ "$1" != "$UPSTREAM_BIN" ] || preload=$PROGRAMS/no_hugepages.so # its helper scans through SPDK
+	[ -z "${NEW_PIDS:-}" ] || last_pid=$((200 * $(echo >>"$H/starts" && wc -l <"$H/starts")))
 	mkdir -p "$H/log/earlier"
 	find "$H/log" -maxdepth 1 -type f -exec mv --backup=numbered -t "$H/log/earlier" {} +
 	# See tests/e2e/isolated for kallsyms.
 	# shellcheck disable=SC2016 # for the inner shell
 	STATE_DIRECTORY=${STATE_DIRECTORY-$H/run} PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH setsid nsenter --target "$HOST_NS" --net --mount --root --wd \
 		unshare --ipc --uts --pid --fork --mount-proc --propagation unchanged \
-		sh -c 'mount --bind /dev/null /proc/kallsyms && { [ ! -e "$0" ] || mount --bind "$0" /proc/meminfo; } && exec "$@"' \
-		"$H/meminfo" env ${preload:+"LD_PRELOAD=$preload"} \
+		sh -c 'mount --bind /dev/null /proc/kallsyms && { [ ! -e "$0" ] || mount --bind "$0" /proc/meminfo; } &&
+			{ [ -z "$1" ] || echo "$1" >/proc/sys/kernel/ns_last_pid; } && shift && exec "$@"' \
+		"$H/meminfo" "$last_pid" env ${preload:+"LD_PRELOAD=$preload"} \
 		"$1/daos_server" start "${options[@]}" -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$(wait_until 10 pgrep -P $!)
 }

@@ -14,6 +14,7 @@ logging_site() {
 	# shellcheck disable=SC2086 # a list of assignments
 	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1 \
 		${ENGINE_VARIABLES:-}
+	export NEW_PIDS=1 # otherwise a writer meets the defect of stale_clients.bats by chance
 	new_site "$1" upstream "${MS_REPLICAS:-}"
 	each_host config_set "s|env_vars: \[|&$variables|; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
 	each_host config_line "crt_timeout: ${CRT_TIMEOUT_S:-15}"
