@@ -56,6 +56,12 @@ osa/offline_extend:
   ior:
     ior_test_sequence: [[600000000, 0, 500000, 5000000]]
   mdtest: {num_of_files_dirs: 10}
+osa/online_drain:  # offline_drain needs eight targets in each engine
+  pool: {scm_size: 600000000, nvme_size: 0}
+  container: {oclass: RP_2G2}
+  ior:
+    dfs_oclass: RP_2G2
+    ior_test_sequence: [[600000000, 0, 40000, 16000000, PASS]]
 pool/eviction_metrics:
   pool: {default: {size: 256M}}
   mdtest: {ppn: 1}
