@@ -7,6 +7,9 @@ DFUSE_PIDS=()
 
 note() { sed "s/^/# [$SECONDS s] /" >&3; }
 
+# Of each new connection of a client.
+set_send_buffer() { echo "4096 $1 $1" >/proc/sys/net/ipv4/tcp_wmem; }
+
 # logging_site HOSTS: with synchronous commits, as a bundle has them, and logs that show aggregation.
 # SERVER=upstream runs upstream's daos_server. ENGINE_VARIABLES are more of env_vars, and MS_REPLICAS is for new_site.
 logging_site() {
@@ -14,8 +17,9 @@ logging_site() {
 	# shellcheck disable=SC2086 # a list of assignments
 	printf -v variables '%s, ' "DAOS_DTX_BATCHED_ULT_MAX=${BATCHED:-0}" DD_MASK=epc D_LOG_FLUSH=DEBUG D_LOG_FILE_APPEND_PID=1 \
 		${ENGINE_VARIABLES:-}
-	export NEW_PIDS=1 # otherwise a writer meets the defect of stale_clients.bats by chance
+	export NEW_PIDS=1 # without this and a large send buffer, a writer meets the defects of stale_clients.bats by chance
 	new_site "$1" upstream "${MS_REPLICAS:-}"
+	set_send_buffer "${SEND_BUFFER:-4194304}"
 	each_host config_set "s|env_vars: \[|&$variables|; s/log_mask: INFO/log_mask: \"INFO,container=DEBUG\"/"
 	each_host config_line "crt_timeout: ${CRT_TIMEOUT_S:-15}"
 	[ "${SERVER:-ours}" = ours ] || use_upstream_server
@@ -106,7 +110,7 @@ await_steps() {
 		goal[$box]=$(($(steps_in "$box") + $1))
 	done
 	for box in "${WRITTEN[@]}"; do
-		wait_until 400 has_steps "$box" "${goal[$box]}"
+		wait_until "${STEPS_WAIT_S:-400}" has_steps "$box" "${goal[$box]}"
 	done
 }
 

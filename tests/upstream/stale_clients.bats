@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# A client that only writes outlives a power failure of the hosts. See "Stale connections" in spec/engine-defects.md.
+# A client outlives a power failure of hosts. See "Stale connections" and "A client's threads stay blocked after an
+# exclusion" in spec/engine-defects.md.
 bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
@@ -48,4 +49,34 @@ write_has_ended() {
 	done
 	wait_until 120 has_written
 	cat "$H/data" "$H/data" | cmp - "$H/RP_3G1/file"
+}
+
+# Twelve threads write, so that one surely repeats a request to the dead host. Returns after the rebuild.
+write_beside_death() {
+	local i
+	CRT_TIMEOUT_S=5 modelled_site 3
+	for i in {1..12}; do new_box RP_2G1 "box$i"; done
+	FIRST_STEPS=12 start_writers "${BOXES[@]}"
+	moves 2 cut_power 3
+}
+
+@test "known: a client's threads go on after an exclusion, although its socket to the dead host is full" {
+	SEND_BUFFER=4096 write_beside_death
+	ss -Htn dst "$NET.3" | note
+	STEPS_WAIT_S=60 known_defect full-socket 'not within the deadline: has_steps' await_steps 1
+}
+
+@test "remedy: those threads go on once the client's host has closed its stale connections" {
+	SEND_BUFFER=4096 write_beside_death
+	fabric_address=$NET.3 block engine-faults stale-connections.1
+	await_steps 10
+	stop_writers
+	read_all
+}
+
+@test "those threads go on by themselves if the socket has room" {
+	write_beside_death
+	await_steps 10
+	stop_writers
+	read_all
 }
