@@ -240,7 +240,7 @@ measure(struct system *s)
 }
 
 static struct srv_choice_merit
-choose(struct system *s, const struct srv_space_request *req, uint32_t ret[RANKS_MAX])
+choose(struct system *s, const struct srv_space_request *req, uint32_t *ret)
 {
 	_cleanup_(srv_space_view_fini) struct srv_space_view   view   = {0};
 	_cleanup_(srv_rank_choice_fini) struct srv_rank_choice choice = {0};
