@@ -29,7 +29,8 @@ joined 3
 eventually replicas_agree 3
 grep -x '  fabric_iface: eth0' "$HOSTS/host2/etc/daos/daos_server.yml"
 [ "$(stat -c %U:%a /etc/daos/certs/{server,agent,admin}.key | xargs)" = "daos_server:400 daos_agent:400 root:400" ]
-[ "$(cd "$HOSTS/host2" && find etc root var tmp -xdev -name '*.key' -o -name '*.bundle')" = etc/daos/certs/server.key ]
+[ "$(cd "$HOSTS/host2" && find etc root var tmp -xdev -samefile "$SOURCE_DIR" -prune -o \
+	\( -name '*.key' -o -name '*.bundle' \) -print)" = etc/daos/certs/server.key ]
 # shellcheck disable=SC2034 # printed reads it
 output=$(ssh host2 daos_server bundle install --start - </var/lib/daos-ca/server.bundle)
 printed '^kept /etc/daos/daos_server.yml'
