@@ -1,16 +1,25 @@
 /* Two ways in which the engine mixes the versions of a stripe from before and after a snapshot. */
+#include "common/util.h"
 #include "corrections/aggregation_private.h"
 #include "corrections/batch_private.h"
 
 #define FULL_SCAN   1U
 #define PATIENCE_NS (UINT64_C(600) * 1000000000)
+#define HANDLE_WORD 6   /* in the engine's state of a container on a target */
+#define STATE_WORDS 512 /* far more than that state takes */
 
-/* The beginning of the engine's state of a container on a target. */
+/* A part of that state. Its place differs among builds, so find_epochs() asks the engine. */
 struct container {
-	uint64_t unused_1[6], handle, unused_2[28];
-	uint64_t snapshot_destroyed, unused_3[6]; /* when the latest was */
-	uint64_t parity_complete;                 /* on all targets, up to this epoch */
+	uint64_t snapshot_destroyed; /* when the latest was, or 0 */
+	uint64_t limit;              /* all ones, or the time while a snapshot is being taken */
+	uint64_t snapshots, unused_1[4];
+	uint64_t parity_complete; /* on all targets, up to this epoch */
+	uint64_t unused_2, reports[2];
+	uint64_t written;
 };
+
+static size_t   container_word; /* where that part begins */
+static uint64_t started;        /* an epoch; addresses and counts are far smaller */
 
 /* Each user-level thread has its own value, which starts as 0. */
 static void *key;
@@ -18,12 +27,14 @@ static int (*create_key)(void *destructor, void **ret);
 static int (*get_value)(void *key, uint64_t *ret);
 static int (*set_value)(void *key, uint64_t value);
 static uint64_t (*from_ns)(uint64_t ns);
+static void (*record_write)(void *container);
 
 static const struct dependency dependencies[] = {
     {"ABT_key_create", (void *)&create_key},
     {"ABT_key_get", (void *)&get_value},
     {"ABT_key_set", (void *)&set_value},
     {"d_nsec2hlc", (void *)&from_ns},
+    {"ds_cont_ec_timestamp_update", (void *)&record_write},
     {0},
 };
 
@@ -45,6 +56,22 @@ list_object(uint64_t object, struct epochs *epochs, void *a, void *b, void *c, v
 }
 
 /*
+ * The last field is certain. Nowhere else do two times of this process precede an address, so the
+ * first fields are too, and nothing was inserted between them. A destruction causes each full scan.
+ */
+static bool
+is_known_layout(const struct container *c, const struct epochs *epochs, bool is_full_scan)
+{
+	bool has_destroyed =
+	    c->snapshot_destroyed >= started && c->snapshot_destroyed != UINT64_MAX;
+
+	return (has_destroyed || (c->snapshot_destroyed == 0 && !is_full_scan)) &&
+	       c->limit >= started && c->snapshots < started &&
+	       epochs->last <= c->parity_complete && c->reports[0] < started &&
+	       c->reports[1] < started;
+}
+
+/*
  * A truncated stripe keeps its parity for a snapshot. Once that is destroyed, erasure-code aggregation
  * must remove the parity first, or the store merges it with newer parity, which undoes the truncation.
  * The wait has a limit, so that a stream of destroyed snapshots cannot keep all space in use.
@@ -53,10 +80,14 @@ static int
 merge_versions(uint64_t handle, struct epochs *epochs, void *yield, struct parameters *parameters,
 	       word flags, word r6)
 {
-	const struct container *c     = parameters->container;
+	static _Atomic bool     is_revoked;
+	const uint64_t         *state = parameters->container;
+	const struct container *c     = (const void *)&state[container_word];
 	uint64_t                first = 0; /* of the destructions that it waits for */
 
-	if (c->handle != handle || epochs->last > c->parity_complete) {
+	if (is_revoked || state[HANDLE_WORD] != handle ||
+	    !is_known_layout(c, epochs, (flags & FULL_SCAN) != 0)) {
+		is_revoked = true;
 		correction_revoke(&merge_versions_import);
 	} else if ((flags & FULL_SCAN) != 0 && c->parity_complete <= c->snapshot_destroyed) {
 		(void)get_value(key, &first);
@@ -77,7 +108,23 @@ prepare(void)
 	return key != NULL || create_key(NULL, &key) == 0;
 }
 
+/* Has the engine write the present epoch into a blank state. */
+static bool
+find_epochs(void)
+{
+	static uint64_t state[STATE_WORDS];
+	const size_t    last = offsetof(struct container, written) / sizeof(state[0]);
+	size_t          at   = 0;
+
+	record_write(state);
+	while (at < ARRAY_SIZE(state) - 1 && state[at] == 0)
+		at++;
+	container_word = at - last;
+	started        = state[at];
+	return started != 0 && at > HANDLE_WORD + last && prepare();
+}
+
 struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object,     dependencies,
 			     prepare,       IN_PROGRESS,        "DER_INPROGRESS"};
 struct import merge_versions_import = {"libcont.so", "vos_aggregate", merge_versions,  dependencies,
-				       prepare,      IN_PROGRESS,     "DER_INPROGRESS"};
+				       find_epochs,  IN_PROGRESS,     "DER_INPROGRESS"};

@@ -219,6 +219,30 @@ teardown() { end_host; }
 	server_said "runs with corrections for wrong parity, skipped objects, $LATER"
 }
 
+@test "the epochs of a container are found wherever the engine has them, whatever its version" {
+	use_script "STAND_IN_CONTAINER=\$(cat $H/layout) exec $STAND_IN/engine_lazy"
+	echo 2.8.2 >"$H/layout"
+	start
+	is_corrected
+	echo moved >"$H/layout"
+	restart_engine
+	is_corrected
+}
+
+@test "an unknown layout of those epochs turns their correction off, and no other" {
+	use_script "STAND_IN_CONTAINER=\$(cat $H/layout) exec $STAND_IN/engine_lazy"
+	echo reordered >"$H/layout"
+	start
+	shows merged
+	fails_for 'vos_aggregate() in libcont.so: it does not behave as in the known release'
+	for layout in longer-start longer-middle longer-end shorter; do
+		echo $layout >"$H/layout"
+		restart_engine
+		shows merged
+		[ "$(grep '^defect .*: a structure has an unknown layout' "$H/run/.daos_engine0.corrections" | cut -d: -f1)" = 'defect destroyed-snapshot' ]
+	done
+}
+
 @test "a correction stays off unless every call reaches it" {
 	use_stand_in now changed
 	start

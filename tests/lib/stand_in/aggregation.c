@@ -85,6 +85,21 @@ record_parity(uint64_t iterator, void *extent, int type, void *query, void *arg,
 	return 0;
 }
 
+static int
+ignore_extent(uint64_t iterator, void *extent, int type, void *query, void *arg, void *actions)
+{
+	return 0;
+}
+
+/* As since 2.8.2. Its argument is no stripe, and nothing may be read through it. */
+static void
+search_newer(void)
+{
+	uint64_t query[QUERY_FLAGS + 1] = {[QUERY_END] = UINT64_MAX};
+
+	assert(vos_iterate(query, 6, false, NULL, ignore_extent, NULL, NULL, NULL) == 0);
+}
+
 /* Completes the words of stripe 3 in the state of the pass, and looks up its parity. */
 static const uint64_t *
 look_up(struct aggregation *a, const uint64_t words[STRIPE_WORDS], void *dtx)
@@ -101,6 +116,7 @@ look_up(struct aggregation *a, const uint64_t words[STRIPE_WORDS], void *dtx)
 	s[FIRST_WRITE]  = s[LAST_WRITE];
 	s[PARITY_START] = query[QUERY_START];
 	(void)vos_iterate(query, 6, false, NULL, record_parity, NULL, s, dtx);
+	search_newer();
 	assert(query[QUERY_ITERATOR] == s[ITERATOR] && query[QUERY_START] == s[PARITY_START]);
 	return s;
 }

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "stand_in.h"
 
@@ -37,23 +38,44 @@ opens_overlap(void)
 	return overlaps > 1;
 }
 
-enum { HANDLE = 6, DESTROYED_AT = 35, PARITY_COMPLETE = 42, CONTAINER_WORDS = 43 };
+enum { HANDLE = 6 };
+
+static uint64_t start;
 
 static uint64_t
 epoch_at(uint64_t minute)
 {
-	return d_nsec2hlc(minute * 60 * 1000000000);
+	return start + d_nsec2hlc(minute * 60 * 1000000000);
+}
+
+/* The neighbours of the fields have what they have in the engine: addresses, and other epochs. */
+static bool
+merges_below(uint64_t limit, uint64_t destroyed_at, uint64_t parity_complete, bool is_full_scan)
+{
+	const struct container_layout *l = container_layout();
+	struct container               c = {{[HANDLE] = 7}}, before;
+	int                            rc;
+
+	c.words[l->destroyed_at - 1]    = (uintptr_t)&c;
+	c.words[l->destroyed_at]        = destroyed_at != 0 ? epoch_at(destroyed_at) : 0;
+	c.words[l->limit]               = limit;
+	c.words[l->limit + 1]           = (uintptr_t)&c;
+	c.words[l->parity_complete - 1] = epoch_at(parity_complete + 2);
+	c.words[l->parity_complete]     = epoch_at(parity_complete);
+	c.words[l->parity_complete + 1] = epoch_at(parity_complete + 2);
+	c.words[l->parity_complete + 2] = (uintptr_t)&c;
+	c.words[l->parity_complete + 3] = (uintptr_t)&c;
+	before                          = c;
+	rc = vos_aggregate(7, (uint64_t[2]){0, epoch_at(parity_complete)}, NULL,
+			   (void *[2]){NULL, &c}, is_full_scan);
+	assert(memcmp(c.words, before.words, sizeof(c.words)) == 0);
+	return rc == 0;
 }
 
 static bool
 merges(uint64_t destroyed_at, uint64_t parity_complete, bool is_full_scan)
 {
-	uint64_t container[CONTAINER_WORDS] = {[HANDLE]          = 7,
-					       [DESTROYED_AT]    = epoch_at(destroyed_at),
-					       [PARITY_COMPLETE] = epoch_at(parity_complete)};
-
-	return vos_aggregate(7, (uint64_t[2]){0, 1}, NULL, (void *[2]){NULL, container},
-			     is_full_scan) == 0;
+	return merges_below(UINT64_MAX, destroyed_at, parity_complete, is_full_scan);
 }
 
 bool
@@ -61,9 +83,13 @@ merges_stale_parity(void)
 {
 	bool is_early, goes_on;
 
+	start = d_hlc_get();
 	next_thread();
-	is_early = merges(2, 1, true) || merges(3, 3, true);
-	goes_on  = merges(3, 4, true) && merges(5, 4, false);
+	goes_on =
+	    merges(0, 1, false) && merges_below(epoch_at(2), 0, 1, false); /* a new snapshot */
+	is_early = merges(2, 1, true);
+	assert(merges(3, 3, true) == is_early); /* a revoked wrapper holds nothing back */
+	goes_on &= merges(3, 4, true) && merges(5, 4, false);
 	/* The limit of the wait counts from the first of a series. */
 	is_early |= merges(20, 19, true) || merges(30, 29, true);
 	goes_on &= merges(32, 31, true) && merges(32, 33, true);

@@ -124,10 +124,31 @@ ds_pool_child_lookup(void *uuid, ADDED_ARGUMENTS)
 	return ADDED_RESULT;
 }
 
+const struct container_layout *
+container_layout(void)
+{
+	static const struct container_layout layouts[] = {
+	    {"2.8.0", 35, 36, 42, 46},
+	    {"2.8.2", 36, 37, 43, 47},
+	    {"moved", 40, 41, 47, 51},
+	    {"longer-start", 35, 37, 43, 47},  /* a field after the first */
+	    {"longer-middle", 35, 36, 43, 47}, /* its end is that of 2.8.2 */
+	    {"longer-end", 35, 36, 42, 47},
+	    {"shorter", 36, 37, 42, 46}, /* its end is that of 2.8.0 */
+	    {"reordered", 35, 36, 42, 2},
+	};
+	const struct container_layout *l = layouts;
+
+	while (strcmp(l->name, getenv("STAND_IN_CONTAINER") ?: "2.8.0") != 0)
+		l++;
+	return l;
+}
+
 void
 ds_cont_ec_timestamp_update(struct container *c)
 {
-	c->written = true;
+	c->words[container_layout()->written_at] = d_hlc_get();
+	c->written                               = true;
 }
 
 uint64_t

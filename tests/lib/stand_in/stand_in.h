@@ -31,9 +31,16 @@ struct piece {
 	struct node node;
 };
 
+/* STAND_IN_CONTAINER names its layout, which says where these fields are among the words. */
 struct container {
-	bool written;
-	bool aggregated;
+	uint64_t words[64];
+	bool     written;
+	bool     aggregated;
+};
+
+struct container_layout {
+	const char *name;
+	unsigned    destroyed_at, limit, parity_complete, written_at;
 };
 
 struct aggregation;
@@ -119,6 +126,8 @@ void stand_in_start(void);
 int merge_recx(struct node *list, uint64_t start, uint64_t length, uint64_t epoch, uint64_t stripe);
 
 /* library.c */
+const struct container_layout *container_layout(void);
+
 void       *drpc_listen(char *path, void *handler);
 const char *d_errstr(int error);
 uint64_t    d_hlc_get(void);
