@@ -1,6 +1,7 @@
 """One function for each page: it reads the page's tables in the code, and joins them with the template."""
 import functools
 import re
+import runpy
 import subprocess
 from pathlib import Path
 from typing import Callable, NamedTuple
@@ -85,6 +86,22 @@ def causes(tree: Tree, text: str) -> str:
     return join(text, "Cause", names(pattern, tree.read("src/common/error_cause.[ch]")))
 
 
+def engines(tree: Tree, text: str) -> str:
+    releases = runpy.run_path(str(tree.top / "src/qualify/releases.py"))["read"]()
+    defects, traits = [], []
+    for one in releases.rows:
+        if one.side == "trait":
+            traits.append([f"`{one.id}`", escape(one.effect),
+                           *("no" if cell == "fixed" else "yes" for cell in one.cells.values())])
+        else:
+            name = f"[`{one.id}`](../../spec/engine-defects.md#{one.section})" if one.section else f"`{one.id}`"
+            defects.append([name, one.side, escape(one.effect),
+                            *(cell.replace("remains", "**remains**") for cell in one.cells.values())])
+    text = insert(text, "tags", f"The columns describe upstream's tags {', '.join(releases.tags.values())}.")
+    text = insert(text, "defects", table(["Defect", "Side", "Effect", *releases.tags], defects))
+    return insert(text, "traits", table(["Trait", "Meaning", *releases.tags], traits))
+
+
 def events(tree: Tree, text: str) -> str:
     """An id that is the name of a command needs no explanation."""
     ras, system, admin = re.split(r"/\* Kind .*", tree.read("src/common/event_ids.c"))
@@ -135,6 +152,7 @@ PAGES = {
     "causes": Page("src/common/causes.in.md", "the rules of `src/common/error_cause.c`", causes),
     "checks": Page("src/health/checks.in.md", "the tables of `src/health`", checks),
     "commands": Page("src/cmd/commands.in.md", "the programs' command tables", commands),
+    "engines": Page("src/common/engines.in.md", "`src/common/engine_releases.tsv`", engines),
     "events": Page("src/common/events.in.md", "`src/common/event_ids.c`, `src/rpc/policy_table.c`", events),
     "keys": Page("src/config/keys.in.md", "`src/config/fields.c`", keys),
     "metrics": Page("src/server/exporter/metrics.in.md", "the exporter's metrics, the alert rules", metrics),

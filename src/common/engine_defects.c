@@ -1,101 +1,99 @@
-/* The table of defects, and the rule by which one counts as absent. */
+/* Looks up the table of engine releases. */
 #include "common/engine_defects.h"
 
 #include <string.h>
 
-const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT] = {
-    {"skipped-objects", ENGINE_FAULT_SKIPPED_OBJECTS, .has_wrappers = true, .has_case = true},
-    {"parity-after-restart", ENGINE_FAULT_WRONG_PARITY, .has_wrappers = true, .has_case = true},
-    {"parity-after-snapshot", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"garbage-after-snapshot", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"zeroed-byte", ENGINE_FAULT_ZEROED_BYTES, .has_wrappers = true, .has_case = true},
-    {"failing-rebuild", ENGINE_FAULT_FAILING_REBUILDS, .has_wrappers = true, .has_case = true},
-    {"dropped-batch", ENGINE_FAULT_UNDONE_TRUNCATIONS, .has_wrappers = true, .has_case = true},
-    {"overwritten-snapshot", ENGINE_FAULT_UNDONE_TRUNCATIONS, .has_wrappers = true},
-    {"destroyed-snapshot", ENGINE_FAULT_UNDONE_TRUNCATIONS, .has_wrappers = true, .has_case = true},
-    {"removed-parity", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true},
-    {"failed-discard", ENGINE_FAULT_STALE_SHARDS, .has_wrappers = true, .has_case = true},
-    {"writes-during-move", ENGINE_FAULT_STALE_SHARDS, .has_wrappers = true, .has_case = true},
-    {"racing-opens", ENGINE_FAULT_RACING_OPENS, .has_wrappers = true, .has_case = true},
-    {"inherited-epoch", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"small-extents", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"hole-epochs", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"overlooked-writes", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"early-aggregation", ENGINE_FAULT_WRONG_BLOCKS, .has_wrappers = true, .has_case = true},
-    {"stale-reads", ENGINE_FAULT_STALE_READS, .has_case = true},
-    {"moved-shards", ENGINE_FAULT_MOVED_SHARDS, .has_case = true},
-    {"faulty-targets", ENGINE_FAULT_FAULTY_TARGETS},
-    {"old-headers", .has_wrappers = true, .has_case = true},
-    {"draining-targets", ENGINE_FAULT_STUCK_DRAINS, .has_wrappers = true},
-    {"copying-upgrade", ENGINE_FAULT_UPGRADES, .has_wrappers = true},
-    {"stored-times", ENGINE_FAULT_UPGRADES, .has_wrappers = true},
-    {"outdated-rebuild", ENGINE_FAULT_OVERLAPS, .has_wrappers = true, .has_case = true},
-    {"old-version", ENGINE_FAULT_OVERLAPS, .has_wrappers = true, .has_case = true},
-    {"failed-addition", ENGINE_FAULT_OVERLAPS, .has_wrappers = true, .has_case = true},
-};
+#include "engine_table.h" /* generated */
 
-uint32_t
-engine_defect_find(const char *id)
+_Static_assert(ENGINE_JUDGED_COUNT < 64, "a set of defects needs a wider type");
+
+const struct engine_release *
+engine_release_find(const char *version)
 {
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
-		if (strcmp(engine_defects[n].id, id) == 0)
-			return 1U << n;
+	for (size_t i = 0; i < ENGINE_RELEASE_COUNT; i++)
+		if (str_eq(engine_releases[i].version, version))
+			return &engine_releases[i];
+	return NULL;
+}
+
+const struct engine_release *
+engine_release_newest(void)
+{
+	size_t i = ENGINE_RELEASE_COUNT - 1;
+
+	while (i > 0 && !engine_releases[i].is_released)
+		i--;
+	return &engine_releases[i];
+}
+
+bool
+engine_release_has(const char *version, enum engine_defect defect)
+{
+	const struct engine_release *release = engine_release_find(version);
+
+	if (str_eq(version, ENGINE_VERSION_EMBEDDED))
+		return false;
+	if (release == NULL && engine_defects[defect].side == ENGINE_SIDE_TRAIT)
+		release = &engine_releases[ENGINE_RELEASE_COUNT - 1];
+	return release == NULL || release->cells[defect] != ENGINE_FIXED;
+}
+
+bool
+engine_release_is_outdated(const char *version)
+{
+	const struct engine_release *release = engine_release_find(version);
+	const struct engine_release *newest  = engine_release_newest();
+
+	for (size_t n = 0; release != NULL && release < newest && n < ENGINE_DEFECT_COUNT; n++)
+		if (engine_defects[n].side != ENGINE_SIDE_TRAIT &&
+		    release->cells[n] == ENGINE_REMAINS && newest->cells[n] == ENGINE_FIXED)
+			return true;
+	return false;
+}
+
+uint64_t
+engine_defect_find(const char *id, size_t length)
+{
+	for (unsigned n = 0; n < ENGINE_JUDGED_COUNT; n++)
+		if (strncmp(engine_defects[n].id, id, length) == 0 &&
+		    engine_defects[n].id[length] == '\0')
+			return DEFECT_BIT(n);
 	return 0;
 }
 
 uint32_t
-engine_defects_with_wrappers(uint32_t faults)
-{
-	uint32_t defects = 0;
-
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
-		if (engine_defects[n].has_wrappers && (engine_defects[n].fault & faults) != 0)
-			defects |= 1U << n;
-	return defects;
-}
-
-uint32_t
-engine_defects_faults(uint32_t defects)
+engine_defects_faults(uint64_t defects)
 {
 	uint32_t faults = 0;
 
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
-		if ((defects & (1U << n)) != 0)
+	for (unsigned n = 0; n < ENGINE_JUDGED_COUNT; n++)
+		if ((defects & DEFECT_BIT(n)) != 0)
 			faults |= engine_defects[n].fault;
 	return faults;
 }
 
-bool
-engine_faults_are_uncorrected(uint32_t faults)
+uint64_t
+engine_defects_parse(const char *text)
 {
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++) {
-		const struct engine_defect_info *defect = &engine_defects[n];
+	uint64_t defects = 0;
 
-		if (defect->has_wrappers && defect->has_case && (defect->fault & ~faults) != 0)
-			return false;
+	for (size_t length; text != NULL && *text != '\0'; text += length) {
+		text += strspn(text, ", ");
+		length = strcspn(text, ", ");
+		defects |= engine_defect_find(text, length);
 	}
-	return true;
+	return defects;
 }
 
-struct engine_verdicts
-engine_verdicts_built_in(const char *version)
+void
+engine_defects_format(uint64_t defects, struct strbuf *out)
 {
-	const struct engine_release *release = engine_release_find(version);
-	uint32_t                     defects = engine_defects_with_wrappers(release->correctable);
+	const char *separator = "";
 
-	if (release->corrects_old_headers)
-		defects |= DEFECT_OLD_HEADERS;
-	return (struct engine_verdicts){.install = defects, .corrected = defects};
-}
-
-uint32_t
-engine_verdicts_left(const struct engine_verdicts *verdicts, uint32_t active)
-{
-	uint32_t shown_absent = verdicts->not_found | (verdicts->corrected & active);
-	uint32_t left         = 0;
-
-	/* Without a case, a verdict has no evidence. */
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
-		left |= (1U << n) & ~(engine_defects[n].has_case ? shown_absent : active);
-	return left;
+	for (unsigned n = 0; n < ENGINE_JUDGED_COUNT; n++) {
+		if ((defects & DEFECT_BIT(n)) == 0)
+			continue;
+		strbuf_addf(out, "%s%s", separator, engine_defects[n].id);
+		separator = ", ";
+	}
 }

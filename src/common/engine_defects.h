@@ -1,69 +1,65 @@
-/* The defects of spec/engine-defects.md that the server acts on. Most cause a fault of engine_faults.h. */
+/* What each release of upstream's engine is like: the rows and columns of engine_releases.tsv. */
 #pragma once
 
 #include "common/engine_faults.h"
+#include "common/str.h"
+#include "engine_defect_ids.h" /* generated: DEFECT_OLD_HEADERS is the row old-headers */
 
-/* A set of defects is a mask of these bits. Reports store the values, so add new ones at the end. */
-enum engine_defect {
-	DEFECT_SKIPPED_OBJECTS        = 1 << 0,
-	DEFECT_PARITY_AFTER_RESTART   = 1 << 1,
-	DEFECT_PARITY_AFTER_SNAPSHOT  = 1 << 2,
-	DEFECT_GARBAGE_AFTER_SNAPSHOT = 1 << 3,
-	DEFECT_ZEROED_BYTE            = 1 << 4,
-	DEFECT_FAILING_REBUILD        = 1 << 5,
-	DEFECT_DROPPED_BATCH          = 1 << 6,
-	DEFECT_OVERWRITTEN_SNAPSHOT   = 1 << 7,
-	DEFECT_DESTROYED_SNAPSHOT     = 1 << 8,
-	DEFECT_REMOVED_PARITY         = 1 << 9,
-	DEFECT_FAILED_DISCARD         = 1 << 10,
-	DEFECT_WRITES_DURING_MOVE     = 1 << 11,
-	DEFECT_RACING_OPENS           = 1 << 12,
-	DEFECT_INHERITED_EPOCH        = 1 << 13,
-	DEFECT_SMALL_EXTENTS          = 1 << 14,
-	DEFECT_HOLE_EPOCHS            = 1 << 15,
-	DEFECT_OVERLOOKED_WRITES      = 1 << 16,
-	DEFECT_EARLY_AGGREGATION      = 1 << 17,
-	DEFECT_STALE_READS            = 1 << 18,
-	DEFECT_MOVED_SHARDS           = 1 << 19,
-	DEFECT_FAULTY_TARGETS         = 1 << 20,
-	DEFECT_OLD_HEADERS            = 1 << 21,
-	DEFECT_DRAINING_TARGETS       = 1 << 22,
-	DEFECT_COPYING_UPGRADE        = 1 << 23,
-	DEFECT_STORED_TIMES           = 1 << 24,
-	DEFECT_OUTDATED_REBUILD       = 1 << 25,
-	DEFECT_OLD_VERSION            = 1 << 26,
-	DEFECT_FAILED_ADDITION        = 1 << 27,
+/*
+ * A set of defects is a mask of these bits. Only the first ENGINE_JUDGED_COUNT rows have one: those
+ * with wrappers, which come first, a case or a fault. Files and messages use the ids instead.
+ */
+#define DEFECT_BIT(defect)     (UINT64_C(1) << (defect))
+#define ENGINE_DEFECTS_WRAPPED (DEFECT_BIT(ENGINE_WRAPPED_COUNT) - 1)
+#define ENGINE_DEFECTS_ALL     (DEFECT_BIT(ENGINE_JUDGED_COUNT) - 1)
+
+enum engine_side {
+	ENGINE_SIDE_ENGINE,
+	ENGINE_SIDE_CLIENT,
+	ENGINE_SIDE_BOTH,
+	ENGINE_SIDE_LIBFABRIC,
+	ENGINE_SIDE_TRAIT, /* a difference between releases that is no defect */
 };
-
-#define ENGINE_DEFECT_COUNT 28
 
 struct engine_defect_info {
 	const char       *id;
-	enum engine_fault fault; /* 0 if it harms no running pool, and so needs no precaution */
-	bool              has_wrappers; /* in src/corrections */
-	bool              has_case;     /* of daos_qualify */
+	enum engine_fault fault; /* 0 if no guard asks for it */
+	enum engine_side  side;
+	bool              has_case; /* of daos_qualify */
 };
 
-/* Row N describes the defect 1 << N. */
+enum engine_cell {
+	ENGINE_REMAINS,
+	ENGINE_CORRECTED,
+	ENGINE_FIXED,
+};
+
+struct engine_release {
+	const char      *version;
+	bool             is_released; /* and not only a candidate */
+	enum engine_cell cells[ENGINE_DEFECT_COUNT];
+};
+
 extern const struct engine_defect_info engine_defects[ENGINE_DEFECT_COUNT];
+/* The oldest comes first. */
+extern const struct engine_release engine_releases[ENGINE_RELEASE_COUNT];
 
-/* What is known about one build of the engine, as sets of defects. */
-struct engine_verdicts {
-	uint32_t install; /* these get their wrappers */
-	uint32_t corrected;
-	uint32_t not_found;
-};
+/* NULL if the table has no such column. */
+const struct engine_release *engine_release_find(const char *version);
+/* The newest that sites can install. */
+const struct engine_release *engine_release_newest(void);
+/*
+ * Whether an engine without corrections has the defect or the trait. The embedded engine has none.
+ * An unknown version has every defect, and the traits of the last column.
+ */
+bool engine_release_has(const char *version, enum engine_defect defect);
+/* Whether the newest release has fixed a defect of this engine that no wrapper corrects. */
+bool engine_release_is_outdated(const char *version);
 
-/* 0 for an unknown id. */
-uint32_t engine_defect_find(const char *id);
-/* The defects of these faults that have wrappers. */
-uint32_t engine_defects_with_wrappers(uint32_t faults);
+/* The defect's bit; 0 for an id that has none. */
+uint64_t engine_defect_find(const char *id, size_t length);
 /* The faults that any of these defects causes. */
-uint32_t engine_defects_faults(uint32_t defects);
-/* Whether these faults include all that daos_qualify can find corrected. */
-bool engine_faults_are_uncorrected(uint32_t faults);
-
-/* The verdicts that apply without a result of daos_qualify. */
-struct engine_verdicts engine_verdicts_built_in(const char *version);
-/* The defects that an engine may have while the wrappers of `active` are in effect. */
-uint32_t engine_verdicts_left(const struct engine_verdicts *verdicts, uint32_t active);
+uint32_t engine_defects_faults(uint64_t defects);
+/* Sets as text, whose ids are separated by ", ". The parser skips unknown ones. */
+uint64_t engine_defects_parse(const char *text);
+void     engine_defects_format(uint64_t defects, struct strbuf *out);

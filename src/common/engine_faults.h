@@ -1,4 +1,4 @@
-/* The faults of upstream's engine that can cost data, and the versions that have them. */
+/* The effects of the engine's defects that the server's guards ask for. engine_defects.h has the causes. */
 #pragma once
 
 #include <stdbool.h>
@@ -31,14 +31,5 @@ enum engine_fault {
 #define ENGINE_SYNC_COMMITS      ENGINE_COMMITS_VARIABLE "=0"
 #define ENGINE_SYNC_COMMITS_COST "a second round trip for each write to a redundant object"
 
-struct engine_release {
-	const char *version;     /* "2.8.0" or ENGINE_VERSION_EMBEDDED; "" for an unknown one */
-	uint32_t    faults;      /* without corrections */
-	uint32_t    correctable; /* those for which src/corrections knows its functions */
-	bool        corrects_old_headers; /* the same for a defect that causes no fault */
-};
-
-/* Never NULL: an unknown version has all faults, and no corrections. */
-const struct engine_release *engine_release_find(const char *version);
 /* The name in the manual, such as "wrong parity". */
 const char *engine_fault_name(enum engine_fault fault);

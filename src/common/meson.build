@@ -1,3 +1,11 @@
+# Meson configures again when the table changes.
+foreach part, output : {'ids': 'engine_defect_ids.h', 'data': 'engine_table.h'}
+  configure_file(input: 'engine_releases.tsv', output: output, capture: true,
+    command: [find_program('../../scripts/engine-table'), part, '@INPUT@'])
+endforeach
+room_headers += {room: declare_dependency(compile_args: '-I' + meson.current_build_dir(), dependencies: room_headers[room])}
+headers += room_headers[room]
+
 room_sources = files(
   'acl.c',
   'acl_check.c',
@@ -5,6 +13,7 @@ room_sources = files(
   'address.c',
   'advice.c',
   'build_id.c',
+  'corrections_file.c',
   'corrections_report.c',
   'crc.c',
   'db_ref.c',
@@ -15,6 +24,7 @@ room_sources = files(
   'engine_faults.c',
   'engine_identity.c',
   'engine_program.c',
+  'engine_verdicts.c',
   'error_cause.c',
   'escape.c',
   'event_ids.c',

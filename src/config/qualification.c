@@ -94,35 +94,38 @@ parse_identity(const json_t *root, struct engine_identity *identity, struct faul
 }
 
 static int
-parse_verdict(const json_t *entry, uint32_t defect, struct engine_verdicts *verdicts,
-	      struct fault *f)
+parse_verdict(const json_t *entry, uint64_t defect, struct engine_findings *found, struct fault *f)
 {
 	const char   *verdict = text_of(entry, "verdict");
 	const json_t *install = json_object_get(entry, "install");
 
 	if (!json_is_boolean(install))
 		return invalid("install", f);
-	if (json_is_true(install) && engine_defects[__builtin_ctz(defect)].has_wrappers)
-		verdicts->install |= defect;
+	if (json_is_true(install))
+		found->install |= defect;
 	if (str_eq(verdict, "corrected"))
-		verdicts->corrected |= defect;
+		found->corrected |= defect;
 	else if (str_eq(verdict, "not found"))
-		verdicts->not_found |= defect;
-	else if (!str_eq(verdict, "remains") && !str_eq(verdict, "not decided"))
+		found->not_found |= defect;
+	else if (str_eq(verdict, "remains"))
+		found->remains |= defect;
+	else if (!str_eq(verdict, "not decided"))
 		return invalid("verdict", f);
 	return 0;
 }
 
 static int
-parse_defects(const json_t *list, struct engine_verdicts *verdicts, struct fault *f)
+parse_defects(const json_t *root, struct engine_verdicts *ret, struct fault *f)
 {
-	uint32_t seen = 0;
-	int      r    = json_is_array(list) ? 0 : invalid("defects", f);
+	const json_t          *list  = json_object_get(root, "defects");
+	struct engine_findings found = {0};
+	uint64_t               seen  = 0;
+	int                    r     = json_is_array(list) ? 0 : invalid("defects", f);
 
 	for (size_t i = 0; r == 0 && i < json_array_size(list); i++) {
 		const json_t *entry  = json_array_get(list, i);
 		const char   *id     = text_of(entry, "id");
-		uint32_t      defect = engine_defect_find(id);
+		uint64_t      defect = engine_defect_find(id, strlen(id));
 
 		if (str_empty(id))
 			return invalid("id", f);
@@ -130,8 +133,11 @@ parse_defects(const json_t *list, struct engine_verdicts *verdicts, struct fault
 			return fault_plain(f, -EINVAL, "it is damaged: it lists %s twice", id);
 		seen |= defect;
 		if (defect != 0)
-			r = parse_verdict(entry, defect, verdicts, f);
+			r = parse_verdict(entry, defect, &found, f);
 	}
+	if (r == 0)
+		*ret = engine_verdicts_of_result(
+		    text_of(json_object_get(root, "engine"), "version"), &found);
 	return r;
 }
 
@@ -157,7 +163,7 @@ cfg_qualification_parse(const char *text, size_t size, struct cfg_qualification 
 				   (long long)format);
 	r = parse_identity(root, &q.identity, f);
 	if (r == 0)
-		r = parse_defects(json_object_get(root, "defects"), &q.verdicts, f);
+		r = parse_defects(root, &q.verdicts, f);
 	if (r == 0)
 		r = verify_checksum(root, f);
 	if (r == 0)

@@ -1,8 +1,8 @@
 /* The result file of daos_qualify, which the key engine_qualification names. */
 #pragma once
 
-#include "common/engine_defects.h"
 #include "common/engine_identity.h"
+#include "common/engine_verdicts.h"
 #include "common/fault.h"
 
 #define CFG_QUALIFICATION_MAX_BYTES (1U << 20)

@@ -4,8 +4,10 @@
  */
 #pragma once
 
-#include "common/engine_defects.h"
+#include <stdint.h>
+
 #include "corrections/import_private.h"
+#include "engine_defect_ids.h" /* generated from common/engine_releases.tsv */
 
 #define OBJECT_MODULE "libobj.so"
 #define UUID_SIZE     16

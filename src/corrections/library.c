@@ -5,25 +5,30 @@
  */
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "common/corrections_report.h"
+#include "common/corrections_file.h"
 #include "common/engine_program.h"
 #include "common/util.h"
 #include "corrections/correction_private.h"
 
+#define BIT(defect) (UINT64_C(1) << (defect))
+
+static const char *const ids[] = {ENGINE_WRAPPED_IDS};
+
 static const struct correction {
 	enum engine_defect defect;
 	struct import     *imports[6]; /* ends with NULL; all of them are installed, or none */
-	enum engine_defect needs;      /* of an earlier row, whose imports this row has too */
+	uint64_t           needs;      /* an earlier row, whose imports this row has too */
 } corrections[] = {
     {DEFECT_SKIPPED_OBJECTS, {&boundary_import}},
     {DEFECT_PARITY_AFTER_RESTART, {&aggregation_import}},
     {DEFECT_PARITY_AFTER_SNAPSHOT, {&aggregation_import, &iterate_import}},
     {DEFECT_GARBAGE_AFTER_SNAPSHOT,
      {&aggregation_import, &iterate_import},
-     DEFECT_PARITY_AFTER_SNAPSHOT},
+     BIT(DEFECT_PARITY_AFTER_SNAPSHOT)},
     {DEFECT_ZEROED_BYTE, {&fetch_import}},
     {DEFECT_FAILING_REBUILD, {&unpack_import}},
     {DEFECT_DROPPED_BATCH, {&unpack_import}},
@@ -38,7 +43,7 @@ static const struct correction {
     {DEFECT_HOLE_EPOCHS, {&unpack_import, &compare_import}},
     {DEFECT_OVERLOOKED_WRITES,
      {&aggregation_import, &rebuild_import, &last_write_import},
-     DEFECT_PARITY_AFTER_RESTART},
+     BIT(DEFECT_PARITY_AFTER_RESTART)},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
     {DEFECT_DRAINING_TARGETS, {&change_import}},
@@ -46,25 +51,27 @@ static const struct correction {
      {&pool_read_import, &pool_write_import, &entry_import, &container_write_import}},
     {DEFECT_STORED_TIMES,
      {&aggregation_import, &transaction_import, &object_time_import, &key_time_import},
-     DEFECT_PARITY_AFTER_RESTART},
+     BIT(DEFECT_PARITY_AFTER_RESTART)},
     {DEFECT_OLD_VERSION, {&change_import, &start_import}},
     {DEFECT_OUTDATED_REBUILD,
      {&change_import, &start_import, &report_import, &discard_import},
-     DEFECT_OLD_VERSION},
+     BIT(DEFECT_OLD_VERSION)},
     {DEFECT_FAILED_ADDITION,
      {&change_import, &start_import, &report_import, &discard_import, &absent_import},
-     DEFECT_OUTDATED_REBUILD},
+     BIT(DEFECT_OUTDATED_REBUILD)},
 };
 
-static struct corrections_writer report;
-static uint32_t                  installed; /* defects; constant once the engine has pools */
-static char                      reason[256];
-static struct import             listen_import;
+_Static_assert(ARRAY_SIZE(corrections) == ARRAY_SIZE(ids), "the table says which have wrappers");
+
+static int           report = -1;
+static uint64_t      installed; /* defects; constant once the engine has pools */
+static char          reason[256];
+static struct import listen_import;
 
 bool
 corrects(enum engine_defect defect)
 {
-	return (installed & defect) != 0;
+	return (installed & BIT(defect)) != 0;
 }
 
 static bool
@@ -109,9 +116,9 @@ install(const struct correction *c)
 {
 	const char *why = NULL;
 
-	if (c->needs != 0 && !corrects(c->needs)) {
+	if ((c->needs & ~installed) != 0) {
 		(void)snprintf(reason, sizeof(reason), "it needs the correction of %s",
-			       engine_defects[__builtin_ctz(c->needs)].id);
+			       ids[__builtin_ctzll(c->needs)]);
 		return reason;
 	}
 	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
@@ -121,60 +128,87 @@ install(const struct correction *c)
 		if (!(*i)->is_installed) /* fails where the first change did */
 			(void)import_redirect(*i, (*i)->original);
 	}
-	installed |= why == NULL ? c->defect : 0;
+	installed |= why == NULL ? BIT(c->defect) : 0;
 	return why;
 }
 
-/* A request for this very engine replaces the verdicts. The file stays open, for its lock. */
-static bool
-open_report(struct engine_verdicts *verdicts)
-{
-	static char                      text[CORRECTIONS_REPORT_MAX];
-	static struct corrections_report request;
-	static struct engine_identity    loaded;
-	const char                      *path = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
+struct choice {
+	const char *version, *ids;
+};
 
-	report.fd = path != NULL ? open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;
-	if (report.fd < 0 || fcntl(report.fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 ||
-	    read(report.fd, text, sizeof(text) - 1) < 0)
-		return false;
-	corrections_report_parse(text, &request);
-	engine_identity_add_loaded(&loaded);
-	if (!request.has_verdicts || !engine_identity_equal(&request.identity, &loaded))
-		return corrections_report_begin(&report, NULL, &loaded) == 0;
-	*verdicts = request.verdicts;
-	return corrections_report_begin(&report, verdicts, &loaded) == 0;
+static void
+choose(const char *version, const char *wanted, void *arg)
+{
+	struct choice *choice = arg;
+
+	if (strcmp(version, choice->version) == 0)
+		choice->ids = wanted;
+}
+
+/* Returns the ids that the server wants for this engine, or NULL. The file stays open, for its lock. */
+static const char *
+open_report(const char *version)
+{
+	static char                     text[CORRECTIONS_FILE_MAX];
+	static struct corrections_build tested, loaded;
+	struct choice                   choice = {version, ""};
+	const char                     *path   = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
+
+	report = path != NULL ? open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;
+	if (report < 0 || fcntl(report, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 ||
+	    read(report, text, sizeof(text) - 1) < 0 || ftruncate(report, 0) != 0 ||
+	    lseek(report, 0, SEEK_SET) != 0)
+		return NULL;
+	corrections_file_parse(text, &tested, CORRECTIONS_RELEASE, choose, &choice);
+	engine_identity_add_loaded(&loaded.identity);
+	if (engine_identity_equal(&tested.identity, &loaded.identity))
+		loaded = (struct corrections_build){tested.result, tested.corrected, tested.absent,
+						    loaded.identity};
+	return corrections_file_write(report, &loaded) == 0 ? loaded.result ?: choice.ids : NULL;
+}
+
+static bool
+is_listed(const char *list, const char *id)
+{
+	for (const char *at = list; (at = strstr(at, id)) != NULL; at++)
+		if ((at == list || at[-1] == ' ') && strchr(",", at[strlen(id)]) != NULL)
+			return true;
+	return false;
 }
 
 static void
 install_all(const char *version)
 {
-	struct engine_verdicts verdicts = engine_verdicts_built_in(version);
+	const char *wanted = open_report(version);
 
-	if (!open_report(&verdicts)) {
+	if (wanted == NULL) {
 		perror(CORRECTIONS_LIBRARY
 		       " is off: it cannot write to $" CORRECTIONS_REPORT_VARIABLE);
-		closep(&report.fd);
+		closep(&report);
 		return;
 	}
 	for (const struct correction *c = corrections; c < corrections + ARRAY_SIZE(corrections);
 	     c++)
-		if ((verdicts.install & c->defect) != 0)
-			corrections_report_add(&report, c->defect, install(c));
-	corrections_report_summarize(&report, engine_verdicts_left(&verdicts, installed));
+		if (is_listed(wanted, ids[c->defect]))
+			corrections_file_add(report, CORRECTIONS_DEFECT, ids[c->defect],
+					     install(c) ?: CORRECTIONS_ACTIVE);
 }
 
 void
 correction_revoke(const struct import *import)
 {
-	static atomic_uint revoked;
+	static atomic_bool is_revoked[ARRAY_SIZE(ids)];
+	const char        *why = "a structure has an unknown layout";
 
 	for (const struct correction *c = corrections; c < corrections + ARRAY_SIZE(corrections);
 	     c++)
 		for (struct import *const *i = c->imports; corrects(c->defect) && *i != NULL; i++)
-			if (*i == import && (atomic_fetch_or(&revoked, c->defect) & c->defect) == 0)
-				corrections_report_revoke(&report, c->defect,
-							  "a structure has an unknown layout");
+			if (*i == import && !atomic_exchange(&is_revoked[c->defect], true)) {
+				corrections_file_add(report, CORRECTIONS_DEFECT, ids[c->defect],
+						     why);
+				corrections_file_add(STDERR_FILENO, CORRECTIONS_CHANGED,
+						     ids[c->defect], why);
+			}
 }
 
 static void *

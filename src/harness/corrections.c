@@ -55,7 +55,7 @@ write_request(const struct cfg_server *cfg, int fd)
 	struct cfg_qualification q;
 
 	if (str_empty(cfg->engine_qualification) || cfg_qualification_load(cfg, &q, NULL) < 0)
-		return 0;
+		return corrections_request_write(fd, NULL, NULL);
 	return corrections_request_write(fd, &q.verdicts, &q.identity);
 }
 

@@ -1,5 +1,5 @@
 /*
- * An engine has the faults of its version, less those that the library in its process reports as
+ * An engine has the defects of its version, less those that the library in its process reports as
  * corrected or not found. Both are read from the running process, so a reexec does not hand them over.
  */
 #include "harness/faults.h"
@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "common/corrections_report.h"
-#include "common/engine_faults.h"
 #include "common/engine_program.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -40,11 +39,11 @@ har_instance_faults(struct har_instance *i)
 }
 
 static struct har_version
-judge_version(const struct har_instance *i, const struct engine_program *program, uint32_t left)
+judge_version(const struct har_instance *i, const struct engine_program *program, uint64_t left)
 {
 	struct har_version version = {.is_unqualified =
 					  !i->h->opts.cfg->disable_engine_corrections &&
-					  engine_faults_are_uncorrected(left)};
+					  engine_defects_are_unqualified(left)};
 
 	memcpy(version.text, program->version, sizeof(version.text));
 	return version;
@@ -94,6 +93,7 @@ har_instance_next_start(struct har_instance *i)
 	struct har_forecast    forecast;
 	struct stat            state;
 
+	s->next.is_disabled = i->h->opts.cfg->disable_engine_corrections;
 	if (path == NULL || stat(path, &state) != 0)
 		return &s->next;
 	if (!is_same_file(&state, &s->program_state))
@@ -105,10 +105,24 @@ har_instance_next_start(struct har_instance *i)
 	s->next.version.is_unqualified &=
 	    !s->next_program.is_script; /* its program is not known yet */
 	/* The embedded engine has no faults, but cannot replace upstream's. */
-	s->next.ends =
-	    s->next_program.is_upstream ? i->faults.left & ~forecast.left & ~s->failed : 0;
+	s->next.ends = s->next_program.is_upstream
+			   ? engine_defects_faults(i->faults.defects & ENGINE_DEFECTS_WRAPPED &
+						   ~forecast.left & ~s->failed)
+			   : 0;
 	(void)snprintf(s->next.ignored, sizeof(s->next.ignored), "%s", forecast.ignored);
 	return &s->next;
+}
+
+static void
+set_defects(struct har_faults *faults, const struct engine_verdicts *verdicts, uint64_t active)
+{
+	_cleanup_(strbuf_fini) struct strbuf ids = STRBUF_INIT;
+
+	faults->defects = engine_verdicts_left(verdicts, active);
+	faults->left    = engine_defects_faults(faults->defects);
+	engine_defects_format(faults->defects & ENGINE_DEFECTS_WRAPPED, &ids);
+	(void)snprintf(faults->uncorrected, sizeof(faults->uncorrected), "%s",
+		       strbuf_error(&ids) == 0 ? strbuf_str(&ids) : "some defects");
 }
 
 void
@@ -116,10 +130,13 @@ har_faults_init(struct har_instance *i)
 {
 	_cleanup_(freep) char *binary  = find_binary(i);
 	struct engine_program  program = {0};
+	struct engine_verdicts column;
 
 	if (binary != NULL)
 		program = engine_program_read(binary);
-	i->faults = (struct har_faults){.left = engine_release_find(program.version)->faults};
+	column    = engine_verdicts_of_release(program.version);
+	i->faults = (struct har_faults){0};
+	set_defects(&i->faults, &column, 0);
 }
 
 void
@@ -162,10 +179,10 @@ static enum report_state
 read_report(struct har_instance *i, struct corrections_report *ret)
 {
 	_cleanup_(freep) char *path = har_corrections_report_path(i);
-	_cleanup_(freep) char *text = calloc(1, CORRECTIONS_REPORT_MAX);
+	_cleanup_(freep) char *text = calloc(1, CORRECTIONS_FILE_MAX);
 	_cleanup_(closep) int  fd   = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -EBADF;
 	struct flock           lock = {.l_type = F_RDLCK};
-	ssize_t size = fd >= 0 && text != NULL ? read(fd, text, CORRECTIONS_REPORT_MAX - 1) : -1;
+	ssize_t size = fd >= 0 && text != NULL ? read(fd, text, CORRECTIONS_FILE_MAX - 1) : -1;
 
 	if (size < 0)
 		return REPORT_NONE;
@@ -196,20 +213,22 @@ log_faults(const struct har_instance *i, const char *what, uint32_t faults)
 
 /* Defects that share a wrapper fail for the same reason, which is given once. */
 static void
-explain(const struct corrections_report *report, uint32_t defects, struct strbuf *failure)
+explain(const struct corrections_report *report, uint64_t defects, struct strbuf *failure)
 {
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++) {
-		const char *fault = engine_fault_name(engine_defects[n].fault);
-		char        text[320];
+	for (unsigned n = 0; n < ENGINE_WRAPPED_COUNT; n++) {
+		const struct engine_defect_info *defect = &engine_defects[n];
+		const char                      *name =
+                    defect->fault != 0 ? engine_fault_name(defect->fault) : defect->id;
+		char text[320];
 
-		if ((defects & (1U << n)) == 0 || engine_defects[n].fault == 0)
+		if ((defects & DEFECT_BIT(n)) == 0)
 			continue;
 		if (report->reasons[n] != NULL)
-			(void)snprintf(text, sizeof(text), "%s: %s", fault, report->reasons[n]);
+			(void)snprintf(text, sizeof(text), "%s: %s", name, report->reasons[n]);
 		else
 			(void)snprintf(text, sizeof(text),
-				       "%s: daos_qualify did not find %s corrected", fault,
-				       engine_defects[n].id);
+				       "%s: daos_qualify did not find %s corrected", name,
+				       defect->id);
 		if (strstr(strbuf_str(failure), text) == NULL)
 			strbuf_addf(failure, "%s%s", failure->len > 0 ? "; " : "", text);
 	}
@@ -217,35 +236,27 @@ explain(const struct corrections_report *report, uint32_t defects, struct strbuf
 
 static void
 apply_report(struct har_instance *i, const struct corrections_report *report,
-	     struct strbuf *failure)
+	     struct engine_verdicts verdicts, struct strbuf *failure)
 {
-	/* Without a result, the library has used its own table, which can be of another release. */
-	uint32_t               tried = report->active | report->failed;
-	struct engine_verdicts verdicts =
-	    report->has_verdicts ? report->verdicts : (struct engine_verdicts){tried, tried, 0};
-	uint32_t left     = engine_verdicts_left(&verdicts, report->active);
-	uint32_t expected = engine_verdicts_left(&verdicts, verdicts.install);
-	uint32_t wrapped  = engine_defects_faults(report->active);
-	uint32_t missing  = report->failed;
+	uint32_t before  = i->faults.left;
+	uint32_t wrapped = engine_defects_faults(report->active);
+	uint64_t missing = report->failed;
 
-	i->faults.left &= engine_defects_faults(left);
-	i->sources.failed = engine_defects_faults(left & report->failed);
-	if (report->has_verdicts || tried != 0)
-		i->faults.version.is_unqualified =
-		    !i->h->opts.cfg->disable_engine_corrections &&
-		    engine_faults_are_uncorrected(engine_defects_faults(expected));
-	if (report->has_verdicts)
+	if (report->has_result) {
+		verdicts = report->verdicts;
 		log_info("engine %u matches the result of daos_qualify that it started with",
 			 i->idx);
-	if (report->has_verdicts && !i->faults.version.is_unqualified)
-		missing = engine_defects_with_wrappers(ENGINE_FAULTS_ALL);
-	explain(report, left & missing, failure);
+		i->faults.version.is_unqualified =
+		    !i->h->opts.cfg->disable_engine_corrections &&
+		    engine_defects_are_unqualified(
+			engine_verdicts_left(&verdicts, verdicts.install));
+		missing |= i->faults.version.is_unqualified ? 0 : ENGINE_DEFECTS_WRAPPED;
+	}
+	set_defects(&i->faults, &verdicts, report->active);
+	i->sources.failed = report->failed;
+	explain(report, i->faults.defects & missing, failure);
 	log_faults(i, "runs with corrections for", ~i->faults.left & wrapped);
-	log_faults(i, "was found to have no", ~i->faults.left & ~wrapped);
-	if ((report->failed & DEFECT_OLD_HEADERS) != 0)
-		log_info(
-		    "engine %u lacks the correction that opens the MD-on-SSD pools of DAOS 2.6: %s",
-		    i->idx, report->reasons[__builtin_ctz(DEFECT_OLD_HEADERS)]);
+	log_faults(i, "was found to have no", before & ~i->faults.left & ~wrapped);
 }
 
 /* Reports a library that a restart would not load either. */
@@ -264,12 +275,12 @@ check_library(struct har_instance *i, enum report_state state, struct strbuf *fa
 		strbuf_addf(failure, "%s%s", failure->len > 0 ? "; " : "", f.description);
 	else
 		return;
-	i->sources.failed = ENGINE_FAULTS_ALL;
+	i->sources.failed = ENGINE_DEFECTS_ALL;
 }
 
 /* Removes the faults that the library has corrected, and explains the others. */
 static void
-examine_corrections(struct har_instance *i, const struct engine_release *release)
+examine_corrections(struct har_instance *i, const struct engine_verdicts *column)
 {
 	_cleanup_(strbuf_fini) struct strbuf failure = STRBUF_INIT;
 	struct corrections_report            report  = {0};
@@ -277,16 +288,16 @@ examine_corrections(struct har_instance *i, const struct engine_release *release
 	const struct har_next_start         *next;
 
 	if (state == REPORT_VALID)
-		apply_report(i, &report, &failure);
-	if (i->h->opts.cfg->disable_engine_corrections || release->faults == 0)
+		apply_report(i, &report, *column, &failure);
+	if (i->h->opts.cfg->disable_engine_corrections || column->absent == ENGINE_DEFECTS_ALL)
 		return;
 	next = har_instance_next_start(i);
 	if (!str_empty(next->ignored))
-		log_error("engine %u%s: %s", i->idx,
-			  report.has_verdicts ? ", at its next start" : "", next->ignored);
-	if (next->ends != 0 || (state != REPORT_VALID && release->correctable != 0))
+		log_error("engine %u%s: %s", i->idx, report.has_result ? ", at its next start" : "",
+			  next->ignored);
+	if (next->ends != 0 || (state != REPORT_VALID && column->install != 0))
 		check_library(i, state, &failure);
-	if (i->faults.version.is_unqualified && report.has_verdicts)
+	if (i->faults.version.is_unqualified && report.has_result)
 		log_notice("engine %u counts as uncorrected: daos_qualify found no fault corrected",
 			   i->idx);
 	else if (i->faults.version.is_unqualified)
@@ -301,17 +312,17 @@ examine_corrections(struct har_instance *i, const struct engine_release *release
 void
 har_faults_examine(struct har_instance *i)
 {
-	const struct cfg_engine     *engine = &har_instance_launch_config(i)->engines[i->idx];
-	const struct engine_release *release;
-	struct engine_program        program;
+	const struct cfg_engine *engine = &har_instance_launch_config(i)->engines[i->idx];
+	struct engine_verdicts   column;
+	struct engine_program    program;
 
 	har_faults_fini(i);
 	program   = read_running_program(i);
-	release   = engine_release_find(program.version);
+	column    = engine_verdicts_of_release(program.version);
 	i->faults = (struct har_faults){
-	    .left    = release->faults,
-	    .version = judge_version(i, &program, release->faults & ~release->correctable)};
-	examine_corrections(i, release);
+	    .version = judge_version(i, &program, engine_verdicts_left(&column, column.install))};
+	set_defects(&i->faults, &column, 0);
+	examine_corrections(i, &column);
 	if ((i->faults.left & ENGINE_FAULT_STALE_READS) != 0)
 		i->faults.has_default_commits =
 		    !har_commits_are_chosen(har_process_engine_pid(i), engine);

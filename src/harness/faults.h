@@ -15,6 +15,8 @@ struct har_version {
 
 struct har_faults {
 	uint32_t           left; /* of the process; without a ready one, of the last, or else all */
+	uint64_t           defects; /* which cause those faults, or none that a guard asks for */
+	char               uncorrected[1024]; /* the ids of those of them that have wrappers */
 	char               failure[512]; /* why corrections that were due are off; "" if none is */
 	struct har_version version;
 	bool has_default_commits; /* it needs synchronous ones, and the site has not decided */
@@ -22,8 +24,10 @@ struct har_faults {
 
 struct har_next_start {
 	struct har_version version;
-	uint32_t ends;         /* the faults of the process that a restart is expected to correct */
-	char     ignored[512]; /* why it will not use engine_qualification, or "" */
+	uint32_t
+	     ends; /* the faults of the process of which a restart is expected to correct a cause */
+	bool is_disabled;  /* by disable_engine_corrections */
+	char ignored[512]; /* why it will not use engine_qualification, or "" */
 };
 
 /* Includes what the library has revoked by now. The result is valid until the next call. */

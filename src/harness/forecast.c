@@ -77,15 +77,14 @@ struct har_forecast
 har_forecast(const struct cfg_server *cfg, size_t index, const char *path,
 	     const struct engine_program *program, const struct engine_identity *last)
 {
-	const struct engine_release *release  = engine_release_find(program->version);
-	struct har_forecast          forecast = {.left = release->faults};
-	struct fault                 f        = FAULT_INIT;
-	struct cfg_qualification     q;
+	struct engine_verdicts   column   = engine_verdicts_of_release(program->version);
+	struct har_forecast      forecast = {.left = engine_verdicts_left(&column, 0)};
+	struct fault             f        = FAULT_INIT;
+	struct cfg_qualification q;
 
-	if (cfg->disable_engine_corrections || release->faults == 0)
+	if (cfg->disable_engine_corrections || forecast.left == 0)
 		return forecast;
-	forecast.left &= ~release->correctable;
-	forecast.opens_old_pools = release->corrects_old_headers;
+	forecast.left = engine_verdicts_left(&column, column.install);
 	if (str_empty(cfg->engine_qualification))
 		return forecast;
 	if (cfg_qualification_load(cfg, &q, &f) == 0) {
@@ -95,15 +94,11 @@ har_forecast(const struct cfg_server *cfg, size_t index, const char *path,
 			read_modules(&cfg->engines[index], path, last, &next);
 		forecast.has_result = compare(&q.identity, &next, &f) == 0;
 	}
-	if (forecast.has_result) {
-		uint32_t defects = engine_verdicts_left(&q.verdicts, q.verdicts.install);
-
-		forecast.left            = engine_defects_faults(defects);
-		forecast.opens_old_pools = (defects & DEFECT_OLD_HEADERS) == 0;
-	} else {
+	if (forecast.has_result)
+		forecast.left = engine_verdicts_left(&q.verdicts, q.verdicts.install);
+	else
 		(void)snprintf(forecast.ignored, sizeof(forecast.ignored),
 			       "engine_qualification %.256s is ignored, because %s",
 			       cfg->engine_qualification, f.description);
-	}
 	return forecast;
 }

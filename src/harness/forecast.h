@@ -1,5 +1,5 @@
 /*
- * Which faults an engine will have after its next start, judged by the files on this host. It serves
+ * Which defects an engine will have after its next start, judged by the files on this host. It serves
  * warnings and advice. What a process gets is decided by the library in it, from what it has loaded.
  */
 #pragma once
@@ -9,9 +9,8 @@
 #include "config/config.h"
 
 struct har_forecast {
-	uint32_t left;            /* the faults that stay if all wrappers fit */
-	bool     has_result;      /* engine_qualification applies */
-	bool     opens_old_pools; /* those that DAOS 2.6 has created with MD-on-SSD */
+	uint64_t left;         /* the defects that stay if all wrappers fit */
+	bool     has_result;   /* engine_qualification applies */
 	char     ignored[512]; /* a sentence on why it does not; "" if it is unset or not needed */
 };
 

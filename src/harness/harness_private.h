@@ -41,7 +41,7 @@ struct har_sources {
 	struct engine_program  next_program; /* as read at program_state */
 	char                  *report_text;
 	struct engine_identity loaded; /* points into report_text */
-	uint32_t               failed; /* the faults whose correction was tried in vain */
+	uint64_t               failed; /* the defects whose correction was tried in vain */
 	struct har_next_start  next;
 };
 

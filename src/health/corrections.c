@@ -1,5 +1,5 @@
-/* Reports engines that lack corrections or synchronous commits, and the pools that such engines may have damaged. */
-#include "common/engine_faults.h"
+/* Reports engines that are outdated or lack corrections or synchronous commits, and the pools that such engines may have damaged. */
+#include "common/engine_defects.h"
 #include "health/engine_notes.h"
 #include "health/health_private.h"
 
@@ -46,21 +46,54 @@ report_unqualified(struct health_run *run, const Health__Host *host, const Healt
 	(void)marks_snprintf(summary, sizeof(summary),
 			     "engine %s runs without corrections, and may return wrong data",
 			     health_version_name(engine->version));
-	health_add(run, HEALTH_ENGINE_UNQUALIFIED,
+	health_add(
+	    run, HEALTH_ENGINE_UNQUALIFIED,
+	    (struct health_finding){
+		.summary = summary,
+		.host    = host,
+		.rank    = &engine->rank,
+		.object  = engine->version->text,
+		.fix     = FIX(INSPECT, "test this engine with daos_qualify on a spare host, and "
+					    "name the result in engine_qualification "
+					    "(docs/qualification.md), or install a release of "
+					    "docs/reference/engines.md. Until then, keep the "
+					    "precautions in docs/uncorrected-engines.md")});
+}
+
+static void
+report_disabled(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	health_add(
+	    run, HEALTH_ENGINE_UNCORRECTED,
+	    (struct health_finding){
+		.summary = "the engine's corrections are turned off, so it may return wrong data",
+		.host    = host,
+		.rank    = &engine->rank,
+		.fix     = FIXES(STEP(EDIT_CONFIG,
+				      "remove disable_engine_corrections from daos_server.yml on "
+					  "{hosts}. Until then, keep the precautions in "
+					  "docs/uncorrected-engines.md"),
+				 STEP(REEXEC_SERVER,
+				      "Then load the edit on these hosts: " RUN_REEXEC_ON_HOSTS))});
+}
+
+static void
+report_outdated(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)marks_snprintf(summary, sizeof(summary),
+			     "engine %s can lose data in ways that %s has fixed",
+			     engine->version->text, engine_release_newest()->version);
+	health_add(run, HEALTH_ENGINE_OUTDATED,
 		   (struct health_finding){
 		       .summary = summary,
 		       .host    = host,
 		       .rank    = &engine->rank,
 		       .object  = engine->version->text,
-		       .fix     = FIXES(
-                           STEP(INSPECT, "test this engine with daos_qualify on a spare host, and "
-						 "name the result in engine_qualification "
-						 "(docs/qualification.md). Until then, "
-						 "keep the precautions in docs/engine-faults.md, or "
-						 "return to the engine version that it names"),
-                           STEP(EDIT_CONFIG, "To accept this engine as it is, set "
-						     "disable_engine_corrections: true in daos_server.yml "
-						     "on {hosts}, and run there: " RUN_REEXEC))});
+		       .fix     = FIX(INSPECT, "plan a stop of the system, and upgrade all engines "
+						   "at once, and the clients too "
+						   "(docs/upgrade.md#upgrade-the-engines)")});
 }
 
 static void
@@ -100,31 +133,53 @@ report_default_commits(struct health_run *run, const Health__Host *host,
                     STEP(ROLLING_RESTART, RESTART_WITHOUT_COMMITS))});
 }
 
-/* Why corrections that were due are off, unless a restart is the remedy; else NULL. */
-static const char *
-failure_of(const Health__Engine *engine)
+static void
+report_failure(struct health_run *run, const Health__Host *host, const Health__Engine *engine,
+	       const char *cause)
 {
-	if (!str_empty(engine->correction_failure))
-		return engine->correction_failure;
-	if (engine->version == NULL || engine->version->unqualified || engine->restart_ends != 0 ||
-	    engine->next_version == NULL || !engine->next_version->unqualified ||
-	    (engine_release_find(engine->version->text)->correctable & ~engine->absent_faults) == 0)
-		return NULL;
-	return "it was started without some, and a restart would run a program that gets none; "
-	       "test that with daos_qualify first";
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)marks_snprintf(summary, sizeof(summary), "corrections of the engine are off: %s",
+			     cause);
+	health_add(run, HEALTH_CORRECTION_FAILED,
+		   (struct health_finding){
+		       .summary = summary,
+		       .host    = host,
+		       .rank    = &engine->rank,
+		       .fix = FIX(INSPECT, "fix the cause; the engine's next start tries again. "
+					   "Until then, keep the precautions in "
+					   "docs/uncorrected-engines.md")});
+}
+
+/* The server knows no failure, and a restart would not help. */
+static void
+report_missing(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	char cause[HEALTH_TEXT_SIZE];
+
+	if (engine->next_version != NULL && engine->next_version->unqualified)
+		(void)snprintf(
+		    cause, sizeof(cause),
+		    "it was started without some, and a restart would run a program that "
+		    "gets none; test that with daos_qualify first");
+	else
+		(void)snprintf(cause, sizeof(cause), "it runs without those for %s",
+			       engine->uncorrected);
+	report_failure(run, host, engine, cause);
 }
 
 void
 health_check_corrections(struct health_run *run, const Health__Host *host,
 			 const Health__Engine *engine)
 {
-	const Health__Rank *rank    = health_find_rank(run, engine->rank);
-	const char         *failure = failure_of(engine);
-	char                summary[HEALTH_TEXT_SIZE];
+	const Health__Rank *rank       = health_find_rank(run, engine->rank);
+	bool                lacks_some = !str_empty(engine->uncorrected);
 
 	if (engine->state != HEALTH__ENGINE__STATE__READY || rank == NULL ||
 	    !health_rank_is_up(run, rank))
 		return;
+	if (engine->version != NULL && engine_release_is_outdated(engine->version->text))
+		report_outdated(run, host, engine);
 	if (!str_empty(engine->qualification_ignored))
 		report_ignored_result(run, host, engine);
 	if (engine->default_commits)
@@ -134,18 +189,12 @@ health_check_corrections(struct health_run *run, const Health__Host *host,
 		report_uncorrected(run, host, engine);
 	else if (engine->version != NULL && engine->version->unqualified)
 		report_unqualified(run, host, engine);
-	if (failure == NULL)
-		return;
-	(void)marks_snprintf(summary, sizeof(summary), "corrections of the engine are off: %s",
-			     failure);
-	health_add(
-	    run, HEALTH_CORRECTION_FAILED,
-	    (struct health_finding){
-		.summary = summary,
-		.host    = host,
-		.rank    = &engine->rank,
-		.fix     = FIX(INSPECT, "fix the cause; the engine's next start tries again. "
-					    "Until then, keep the precautions in docs/engine-faults.md")});
+	else if (lacks_some && engine->corrections_disabled)
+		report_disabled(run, host, engine);
+	else if (lacks_some && engine->restart_ends == 0 && str_empty(engine->correction_failure))
+		report_missing(run, host, engine);
+	if (!str_empty(engine->correction_failure))
+		report_failure(run, host, engine, engine->correction_failure);
 }
 
 static void

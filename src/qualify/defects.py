@@ -1,7 +1,8 @@
-"""The known defects, in the order of spec/engine-defects.md. The server has the same ids in common/engine_defects.c."""
+"""The cases, and the rows of common/engine_releases.tsv that get a verdict."""
 from typing import Callable, NamedTuple, Optional
 
 import cases
+import releases
 from pool import Pool
 
 
@@ -22,41 +23,36 @@ class Defect(NamedTuple):
     case: Optional[Case]
 
 
-DEFECTS = [
-    Defect("skipped-objects", "skipped objects", True, Case(cases.skipped_objects, 3, 90, is_race=True)),
-    Defect("parity-after-restart", "wrong parity", True, Case(cases.parity_after_restart, 3, 130, restarts=True)),
-    Defect("parity-after-snapshot", "wrong blocks", True, Case(cases.parity_after_snapshot, 3, 70)),
-    Defect("garbage-after-snapshot", "wrong blocks", True, Case(cases.garbage_after_snapshot, 4, 200)),
-    Defect("zeroed-byte", "zeroed bytes", True, Case(cases.zeroed_byte, 3, 15)),
-    Defect("failing-rebuild", "failing rebuilds", True, Case(cases.failing_rebuild, 3, 50)),
-    Defect("dropped-batch", "undone truncations", True, Case(cases.dropped_batch, 4, 120)),
-    Defect("overwritten-snapshot", "undone truncations", True, None),
-    Defect("destroyed-snapshot", "undone truncations", True, Case(cases.destroyed_snapshot, 3, 130, is_race=True)),
-    Defect("removed-parity", "wrong blocks", True, None),
-    Defect("racing-reads", "wrong degraded reads", False, Case(cases.racing_reads, 3, 45, is_race=True)),
-    Defect("failed-discard", "stale shards", True, Case(cases.failed_discard, 3, 100, is_race=True)),
-    Defect("writes-during-move", "stale shards", True, Case(cases.writes_during_move, 3, 110)),
-    Defect("racing-opens", "racing opens", True, Case(cases.racing_opens, 3, 80, is_race=True)),
-    Defect("live-length", "wrong lengths in snapshots", False, Case(cases.live_length, 3, 10)),
-    Defect("truncation-past-chunk", "truncation past a chunk", False, Case(cases.truncation_past_chunk, 3, 10)),
-    Defect("inherited-epoch", "wrong blocks", True, Case(cases.inherited_epoch, 4, 110, is_race=True)),
-    Defect("small-extents", "wrong blocks", True, Case(cases.small_extents, 4, 80)),
-    Defect("hole-epochs", "wrong blocks", True, Case(cases.hole_epochs, 4, 90)),
-    Defect("overlooked-writes", "wrong blocks", True, Case(cases.overlooked_writes, 4, 160, is_race=True)),
-    Defect("early-aggregation", "wrong blocks", True, Case(cases.early_aggregation, 5, 150, is_race=True)),
-    Defect("stale-reads", "stale reads", False, Case(cases.stale_reads, 3, 40, is_race=True, restarts=True)),
-    Defect("moved-shards", "missing values", False, Case(cases.moved_shards, 3, 80, is_race=True)),
-    Defect("faulty-targets", "faulty drives", False, None),
-    Defect("old-headers", "pools of 2.6", True, Case(cases.old_headers, 2, 90, restarts=True, has_drives=True)),
-    Defect("draining-targets", "stuck drains", True, None),
-    Defect("copying-upgrade", "damaging upgrades", True, None),
-    Defect("stored-times", "damaging upgrades", True, None),
-    Defect("outdated-rebuild", "overlapping changes", True, Case(cases.outdated_rebuild, 4, 90)),
-    Defect("old-version", "overlapping changes", True, Case(cases.old_version, 3, 90, restarts=True)),
-    Defect("failed-addition", "overlapping changes", True,
-           Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1)),
-]
-
 ORDINARY_WORK = "ordinary-work"
-CASES = {ORDINARY_WORK: Case(cases.ordinary_work, 4, 80)}
-CASES.update((defect.id, defect.case) for defect in DEFECTS if defect.case is not None)
+CASES = {
+    ORDINARY_WORK: Case(cases.ordinary_work, 4, 80),
+    "skipped-objects": Case(cases.skipped_objects, 3, 90, is_race=True),
+    "parity-after-restart": Case(cases.parity_after_restart, 3, 130, restarts=True),
+    "parity-after-snapshot": Case(cases.parity_after_snapshot, 3, 70),
+    "garbage-after-snapshot": Case(cases.garbage_after_snapshot, 4, 200),
+    "zeroed-byte": Case(cases.zeroed_byte, 3, 15),
+    "failing-rebuild": Case(cases.failing_rebuild, 3, 50),
+    "dropped-batch": Case(cases.dropped_batch, 4, 120),
+    "destroyed-snapshot": Case(cases.destroyed_snapshot, 3, 130, is_race=True),
+    "racing-reads": Case(cases.racing_reads, 3, 45, is_race=True),
+    "failed-discard": Case(cases.failed_discard, 3, 100, is_race=True),
+    "writes-during-move": Case(cases.writes_during_move, 3, 110),
+    "racing-opens": Case(cases.racing_opens, 3, 80, is_race=True),
+    "live-length": Case(cases.live_length, 3, 10),
+    "truncation-past-chunk": Case(cases.truncation_past_chunk, 3, 10),
+    "inherited-epoch": Case(cases.inherited_epoch, 4, 110, is_race=True),
+    "small-extents": Case(cases.small_extents, 4, 80),
+    "hole-epochs": Case(cases.hole_epochs, 4, 90),
+    "overlooked-writes": Case(cases.overlooked_writes, 4, 160, is_race=True),
+    "early-aggregation": Case(cases.early_aggregation, 5, 150, is_race=True),
+    "stale-reads": Case(cases.stale_reads, 3, 40, is_race=True, restarts=True),
+    "moved-shards": Case(cases.moved_shards, 3, 80, is_race=True),
+    "old-headers": Case(cases.old_headers, 2, 90, restarts=True, has_drives=True),
+    "outdated-rebuild": Case(cases.outdated_rebuild, 4, 90),
+    "old-version": Case(cases.old_version, 3, 90, restarts=True),
+    "failed-addition": Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1),
+}
+
+TABLE = releases.read()
+DEFECTS = [Defect(row.id, row.fault or "-", row.has_wrappers, CASES[row.id] if row.has_case else None)
+           for row in TABLE.rows if row.has_wrappers or row.has_case or row.fault]

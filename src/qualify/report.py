@@ -1,4 +1,4 @@
-"""What the library reports from inside the engines: common/corrections_report.h."""
+"""What the library reports from inside the engines: common/corrections_file.h."""
 import re
 from typing import Dict, NamedTuple
 

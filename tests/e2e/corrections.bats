@@ -61,11 +61,13 @@ teardown() { end_host; }
 	config_line 'disable_engine_corrections: true'
 	start
 	shows "$ALL"
-	reports ''
+	reports ENGINE_UNCORRECTED
+	[[ $(findings) == *'turned off'*'remove disable_engine_corrections'* ]]
 
 	config_set /disable_engine_corrections/d
 	reexec
 	reports ENGINE_UNCORRECTED
+	[[ $(findings) == *'a restart corrects'* ]]
 	run "$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" --dry-run true '{}'
 	[[ $output == *'Would reboot'* && $output != *'a restart corrects'* ]]
 	restart_engine
@@ -83,6 +85,35 @@ teardown() { end_host; }
 	mv "$H/run/copy" "$H/run/.daos_engine0.corrections"
 	reexec
 	reports ENGINE_UNCORRECTED
+}
+
+@test "each release gets exactly the corrections of its column, also behind a script" {
+	use_script "exec $H/release"
+	make_version 2.8.0 "$H/release"
+	start DAOS_DTX_BATCHED_ULT_MAX=0
+	for release in $("$TOP/scripts/engine-table" releases); do
+		make_version "$release" "$H/release"
+		restart_engine
+		diff <("$TOP/scripts/engine-table" corrected "$release" | sed 's/.*/defect &: active/' | sort) \
+			<(grep '^defect ' "$H/run/.daos_engine0.corrections" | sort)
+		IDS='CORRECT|QUALIF' reports ''
+	done
+}
+
+@test "health sends a site on 2.8.0 to the newest release; that can be muted, and stops no maintenance" {
+	start DAOS_DTX_BATCHED_ULT_MAX=0
+	IDS=ENGINE_ reports ENGINE_OUTDATED
+	newest=$(IDS=ENGINE_ findings | grep -oP 'engine 2.8.0 can lose data in ways that \K[0-9.]+')
+	dmg system rolling-restart
+	run "$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" --dry-run true '{}'
+	[[ $output == *'Would reboot'* ]]
+	dmg system mute ENGINE_OUTDATED --for 4h --reason 'the stop is planned'
+	IDS=ENGINE_ reports ''
+	dmg system unmute ENGINE_OUTDATED
+
+	make_version "$newest" "$H/engine"
+	restart_engine
+	IDS=ENGINE_ reports ''
 }
 
 @test "an unknown version runs as it is, also behind a script" {
@@ -127,7 +158,7 @@ teardown() { end_host; }
 
 	config_line 'disable_engine_corrections: true'
 	reexec
-	IDS=ENGINE_ reports ''
+	IDS=ENGINE_ reports ENGINE_UNCORRECTED
 	run -0 config_check
 	[[ $output != *'without corrections'* ]]
 }
@@ -160,7 +191,7 @@ teardown() { end_host; }
 @test "a correction that the running engine revokes is reported without a line on its standard error" {
 	start
 	is_corrected
-	echo 'zeroed bytes: a structure has an unknown layout' >>"$H/run/.daos_engine0.corrections"
+	echo 'defect zeroed-byte: a structure has an unknown layout' >>"$H/run/.daos_engine0.corrections"
 	reports CORRECTION_FAILED
 	[[ $(findings) == *'zeroed bytes: a structure has an unknown layout'* ]]
 }
@@ -190,22 +221,14 @@ teardown() { end_host; }
 	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged discard times version outdated added'
 }
 
-@test "the part of a report that release 0.7.0 reads has only lines of faults, and their revocations" {
-	start STAND_IN_OTHER_LAYOUT=1
-	reports CORRECTION_FAILED
-	diff <(head -c 4095 "$H/run/.daos_engine0.corrections" | grep ': ') - <<-END
-		$(tr , '\n' <<<"wrong parity, wrong blocks, skipped objects, $LATER" | sed 's/^ //; s/$/: active/')
-		wrong blocks: a structure has an unknown layout
-	END
-}
-
-@test "the report of the library of release 0.7.0 is read, and a restart is advised only if it helps" {
+@test "an engine that has started with fewer corrections is reported, and a restart is advised only if it helps" {
 	start
 	is_corrected
-	printf '%s: active\n' 'wrong parity' 'wrong blocks' 'skipped objects' >"$H/run/.daos_engine0.corrections"
+	report=$(grep -v '^defect \(zeroed-byte\|small-extents\):' "$H/run/.daos_engine0.corrections")
+	echo "$report" >"$H/run/.daos_engine0.corrections"
 	reexec
 	reports ENGINE_UNCORRECTED
-	[[ $(findings) == *"these faults of the engine: $LATER\""* ]]
+	[[ $(findings) == *'these faults of the engine: wrong blocks, zeroed bytes"'* ]]
 
 	make_unknown_version
 	ln -sf "$H/unknown" "$H/engine"
@@ -251,15 +274,13 @@ teardown() { end_host; }
 	fails_for 'ds_cont_fetch_ec_agg_boundary() in libobj.so: some calls could bypass the wrapper'
 }
 
-@test "an engine that cannot get the correction for the pools of DAOS 2.6 is logged, and has no fault" {
+@test "an engine that cannot get the correction for the pools of DAOS 2.6 is reported" {
 	mv "$H/modules/libbio.so" "$H/modules/libother.so"
 	use_script "LD_PRELOAD=\$LD_PRELOAD:$H/modules/libother.so exec $STAND_IN/engine_lazy"
 	cp "$STAND_IN/libsite.so" "$H/modules/libbio.so"
 	start
 	shows headers
-	server_said 'lacks the correction that opens the MD-on-SSD pools of DAOS 2.6: bio_read() in libbio.so: it is not imported'
-	reports ''
-	[ "$(head -c 4095 "$H/run/.daos_engine0.corrections" | grep ': ' | grep -cv ': active$')" = 0 ]
+	fails_for 'old-headers: bio_read() in libbio.so: it is not imported'
 }
 
 @test "a library that LD_PRELOAD cannot name is reported" {

@@ -166,22 +166,24 @@ is_ignored_because() {
 	fails_for 'wrong blocks: daos_qualify did not find hole-epochs corrected'
 	server_said 'was found to have no stale reads, racing opens'
 	IDS=COMMITS reports ''
-	run -1 grep 'wrong blocks: active' "$REPORT"
 }
 
-@test "a result that does not cover the headers of DAOS 2.6 causes no warning" {
-	is_quiet() {
+@test "a result that leaves one correctable defect is reported, also if no guard asks for that defect" {
+	is_reported() {
 		shows headers
-		IDS='CORRECT|ENGINE_|QUALIF' reports ''
+		IDS='CORRECT|ENGINE_|QUALIF' reports CORRECTION_FAILED
+		health_says 'did not find old-headers corrected'
+		run -0 config_check
+		[[ $output == *'runs without corrections for old-headers and'* ]]
 		run -0 dmg system rolling-restart --dry-run
 		[[ $output != *Warning* ]]
 	}
 	use_result 'del(defect("old-headers"))'
 	start DAOS_DTX_BATCHED_ULT_MAX=0
-	is_quiet
+	is_reported
 	qualify 'defect("old-headers") += {verdict: "remains", install: false}'
 	restart_engine
-	is_quiet
+	is_reported
 }
 
 @test "a corrected defect counts only while its wrappers are active" {

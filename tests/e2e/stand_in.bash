@@ -67,8 +67,11 @@ fails_for() {
 	[[ $(findings) == *"$1"* ]]
 }
 
-make_unknown_version() {
-	LC_ALL=C sed 's/\x002\.8\.0\x00/\x002.8.9\x00/g' "$STAND_IN/engine_lazy" >"$H/unknown"
-	chmod +x "$H/unknown"
+# make_version X.Y.Z FILE: the stand-in with another version, in a new file.
+make_version() {
+	LC_ALL=C sed "s/\\x002\.8\.0\\x00/\\x00$1\\x00/g" "$STAND_IN/engine_lazy" >"$2.new"
+	chmod +x "$2.new"
+	mv "$2.new" "$2"
 }
+make_unknown_version() { make_version 2.8.9 "$H/unknown"; }
 config_check() { "$INSTALLED/daos_server" config check -o "$H/conf/server.yml" 2>&1; }

@@ -17,8 +17,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	corrections_report_parse(text, &report);
 	if ((report.active & report.failed) != 0)
 		abort();
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
-		if ((report.reasons[n] != NULL) != ((report.failed & (1U << n)) != 0))
+	for (unsigned n = 0; n < ENGINE_JUDGED_COUNT; n++)
+		if ((report.reasons[n] != NULL) != ((report.failed & DEFECT_BIT(n)) != 0))
 			abort();
 	return 0;
 }

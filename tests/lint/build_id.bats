@@ -29,15 +29,27 @@ setup() { cd "$BATS_FILE_TMPDIR" || return; }
 @test "another directory, version, comment or function of the server keeps the build ID" {
 	sed -i "s/^  version: '.*'/  version: '99.0.0'/" next-release/meson.build
 	sed -i '1i /* This moves every line. */' next-release/src/corrections/*.[ch]
-	echo 'struct only_for_the_server { int member; };' >>next-release/src/common/engine_faults.h
+	echo 'struct only_for_the_server { int member; };' >>next-release/src/common/corrections_file.h
 	echo 'const char *only_for_the_server(void); const char *only_for_the_server(void) { return "text"; }' \
-		>>next-release/src/common/engine_faults.c
+		>>next-release/src/common/corrections_file.c
 	build_id next-release >next-id
 	cmp id next-id
 }
 
-@test "a changed table of defects changes the build ID" {
-	sed -i 's/"skipped-objects"/"skipped-objectz"/' this/src/common/engine_defects.c
+@test "a new release of the engine, another verdict and a row without wrappers keep the build ID" {
+	local table=next-release/src/common/engine_releases.tsv
+	awk -F '\t' -v OFS='\t' '/^#/ { print; next }
+		$1 == "zeroed-byte" { $(NF - 2) = "fixed" }
+		{ $(NF - 2) = $(NF - 2) OFS ($1 == "id" ? "2.8.99" : $1 == "tag" ? "v2.8.99" : $(NF - 2)); print }
+		$1 == "stale-reads" { $1 = "a-new-defect"; print }' "this/${table#*/}" >"$table"
+	build_id next-release >next-id
+	grep -q '"2.8.99"' next-release/build/src/common/engine_table.h
+	grep -q DEFECT_A_NEW_DEFECT next-release/build/src/common/engine_defect_ids.h
+	cmp id next-id
+}
+
+@test "a changed wrapper changes the build ID" {
+	sed -i 's/"drpc_listen"/"drpc_listez"/' this/src/corrections/library.c
 	build_id this >changed-id
 	run -1 cmp id changed-id
 }

@@ -163,11 +163,8 @@ def test_the_result_has_no_output_of_a_command():
     assert "zeroed-byte: without wrappers: waited" in result.table(document)
 
 
-def test_the_server_knows_the_same_defects():
-    rows = re.findall(r'\{"([a-z-]+)", (.*)', (TOP / "src/common/engine_defects.c").read_text())
-    only_reported = "racing-reads", "live-length", "truncation-past-chunk"
-    assert [(name, "has_wrappers" in rest, "has_case" in rest) for name, rest in rows] == [
-        (defect.id, defect.has_wrappers, defect.id in CASES) for defect in DEFECTS if defect.id not in only_reported]
+def test_the_table_knows_each_case():
+    assert {defect.id for defect in DEFECTS if defect.case is not None} == set(CASES) - {"ordinary-work"}
 
 
 def test_one_engine_decides_against_all_others():

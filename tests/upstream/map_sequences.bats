@@ -11,7 +11,7 @@ setup_file() {
 	# shellcheck disable=SC2086 # a list of options
 	"${CC:-cc}" -O2 -D_GNU_SOURCE -DDAOS_BUILD_RELEASE -rdynamic -o "$MODEL" "$BATS_TEST_DIRNAME"/map_model/*.c \
 		"$SOURCE_DIR"/src/corrections/{import,map_changes,added_targets,rebuild_versions,rebuild_restarts}.c \
-		"$SOURCE_DIR"/src/common/engine_{defects,faults}.c -iquote "$SOURCE_DIR/src" \
+		-iquote "$SOURCE_DIR/src" -iquote "$BUILD_DIR/src/common" \
 		-I"$source/include" -I"$source" -I"$installed/include" ${UPSTREAM_CFLAGS:-} -L"$installed/lib64"{,/daos_srv} \
 		-Wl,-rpath,"$installed/lib64:$installed/lib64/daos_srv",--no-as-needed,--allow-shlib-undefined \
 		-lpool -lrebuild -ldaos -ldaos_common -lcart -lgurt -luuid

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "common/engine_defects.h"
 #include "common/engine_program.h"
+#include "common/engine_verdicts.h"
 #include "common/str.h"
 #include "harness/commits.h"
 #include "harness/forecast.h"
@@ -44,29 +44,33 @@ check_result(const struct check *c, const char *path, const struct har_forecast 
 /* A version that cannot be determined has a notice of its own. */
 static int
 check_version(const struct check *c, size_t index, const char *path, const char *version,
-	      uint32_t left)
+	      uint64_t left)
 {
-	struct fault f = FAULT_INIT;
+	_cleanup_(strbuf_fini) struct strbuf lacks = STRBUF_INIT;
+	struct fault                         f     = FAULT_INIT;
 
 	if (c->cfg->disable_engine_corrections || str_empty(version) || str_eq(path, c->previous) ||
-	    !engine_faults_are_uncorrected(left))
+	    (left & ENGINE_DEFECTS_WRAPPED) == 0)
 		return 0;
+	if (!engine_defects_are_unqualified(left)) {
+		strbuf_add(&lacks, " for ");
+		engine_defects_format(left & ENGINE_DEFECTS_WRAPPED, &lacks);
+	}
 	(void)fault_plain(&f, -ENOTSUP,
-			  "engine program %s is DAOS %s, which runs without corrections and may "
+			  "engine program %s is DAOS %s, which runs without corrections%s and may "
 			  "return wrong data; test it with daos_qualify (docs/qualification.md), "
-			  "or keep the precautions in docs/engine-faults.md. To "
-			  "accept this engine as it is, set disable_engine_corrections: true",
-			  path, version);
+			  "or keep the precautions in docs/uncorrected-engines.md",
+			  path, version, strbuf_str(&lacks));
 	return add_notice(c, index, "engine_path", &f);
 }
 
 static int
 check_commits(const struct check *c, size_t index, const struct engine_program *program,
-	      uint32_t left)
+	      uint64_t left)
 {
 	struct fault f = FAULT_INIT;
 
-	if ((left & ENGINE_FAULT_STALE_READS) == 0 ||
+	if ((left & DEFECT_BIT(DEFECT_STALE_READS)) == 0 ||
 	    har_commits_are_configured(&c->cfg->engines[index]))
 		return 0;
 	(void)fault_plain(&f, -EINVAL,

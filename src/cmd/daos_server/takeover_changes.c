@@ -6,8 +6,8 @@
 
 #include <inttypes.h>
 
-#include "common/engine_defects.h"
 #include "common/engine_program.h"
+#include "common/engine_verdicts.h"
 #include "common/fs_memory.h"
 #include "common/state_dir.h"
 #include "config/defaults.h"
@@ -17,8 +17,6 @@
 #include "harness/launch.h"
 #include "old_defaults.h"
 #include "old_release.h"
-
-#define NEXT_ENGINE "2.8.0" /* which is assumed to replace that of 2.6 */
 
 struct preview {
 	const struct cfg_server *cfg;
@@ -36,17 +34,17 @@ add_library(const struct preview *p, const struct engine_program *program,
 	_cleanup_(freep) char *library = NULL;
 	struct fault           f       = FAULT_INIT;
 
-	if (engine_release_find(program->version)->faults == 0)
+	if (str_eq(program->version, ENGINE_VERSION_EMBEDDED))
 		strbuf_add(p->out,
 			   "gets no library, because it is the embedded engine, which cannot "
 			   "read the pools of upstream's engine.\n");
 	else if (p->cfg->disable_engine_corrections)
 		strbuf_add(p->out, "gets no corrections, because disable_engine_corrections is "
 				   "set. It keeps all its defects (docs/engine-faults.md).\n");
-	else if (forecast->has_result && engine_faults_are_uncorrected(forecast->left))
+	else if (forecast->has_result && engine_defects_are_unqualified(forecast->left))
 		strbuf_add(p->out, "counts as uncorrected, because daos_qualify found no fault "
 				   "corrected (docs/engine-faults.md).\n");
-	else if (!program->is_script && engine_faults_are_uncorrected(forecast->left))
+	else if (!program->is_script && engine_defects_are_unqualified(forecast->left))
 		strbuf_add(p->out, "gets no corrections, because there are none for its version. "
 				   "It keeps all its defects (docs/engine-faults.md).\n"
 				   "      To get corrections, test it with daos_qualify "
@@ -77,26 +75,26 @@ add_old_pools(struct preview *p, const struct engine_program *program,
 	      const struct har_forecast *forecast)
 {
 	_cleanup_(freep) char *library = NULL;
-	const char *way_on = "Install engine " NEXT_ENGINE ", or test this one with daos_qualify "
-			     "until it finds old-headers corrected or absent";
+	const char            *way_on =
+	    "Install an engine of docs/reference/engines.md, or test this one with "
+	    "daos_qualify until it finds old-headers corrected or absent";
 
-	if (engine_release_find(program->version)->faults == 0)
+	if (str_eq(program->version, ENGINE_VERSION_EMBEDDED))
 		way_on = "Set engine_path to upstream's engine";
 	else if (p->cfg->disable_engine_corrections)
 		way_on = "Remove disable_engine_corrections until every pool has started once";
 	else if (har_corrections_find_library(&library, NULL) < 0)
 		way_on = "Install this server again, with its library";
-	else if (forecast->opens_old_pools) {
+	else if ((forecast->left & DEFECT_BIT(DEFECT_OLD_HEADERS)) == 0) {
 		strbuf_add(p->out, "      The engine will open the MD-on-SSD pools of 2.6.\n");
 		return;
 	} else if (forecast->has_result)
-		way_on =
-		    "The result does not have old-headers as corrected. Use engine " NEXT_ENGINE
-		    " without engine_qualification, or qualify the engine again";
+		way_on = "The result does not have old-headers as corrected. Use a known engine "
+			 "without engine_qualification, or qualify the engine again";
 	else if (program->is_script) {
 		strbuf_add(p->out,
 			   "      Warning: the MD-on-SSD pools of 2.6 will open only if the "
-			   "script passes the library on to engine " NEXT_ENGINE ".\n");
+			   "script passes the library on to an engine of a known version.\n");
 		return;
 	}
 	strbuf_addf(
@@ -107,8 +105,8 @@ add_old_pools(struct preview *p, const struct engine_program *program,
 	p->has_closed_pools = true;
 }
 
-/* Returns the faults that the engine will have. */
-static uint32_t
+/* Returns the defects that the engine will have. */
+static uint64_t
 add_program(struct preview *p, size_t index, const char *path)
 {
 	struct engine_program program = engine_program_read(path);
@@ -120,13 +118,17 @@ add_program(struct preview *p, size_t index, const char *path)
 	if (age == DS_ENGINE_BEFORE_2_6) {
 		strbuf_add(p->out, "is too old for a takeover. Upgrade this system to upstream's "
 				   "2.6 first.\n");
-		return ENGINE_FAULTS_ALL;
+		return ENGINE_DEFECTS_ALL;
 	}
 	if (age == DS_ENGINE_2_6) {
-		strbuf_add(p->out, "must be replaced by upstream's 2.8 after the stop, and is an "
-				   "error until then.\n      Engine " NEXT_ENGINE " ");
 		/* As behind a script, its files cannot be compared with a result yet. */
-		program = (struct engine_program){.version = NEXT_ENGINE, .is_script = true};
+		program = (struct engine_program){.is_script = true};
+		(void)snprintf(program.version, sizeof(program.version), "%s",
+			       engine_release_newest()->version);
+		strbuf_addf(p->out,
+			    "must be replaced by upstream's 2.8 after the stop, and is an error "
+			    "until then.\n      Engine %s ",
+			    program.version);
 	}
 	forecast = har_forecast(p->cfg, index, path, &program, NULL);
 	program.is_script &= age == DS_ENGINE_CURRENT;
@@ -134,14 +136,14 @@ add_program(struct preview *p, size_t index, const char *path)
 	if (p->host.has_2_6 && cfg_engine_md_on_ssd(&p->cfg->engines[index]))
 		add_old_pools(p, &program, &forecast);
 	if (age == DS_ENGINE_2_6)
-		strbuf_addf(
-		    p->out,
-		    "      Another version of 2.8 gets no corrections%s unless you qualify it "
-		    "(docs/qualification.md).\n"
-		    "      So repeat this check with the new packages, before the start.\n",
-		    cfg_engine_md_on_ssd(&p->cfg->engines[index])
-			? ", and will not open the MD-on-SSD pools of 2.6,"
-			: "");
+		strbuf_addf(p->out,
+			    "      A version that docs/reference/engines.md lacks gets no "
+			    "corrections%s unless you qualify it "
+			    "(docs/qualification.md).\n"
+			    "      So repeat this check with the new packages, before the start.\n",
+			    cfg_engine_md_on_ssd(&p->cfg->engines[index])
+				? ", and will not open the MD-on-SSD pools of 2.6,"
+				: "");
 	return forecast.left;
 }
 
@@ -150,7 +152,7 @@ add_engine(struct preview *p, size_t index, const char *self)
 {
 	const struct cfg_engine *engine = &p->cfg->engines[index];
 	_cleanup_(freep) char   *path   = NULL;
-	uint32_t                 left   = ENGINE_FAULTS_ALL;
+	uint64_t                 left   = ENGINE_DEFECTS_ALL;
 
 	if (har_launch_find_binary(p->cfg, engine, self, getenv("PATH"), &path, NULL) < 0)
 		strbuf_addf(p->out,
@@ -159,7 +161,7 @@ add_engine(struct preview *p, size_t index, const char *self)
 	else
 		left = add_program(p, index, path);
 	p->has_faults |= left != 0;
-	if ((left & ENGINE_FAULT_STALE_READS) != 0 && !har_commits_are_configured(engine))
+	if ((left & DEFECT_BIT(DEFECT_STALE_READS)) != 0 && !har_commits_are_configured(engine))
 		strbuf_addf(&p->settings,
 			    "    " ENGINE_SYNC_COMMITS " in env_vars of engine %zu: without it, a "
 			    "restart can lose updates, and health warns.\n      It costs "

@@ -57,6 +57,8 @@ describe_faults(struct har_instance *instance, Health__Engine *engine,
 	engine->absent_faults         = ENGINE_FAULTS_ALL & ~faults->left;
 	engine->restart_ends          = next->ends;
 	engine->correction_failure    = TEXT(faults->failure);
+	engine->uncorrected           = TEXT(faults->uncorrected);
+	engine->corrections_disabled  = next->is_disabled;
 	engine->default_commits       = faults->has_default_commits;
 	engine->version               = describe_version(&faults->version, &versions[0]);
 	engine->next_version          = describe_version(&next->version, &versions[1]);

@@ -1,4 +1,5 @@
 /* The faults of the engines, the server's gate for reintegrations, and the checks of both. */
+#include "common/engine_verdicts.h"
 #include "common/str.h"
 #include "sim.h"
 
@@ -10,12 +11,13 @@ const char POOL_WITHHOLDS[] = "the rank leads the pool";
 void
 engines_choose_faults(struct world *w, uint64_t seed)
 {
-	const struct engine_release *release = engine_release_find("2.8.0");
-	struct world                 dice    = {.random = ~seed};
+	struct engine_verdicts column = engine_verdicts_of_release(engine_releases[0].version);
+	uint32_t corrected = engine_defects_faults(engine_verdicts_left(&column, column.install));
+	struct world dice  = {.random = ~seed};
 
 	for (EACH(rank, ALL))
-		w->hosts[rank].faults = seed % 7 < 3   ? release->faults
-					: seed % 7 < 5 ? release->faults & ~release->correctable
+		w->hosts[rank].faults = seed % 7 < 3   ? ENGINE_FAULTS_ALL
+					: seed % 7 < 5 ? corrected
 						       : draw(&dice, ENGINE_FAULTS_ALL + 1);
 	w->commits_late = draw(&dice, 2) == 0;
 	w->writers      = draw(&dice, 6) == 0 ? draw(&dice, BIT(POOLS)) : 0;

@@ -5,6 +5,7 @@ unit_tests = [
   'advice',
   'crc',
   'diagnostic',
+  'engine_verdicts',
   'error_cause',
   'escape',
   'fault',

@@ -36,7 +36,7 @@ parse_edited(const char *from, const char *to, struct cfg_qualification *q, stru
 }
 
 static uint32_t
-faults_left(const struct engine_verdicts *verdicts, uint32_t active)
+faults_left(const struct engine_verdicts *verdicts, uint64_t active)
 {
 	return engine_defects_faults(engine_verdicts_left(verdicts, active));
 }
@@ -55,48 +55,26 @@ stored_result_is_read(void **state)
 	assert_true(str_starts(engine_identity_find(&q.identity, "libobj.so")->id, "abab"));
 	assert_true(str_starts(q.identity.library, "cdcd"));
 	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install), left);
-	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install & ~DEFECT_ZEROED_BYTE),
-			 left | ENGINE_FAULT_ZEROED_BYTES);
+	assert_int_equal(
+	    faults_left(&q.verdicts, q.verdicts.install & ~DEFECT_BIT(DEFECT_ZEROED_BYTE)),
+	    left | ENGINE_FAULT_ZEROED_BYTES);
 }
 
 static void
-defect_without_a_case_needs_its_wrappers(void **state)
+result_of_the_real_engine_equals_its_column(void **state)
 {
-	const struct engine_verdicts verdicts = {.not_found = UINT32_MAX};
-
-	assert_int_equal(engine_verdicts_left(&verdicts, DEFECT_REMOVED_PARITY),
-			 DEFECT_OVERWRITTEN_SNAPSHOT | DEFECT_FAULTY_TARGETS |
-			     DEFECT_DRAINING_TARGETS | DEFECT_COPYING_UPGRADE |
-			     DEFECT_STORED_TIMES);
-}
-
-static void
-built_in_verdicts_agree_with_the_release(void **state)
-{
-	const struct engine_verdicts verdicts = engine_verdicts_built_in("2.8.0");
-
-	assert_int_equal(faults_left(&verdicts, verdicts.install),
-			 ENGINE_FAULTS_ALL & ~engine_release_find("2.8.0")->correctable);
-	assert_int_equal(engine_verdicts_built_in("2.8.9").install, 0);
-}
-
-static void
-result_of_the_real_engine_equals_its_built_in_row(void **state)
-{
-	const struct engine_verdicts built_in = engine_verdicts_built_in("2.8.0");
-	_cleanup_(freep) char       *text     = read_stored("qualification-1-daos-2.8.0.json");
+	const struct engine_verdicts column = engine_verdicts_of_release("2.8.0");
+	_cleanup_(freep) char       *text   = read_stored("qualification-1-daos-2.8.0.json");
+	uint64_t                     later = 0; /* the corrections that are newer than the result */
 	struct cfg_qualification     q;
 
+	for (unsigned n = 0; n < ENGINE_WRAPPED_COUNT; n++)
+		later |= strstr(text, engine_defects[n].id) == NULL ? DEFECT_BIT(n) : 0;
 	assert_int_equal(cfg_qualification_parse(text, strlen(text), &q, NULL), 0);
-	/* That result is older than these corrections. */
-	assert_int_equal(q.verdicts.install,
-			 built_in.install &
-			     ~(DEFECT_OLD_HEADERS | DEFECT_DRAINING_TARGETS |
-			       DEFECT_COPYING_UPGRADE | DEFECT_STORED_TIMES | DEFECT_OLD_VERSION |
-			       DEFECT_OUTDATED_REBUILD | DEFECT_FAILED_ADDITION));
-	assert_int_equal(faults_left(&q.verdicts, q.verdicts.install),
-			 faults_left(&built_in, built_in.install) | ENGINE_FAULT_STUCK_DRAINS |
-			     ENGINE_FAULT_OVERLAPS | ENGINE_FAULT_UPGRADES);
+	assert_int_equal(__builtin_popcountll(q.verdicts.install), 18);
+	assert_int_equal(q.verdicts.install, column.install & ~later);
+	assert_int_equal(engine_verdicts_left(&q.verdicts, q.verdicts.install),
+			 engine_verdicts_left(&column, column.install) | later);
 }
 
 static void
@@ -137,12 +115,11 @@ stored_report_is_read(void **state)
 	struct corrections_report report;
 
 	corrections_report_parse(text, &report);
-	assert_true(report.has_verdicts);
-	assert_int_equal(report.verdicts.not_found, DEFECT_MOVED_SHARDS);
-	assert_int_equal(report.failed, DEFECT_PARITY_AFTER_SNAPSHOT |
-					    DEFECT_GARBAGE_AFTER_SNAPSHOT | DEFECT_REMOVED_PARITY |
-					    DEFECT_EARLY_AGGREGATION);
-	assert_int_equal(report.active, report.verdicts.install & ~report.failed);
+	assert_int_equal(report.failed,
+			 engine_defects_parse("parity-after-snapshot, garbage-after-snapshot, "
+					      "removed-parity, early-aggregation"));
+	assert_int_equal(__builtin_popcountll(report.active), 14);
+	assert_int_equal(report.active & report.failed, 0);
 	assert_true(
 	    str_ends(engine_identity_find(&report.identity, "libobj.so")->path, "/libobj.so"));
 }
@@ -152,9 +129,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(stored_result_is_read),
-	    cmocka_unit_test(defect_without_a_case_needs_its_wrappers),
-	    cmocka_unit_test(built_in_verdicts_agree_with_the_release),
-	    cmocka_unit_test(result_of_the_real_engine_equals_its_built_in_row),
+	    cmocka_unit_test(result_of_the_real_engine_equals_its_column),
 	    cmocka_unit_test(damage_is_named),
 	    cmocka_unit_test(stored_report_is_read),
 	};

@@ -8,12 +8,13 @@
 
 #include "corrections/correction_private.h"
 
-static uint32_t installed;
+static const char *const ids[] = {ENGINE_WRAPPED_IDS};
+static const char       *uncorrected;
 
 bool
 corrects(enum engine_defect defect)
 {
-	return (installed & defect) != 0;
+	return strstr(uncorrected, ids[defect]) == NULL;
 }
 
 void
@@ -44,10 +45,7 @@ wrap(struct import *import, enum engine_defect defect)
 void
 install_corrections(const char *without)
 {
-	installed = engine_defects_with_wrappers(ENGINE_FAULT_STUCK_DRAINS | ENGINE_FAULT_OVERLAPS);
-	for (unsigned n = 0; n < ENGINE_DEFECT_COUNT; n++)
-		if (strstr(without, engine_defects[n].id) != NULL)
-			installed &= ~(1U << n);
+	uncorrected = without;
 	wrap(&change_import, DEFECT_DRAINING_TARGETS);
 	wrap(&start_import, DEFECT_OLD_VERSION);
 	wrap(&report_import, DEFECT_OUTDATED_REBUILD);
