@@ -108,7 +108,7 @@ teardown() { end_host; }
 	run "$TOP/packaging/reboot-hosts" -o "$H/conf/control.yml" --state "$H/state" --dry-run true '{}'
 	[[ $output == *'Would reboot'* ]]
 	dmg system mute ENGINE_OUTDATED --for 4h --reason 'the stop is planned'
-	IDS=ENGINE_ reports ''
+	dmg system health
 	dmg system unmute ENGINE_OUTDATED
 
 	make_version "$newest" "$H/engine"

@@ -57,7 +57,7 @@ previews() {
 	formatted_by 2.6
 	find "$H" -printf '%p %T@\n' >"$BATS_TEST_TMPDIR/before"
 	previews 1 'is DAOS 2.6.5, but this server needs 2.8*cannot go back*refuses the dmg of 2.6*--allow-unavailable'
-	[[ $output == *'2.6.5) must be replaced'*'Engine 2.8.0 gets the library'*'will open the MD-on-SSD pools'* ]]
+	[[ $output == *'2.6.5) must be replaced'*'Engine 2.8.1 gets the library'*'will open the MD-on-SSD pools'* ]]
 	[[ $output != *daos_qualify* && $output != *'keeps all its defects'* && $output != *Backups:* ]]
 	find "$H" -printf '%p %T@\n' | diff "$BATS_TEST_TMPDIR/before" -
 }

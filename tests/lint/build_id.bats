@@ -37,11 +37,11 @@ setup() { cd "$BATS_FILE_TMPDIR" || return; }
 }
 
 @test "a new release of the engine, another verdict and a row without wrappers keep the build ID" {
-	local table=next-release/src/common/engine_releases.tsv
+	local table=src/common/engine_releases.tsv
 	awk -F '\t' -v OFS='\t' '/^#/ { print; next }
 		$1 == "zeroed-byte" { $(NF - 2) = "fixed" }
 		{ $(NF - 2) = $(NF - 2) OFS ($1 == "id" ? "2.8.99" : $1 == "tag" ? "v2.8.99" : $(NF - 2)); print }
-		$1 == "stale-reads" { $1 = "a-new-defect"; print }' "this/${table#*/}" >"$table"
+		$1 == "stale-reads" { $1 = "a-new-defect"; print }' "this/$table" >"next-release/$table"
 	build_id next-release >next-id
 	grep -q '"2.8.99"' next-release/build/src/common/engine_table.h
 	grep -q DEFECT_A_NEW_DEFECT next-release/build/src/common/engine_defect_ids.h
