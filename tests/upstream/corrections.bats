@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The cases of daos_qualify, on hosts with drives: each defect shows without its correction, and not with it.
+# Where the table of releases has `fixed` for the installed engine, the "off" and "known" cases must be clean instead.
 # SERVER=upstream runs the cases that begin with "off" or "known" behind upstream's server.
 bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
@@ -17,13 +18,31 @@ ends() {
 	run_case "${@:2}"
 	has_ended_as "$1"
 }
-shows() { ends "shown: .*$1" "${@:2}" --until-shown; }
+# look_up DEFECT: sets $cell. It fails for a release that the table lacks.
+look_up() {
+	local release
+	release=$("$UPSTREAM_BIN/daos" version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+' | head -n 1)
+	cell=$("$TOP/scripts/engine-table" cell "$1" "$release")
+	note <<<"$release: $cell"
+}
+# shows SYMPTOM DEFECT HOSTS [OPTION OF case.py...]
+shows() {
+	look_up "$2"
+	ends "$([ "$cell" = fixed ] && echo clean || echo "shown: .*$1")" "${@:2}" --until-shown
+}
 # The case should end clean, but has no correction.
 remains() {
+	look_up "$2"
 	run_case "${@:2}" --until-shown
-	known_defect "$2" "^shown: .*$1" has_ended_as clean
+	if [ "$cell" = fixed ]; then
+		has_ended_as clean
+	else
+		known_defect "$2" "^shown: .*$1" has_ended_as clean
+	fi
 }
 engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
+# After shows: the cause is logged too.
+was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 
 @test "off: the reintegration of a pool's leader skips objects" {
 	UNCORRECTED=1 shows 'inconsistent shards' skipped-objects 3
@@ -35,7 +54,7 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 
 @test "off: clients that race to open a container stop it on a returning target" {
 	UNCORRECTED=1 shows '(EEXIST|DER_SHUTDOWN)' racing-opens 3
-	engines_logged 'ds_cont_tgt_open.*DER_EXIST'
+	was_caused_by 'ds_cont_tgt_open.*DER_EXIST'
 }
 
 @test "on: clients that race to open a container let the target return" {
@@ -134,7 +153,7 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 
 @test "off: the rebuild of replicated files fails after a snapshot and a truncation" {
 	UNCORRECTED=1 shows 'DER_INVAL' failing-rebuild 3 --dfuse
-	engines_logged 'Akey punch is not supported'
+	was_caused_by 'Akey punch is not supported'
 }
 
 @test "on: replicated files are rebuilt after a snapshot and a truncation" {
@@ -159,7 +178,7 @@ engines_logged() { grep -aqs "$1" "$H"/*/log/engine0.log*; }
 
 @test "off: a pool with the headers of DAOS 2.6 does not start" {
 	UNCORRECTED=1 shows 'does not start' old-headers 2
-	engines_logged 'Meta header is corrupted'
+	was_caused_by 'Meta header is corrupted'
 }
 
 @test "on: a pool with the headers of DAOS 2.6 starts, unless their checksum is wrong" {
