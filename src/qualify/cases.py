@@ -19,6 +19,7 @@ from writers import overwriters, repeat, repeating
 
 CHUNK = 4 * STRIPE  # as with the default sizes
 DER_INVAL = -1003
+DER_IO = -2001
 DER_SHUTDOWN = -2017
 
 
@@ -371,7 +372,10 @@ def moved_shards(pool: Pool) -> None:
 
 
 def racing_reads(pool: Pool) -> None:
-    """Each file is being read when aggregation removes the parity of its truncated stripe."""
+    """Each file is being read when aggregation removes the parity of its truncated stripe.
+
+    An engine without the defect keeps that parity: its pass fails, because it lacks the lost shard's data.
+    """
     def read(name: str) -> None:
         if not container.reads_back(name):
             raise Shown("a degraded read returned wrong bytes during aggregation")
@@ -385,7 +389,7 @@ def racing_reads(pool: Pool) -> None:
     time.sleep(AGGREGATION_GAP_S)
     with repeating([functools.partial(read, name) for name in names(32)], pause_s=0):
         pool.set("reclaim:time")
-        pool.await_pass(written, by_vos=False)
+        pool.await_pass(written, by_vos=False, or_error=DER_IO)
 
 
 def live_length(pool: Pool) -> None:

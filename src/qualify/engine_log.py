@@ -15,8 +15,8 @@ EPOCHS_PER_S = 16 * 10**9
 BOUNDARY = re.compile(r": refresh ec_agg_eph ([0-9a-f]+)")
 SCANNED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild scan leader done")
 COMPLETED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild \[completed\]")
-# The thread, the container with its target, and the end of the range unless the pass has finished.
-PASS = re.compile(r"(\[\d+/\d+/\d+\]).* (\S+): Aggregating (?:\{\S+ -> ([0-9a-f]+)\}|finished\. 0)")
+# The thread, the container with its target, and the end of the range or the status of the finished pass.
+PASS = re.compile(r"(\[\d+/\d+/\d+\]).* (\S+): Aggregating (?:\{\S+ -> ([0-9a-f]+)\}|finished\. (-?\d+))")
 
 
 def present_epoch() -> int:
@@ -31,7 +31,7 @@ class EngineLog:
         self._boundaries: Set[int] = set()
         self._latest: Dict[str, int] = {}
         self._running: Dict[Tuple[str, str], int] = {}
-        self._finished: Set[Tuple[str, str, int]] = set()
+        self._finished: Set[Tuple[str, str, int, int]] = set()
         self._scans = 0
         self._scanned_version = 0
         self._completed_versions: Set[int] = set()
@@ -55,11 +55,11 @@ class EngineLog:
                 for boundary in BOUNDARY.findall(line):
                     self._latest[path] = int(boundary, 16)
                     self._boundaries.add(self._latest[path])
-                for thread, shard, end in PASS.findall(line):
+                for thread, shard, end, status in PASS.findall(line):
                     if end:
                         self._running[path, thread] = int(end, 16)
                     elif (path, thread) in self._running:
-                        self._finished.add((path, shard, self._running[path, thread]))
+                        self._finished.add((path, shard, self._running[path, thread], int(status)))
 
     def rebuild_has_begun(self) -> bool:
         self._read()
@@ -87,11 +87,11 @@ class EngineLog:
         self._read()
         return sum(boundary > epoch for boundary in self._latest.values())
 
-    def count_aggregated(self, epoch: int, by_vos: bool) -> int:
-        """The pairs of a container and a target that have finished a pass beyond the epoch.
+    def count_aggregated(self, epoch: int, by_vos: bool, or_error: int = 0) -> int:
+        """The pairs of a container and a target whose pass beyond the epoch has succeeded, or had that error.
 
         A pass of VOS is told from one that writes parity by its end, which is a boundary that the ranks have agreed on.
         """
         self._read()
-        return len({(path, shard) for path, shard, end in self._finished
-                    if end > epoch and (end in self._boundaries) == by_vos})
+        return len({(path, shard) for path, shard, end, status in self._finished
+                    if status in (0, or_error) and end > epoch and (end in self._boundaries) == by_vos})

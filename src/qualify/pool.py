@@ -156,11 +156,11 @@ class Pool:
         wait_for("the restarted ranks", JOIN_LIMIT_S, lambda: self._log.count_set_ups() >= goal)
         return self._log.count_failed_starts() < failures + len(self.ranks)
 
-    def await_pass(self, epoch: int, by_vos: bool) -> None:
+    def await_pass(self, epoch: int, by_vos: bool, or_error: int = 0) -> None:
         info = self._query()
         shards = len(self._containers) * int(info["total_targets"] - info["disabled_targets"])
-        wait_for("aggregation", AGGREGATION_LIMIT_S, lambda: self._log.count_aggregated(epoch, by_vos) >= shards,
-                 pause_s=0.5)
+        wait_for("aggregation", AGGREGATION_LIMIT_S,
+                 lambda: self._log.count_aggregated(epoch, by_vos, or_error) >= shards, pause_s=0.5)
 
     def await_parity(self) -> None:
         """Returns once the parity has been brought up to date with all that is written."""

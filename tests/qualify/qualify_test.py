@@ -186,6 +186,7 @@ def test_only_a_finished_pass_of_the_pool_counts():
         file.write(" finished. 0\n")
         assert [log.count_aggregated(0x10, by_vos) for by_vos in (True, False)] == [1, 0]
         assert log.count_aggregated(0x20, True) == 0
+        assert [log.count_aggregated(0x10, False, or_error) for or_error in (-1012, -2001)] == [1, 0]
 
 
 def test_the_log_gives_the_versions_of_the_pools_scanned_and_completed_rebuilds():
