@@ -15,6 +15,7 @@ from typing import Any, List, Optional
 
 import installation
 import result
+from defects import CASES, ORDINARY_WORK
 from lab import Lab
 from outcome import Refusal
 from progress import Progress
@@ -38,13 +39,24 @@ class LastValue(argparse.Action):
         setattr(namespace, self.dest, values)
 
 
+def case_list(text: str) -> List[str]:
+    known = sorted(set(CASES) - {ORDINARY_WORK})
+    for name in text.split(","):
+        if name not in known:
+            raise argparse.ArgumentTypeError(f'there is no case "{name}". The cases are: {", ".join(known)}')
+    return text.split(",")
+
+
 def parse(release: str, words: List[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="daos_qualify", description=__doc__, allow_abbrev=False)
     parser.add_argument("--engine", metavar="PATH", action=LastValue,
                         help="daos_engine or its wrapper script (default: found on PATH)")
-    parser.add_argument("--output", metavar="FILE", type=Path, action=LastValue,
+    either = parser.add_mutually_exclusive_group()
+    either.add_argument("--output", metavar="FILE", type=Path, action=LastValue,
                         default=Path("engine_qualification.json"),
                         help="the file for the result, which must not exist (default: %(default)s)")
+    either.add_argument("--cases", metavar="LIST", type=case_list, action=LastValue,
+                        help="test only these defects, separated by commas, and write no result for servers")
     parser.add_argument("-j", "--json", action="store_true", help="print the result as JSON instead of a table")
     parser.add_argument("--version", action="version", version=f"%(prog)s {release}")
     return parser.parse_args(words)
@@ -60,16 +72,17 @@ def check_output(path: Path) -> None:
         raise Refusal(f"cannot write to {path.parent}: {error.strerror}. Name another file with --output.") from None
 
 
-def qualify(programs: installation.Installation, release: str) -> result.Document:
+def qualify(programs: installation.Installation, release: str, cases: Optional[List[str]]) -> result.Document:
     if os.geteuid() != 0:
         raise Refusal("the test needs namespaces and ramdisks. Run it as root.")
     installation.check_memory()
     print(f"Testing {programs.engine} with the client {programs.daos}", file=sys.stderr, flush=True)
     lab, progress = Lab(programs), Progress()
     identity = identify(lab)
-    evidence = Qualification(lab, identity, progress).run()
-    return result.final(identity, evidence, {"release": release, "architecture": platform.machine(),
-                                             "cores": len(os.sched_getaffinity(0)), "seconds": progress.seconds()})
+    evidence = Qualification(lab, identity, progress, cases or CASES).run()
+    run = {"release": release, "architecture": platform.machine(), "cores": len(os.sched_getaffinity(0)),
+           "seconds": progress.seconds()}
+    return (result.partial if cases else result.final)(identity, evidence, run)
 
 
 def save(document: result.Document, path: Path) -> None:
@@ -88,9 +101,11 @@ def main(release: str, own_programs: str, idle_library: str, *words: str) -> int
             signal.signal(number, signal.default_int_handler)
     document, error = None, None
     try:
-        check_output(options.output)
-        document = qualify(installation.find(Path(own_programs), idle_library, options.engine), release)
-        save(document, options.output)
+        if not options.cases:
+            check_output(options.output)
+        document = qualify(installation.find(Path(own_programs), idle_library, options.engine), release, options.cases)
+        if not options.cases:
+            save(document, options.output)
     except (Refusal, OSError) as refusal:
         error = str(refusal)
     except KeyboardInterrupt:
@@ -103,6 +118,9 @@ def main(release: str, own_programs: str, idle_library: str, *words: str) -> int
     if error is not None:
         print(f"ERROR: daos_qualify: {error}", file=sys.stderr)
         return 1
+    if options.cases:
+        print("\nNo result is written, because servers need one of all cases.", file=sys.stderr)
+        return 0
     print(f"\nWrites, a rebuild and a reintegration work. The result is in {options.output}, and has no site data.\n"
           'Name it with the key engine_qualification on each server (docs/qualification.md, "Use the result").',
           file=sys.stderr)

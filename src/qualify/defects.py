@@ -1,5 +1,5 @@
 """The cases, and the rows of common/engine_releases.tsv that get a verdict."""
-from typing import Callable, NamedTuple, Optional
+from typing import Callable, Dict, NamedTuple, Optional
 
 import cases
 import releases
@@ -21,6 +21,8 @@ class Defect(NamedTuple):
     fault: str  # the name in the manual
     has_wrappers: bool
     case: Optional[Case]
+    side: str
+    cells: Dict[str, str]  # by release
 
 
 ORDINARY_WORK = "ordinary-work"
@@ -54,5 +56,6 @@ CASES = {
 }
 
 TABLE = releases.read()
-DEFECTS = [Defect(row.id, row.fault or "-", row.has_wrappers, CASES[row.id] if row.has_case else None)
+DEFECTS = [Defect(row.id, row.fault or "-", row.has_wrappers, CASES[row.id] if row.has_case else None, row.side,
+                  row.cells)
            for row in TABLE.rows if row.has_wrappers or row.has_case or row.fault]

@@ -1,16 +1,18 @@
 """The order of the runs: each case without wrappers, and then with all that fit and do no harm.
 
 Runs count only for the set of wrappers that they had, so the second part begins again whenever that set shrinks.
+A release of the table gets no wrappers for what it has fixed, unless a run shows that this build is not that release.
 """
 import contextlib
 from collections import defaultdict
-from typing import Dict, List, Optional, Tuple
+from typing import Dict, Iterable, List, Optional, Tuple
 
 import result
 from defects import CASES, DEFECTS, ORDINARY_WORK
 from lab import Lab
 from outcome import End, Outcome, Refusal, Unfinished
 from progress import Progress
+from releases import FIXED
 from report import ACTIVE, Identity, Report
 from verdicts import CLEAN_RUNS, Evidence, Runs, count, runs_missing, runs_to_rule_out, suggests_harm
 
@@ -31,17 +33,14 @@ def identify(lab: Lab) -> Identity:
     return identity
 
 
-def wrapped_goals(wrappers: Wrappers) -> Goals:
-    return {ORDINARY_WORK: 1, **{defect: CLEAN_RUNS for defect in wrappers if defect in CASES}}
-
-
 def start_order(case: str) -> Tuple[bool, bool, int]:
     """Restarts cannot run side by side, and long cases should not be the last."""
     return case != ORDINARY_WORK, not CASES[case].restarts, -CASES[case].seconds
 
 
 class Qualification:
-    def __init__(self, lab: Lab, identity: Identity, progress: Progress) -> None:
+    def __init__(self, lab: Lab, identity: Identity, progress: Progress, chosen: Iterable[str] = CASES) -> None:
+        self._chosen = set(chosen)
         self._lab = lab
         self._identity = identity
         self._progress = progress
@@ -51,12 +50,26 @@ class Qualification:
     def _wrappers(self) -> Wrappers:
         return tuple(defect.id for defect in DEFECTS if defect.id not in self._unwrapped)
 
+    def _of_chosen(self, goals: Goals) -> Goals:
+        return {case: goal for case, goal in goals.items() if case in self._chosen}
+
+    def _wrapped_goals(self, wrappers: Wrappers) -> Goals:
+        return self._of_chosen({ORDINARY_WORK: 1, **dict.fromkeys(wrappers, CLEAN_RUNS)})
+
+    def _needless(self) -> List[str]:
+        """Candidates and vendors' builds have a release's version, and can lack its fixes."""
+        fixed = [defect for defect in DEFECTS if defect.cells.get(self._identity.version) == FIXED]
+        if any(defect.side == "engine" and count(self._runs[NONE, defect.id], End.SHOWN) > 0 for defect in fixed):
+            return []
+        return [defect.id for defect in fixed if defect.has_wrappers]
+
     def _missing(self, wrappers: Wrappers, goals: Goals) -> List[str]:
         return [case for case in sorted(goals, key=start_order)
                 for _ in range(runs_missing(self._runs[wrappers, case], goals[case]))]
 
     def _left(self, wrappers: Wrappers, goals: Goals) -> List[str]:
-        later = [] if wrappers == self._wrappers() else self._missing(self._wrappers(), wrapped_goals(self._wrappers()))
+        final = tuple(defect for defect in self._wrappers() if defect not in self._needless())
+        later = [] if wrappers == final else self._missing(final, self._wrapped_goals(final))
         return self._missing(wrappers, goals) + later
 
     def _take_report(self, wrappers: Wrappers, report: Report) -> bool:
@@ -122,7 +135,7 @@ class Qualification:
         harmless, harmful = 0, len(wrappers)
         while harmful - harmless > 1:
             part = wrappers[:(harmless + harmful) // 2]
-            self._reach(part, {case: wrapped_goals(wrappers)[case]})
+            self._reach(part, {case: self._wrapped_goals(wrappers)[case]})
             if self._suggests_harm(part, case):
                 harmful = len(part)
             else:
@@ -132,7 +145,7 @@ class Qualification:
     def _try_wrappers(self, wrappers: Wrappers) -> None:
         with contextlib.suppress(Unfinished):  # ordinary work then fails too, which finds the culprit
             self._take_report(wrappers, self._lab.probe(result.trial(self._identity, wrappers)))
-        goals = wrapped_goals(wrappers)
+        goals = self._wrapped_goals(wrappers)
         self._reach(wrappers, goals)
         for case in goals:
             if wrappers != self._wrappers() or not self._suggests_harm(wrappers, case):
@@ -141,12 +154,14 @@ class Qualification:
                 self._withdraw_culprit(wrappers, case)
 
     def run(self) -> List[Evidence]:
-        self._reach(NONE, dict.fromkeys(CASES, 1))  # most defects show in their first run
+        self._reach(NONE, self._of_chosen(dict.fromkeys(CASES, 1)))  # most defects show in their first run
         if self._fails_ordinary_work(NONE):
             raise Refusal("writes, a rebuild and a reintegration fail even without wrappers, so nothing is decided: "
                           f"{self._runs[NONE, ORDINARY_WORK][-1].summary}. Check that the host is otherwise idle, that "
                           "the client has the engine's version, and that mercury-libfabric is installed.")
-        self._reach(NONE, {defect.id: runs_to_rule_out(defect.case) for defect in DEFECTS if defect.case is not None})
+        self._reach(NONE, self._of_chosen({defect.id: runs_to_rule_out(defect.case)
+                                           for defect in DEFECTS if defect.case is not None}))
+        self._unwrapped.update(dict.fromkeys(self._needless(), f"{self._identity.version} needs no wrappers for it"))
 
         tried = NONE
         while tried != self._wrappers():
@@ -158,4 +173,5 @@ class Qualification:
                     if case == defect and wrappers not in (NONE, tried)]
 
         return [Evidence(defect, self._runs[NONE, defect.id], self._runs[tried, defect.id] if tried else [],
-                         superseded(defect.id), self._unwrapped.get(defect.id)) for defect in DEFECTS]
+                         superseded(defect.id), self._unwrapped.get(defect.id))
+                for defect in DEFECTS if defect.id in self._chosen or self._chosen == set(CASES)]

@@ -4,6 +4,7 @@ from typing import List, NamedTuple, Optional, Tuple
 
 from defects import Case, Defect
 from outcome import End, Outcome
+from releases import CORRECTED, FIXED, REMAINS
 
 CLEAN_RUNS = 3
 CLEAN_RUNS_OF_A_RACE = 8  # without wrappers, where nothing else shows that the case can find the defect on this host
@@ -59,8 +60,8 @@ def undecided(runs: Runs, where: str) -> Tuple[Verdict, str]:
     return Verdict.NOT_DECIDED, f"{where} wrappers: {why}"
 
 
-def decide(evidence: Evidence) -> Tuple[Verdict, str]:
-    """Returns the verdict and its reason."""
+def decide(evidence: Evidence, cell: Optional[str]) -> Tuple[Verdict, str]:
+    """Returns the verdict and its reason. The cell is that of the engine's release in the table."""
     defect, plain, wrapped, superseded, why_unwrapped = evidence
     is_wrapped = why_unwrapped is None
     if defect.case is None:
@@ -77,4 +78,13 @@ def decide(evidence: Evidence) -> Tuple[Verdict, str]:
         return undecided(plain, "without")
     if count(superseded, End.SHOWN) > 0:
         return Verdict.NOT_DECIDED, f"only with wrappers that are now off: {first(superseded, End.SHOWN)}"
+    if cell == CORRECTED and is_wrapped:  # with "not found", a server would not miss these wrappers
+        return Verdict.NOT_DECIDED, "this release has it, although the case did not show it; its wrappers stay on"
     return Verdict.NOT_FOUND, why_unwrapped or "its wrappers stay on"
+
+
+def agrees(verdict: Verdict, cell: Optional[str]) -> Optional[bool]:
+    """Whether the table of releases says the same. None without a verdict, or for a release that it lacks."""
+    if verdict is Verdict.NOT_DECIDED or cell is None:
+        return None
+    return verdict is {FIXED: Verdict.NOT_FOUND, CORRECTED: Verdict.CORRECTED, REMAINS: Verdict.REMAINS}[cell]

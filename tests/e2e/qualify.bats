@@ -49,6 +49,18 @@ has_no_process_in() {
 	[ "$(<result)" = kept ]
 }
 
+@test "an unknown case is refused with the known ones, and chosen cases take no file" {
+	for list in zeroed-byte,nothing '' stored-times; do
+		run -2 qualify --cases "$list"
+		[[ $output == *"there is no case \"${list#*,}\""*'destroyed-snapshot, dropped-batch'* ]]
+	done
+	run -2 qualify --cases zeroed-byte --output result
+	[[ $output == *'not allowed with'* ]]
+	touch engine_qualification.json
+	run -1 qualify --cases zeroed-byte --engine upstream
+	[[ $output == *'upstream is not a program'* ]]
+}
+
 @test "a lack of memory or an engine that does not start gives the reason, and no result" {
 	need_sandbox
 	engine_does 'echo "libmercury is missing" >&2; exit 3'

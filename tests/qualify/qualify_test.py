@@ -17,7 +17,7 @@ import installation  # noqa: E402
 import report  # noqa: E402
 import result  # noqa: E402
 from batch import Ended  # noqa: E402
-from defects import CASES, DEFECTS, ORDINARY_WORK  # noqa: E402
+from defects import CASES, DEFECTS, ORDINARY_WORK, TABLE  # noqa: E402
 from engine_log import EngineLog  # noqa: E402
 from outcome import End, Outcome, Refusal, Unfinished  # noqa: E402
 from progress import Progress  # noqa: E402
@@ -31,15 +31,15 @@ WRAPPED = [defect.id for defect in DEFECTS if defect.has_wrappers]
 class ScriptedLab:
     """An engine with every defect, each cured by its wrappers, unless script(case, wrappers, run) says otherwise."""
 
-    def __init__(self, script=lambda *_: None):
-        self.script, self.unfit, self.module, self.runs = script, set(), "aa", Counter()
+    def __init__(self, script=lambda *_: None, version="2.8.99"):
+        self.script, self.unfit, self.module, self.runs, self.version = script, set(), "aa", Counter(), version
 
     def wrappers(self, trial):
         return tuple(row["id"] for row in trial["defects"]) if trial else ()
 
     def probe(self, trial):
         lines = [f"defect {name}: {'no slot' if name in self.unfit else 'active'}" for name in self.wrappers(trial)]
-        return report.parse("2.8.1", "\n".join([f"module libobj.so: {self.module}", "library: bb", *lines]))
+        return report.parse(self.version, "\n".join([f"module libobj.so: {self.module}", "library: bb", *lines]))
 
     def run(self, trial, cases):
         wrappers = self.wrappers(trial)
@@ -156,10 +156,57 @@ def test_an_update_during_the_test_gives_no_result():
     assert "has changed" in refusal(qualify, lab)
 
 
+def release_lab(version, lacks=None):
+    """An engine as the table describes that release, but without one of its fixes."""
+    fixed = {defect.id for defect in DEFECTS if defect.cells[version] == "fixed"} - {lacks}
+    return ScriptedLab(lambda case, *_: CLEAN if case in fixed else None, version)
+
+
+def test_a_release_gets_its_column_and_only_the_wrappers_that_it_needs():
+    for version in TABLE.tags:
+        lab = release_lab(version)
+        document = qualify(lab)
+        for row in document["defects"]:
+            cell = TABLE.row(row["id"]).cells[version]
+            assert (row["expected"], row["install"]) == (cell, cell == "corrected"), row
+            assert row["agrees"] is (True if row["id"] in CASES else None), row
+        assert len({wrappers for wrappers, _ in lab.runs}) == 2
+        assert result.table(document).endswith("Verdicts that differ: none.")
+
+
+def test_a_build_that_lacks_a_fix_of_its_release_keeps_all_wrappers():
+    document = qualify(release_lab("2.8.1", lacks="inherited-epoch"))
+    assert [row["id"] for row in document["defects"] if row["install"]] == WRAPPED
+    assert re.search(r"inherited-epoch +wrong blocks +corrected +fixed +NO ", result.table(document))
+    assert result.table(document).endswith("Verdicts that differ: inherited-epoch.")
+
+
+def test_clean_runs_do_not_clear_a_release_of_a_defect_that_it_has():
+    lab = ScriptedLab(lambda case, *_: CLEAN if case == "early-aggregation" else None, "2.8.1")
+    assert verdicts(lab)["early-aggregation"] == ("not decided", True)
+
+
+def test_an_old_client_says_nothing_about_the_engine():
+    old, new = (verdicts(release_lab("2.8.1", lacks)) for lacks in ("truncation-past-chunk", None))
+    assert dict(old.items() - new.items()) == {"truncation-past-chunk": ("remains", False)}
+
+
+def test_chosen_cases_run_alone_with_the_wrappers_of_the_release_and_give_no_result_for_servers():
+    lab = release_lab("2.8.1")
+    identity = identify(lab)
+    evidence = Qualification(lab, identity, Progress(), ["zeroed-byte", "inherited-epoch"]).run()
+    needed = tuple(defect.id for defect in DEFECTS if defect.cells["2.8.1"] == "corrected")
+    assert lab.runs == {((), "zeroed-byte"): 1, (needed, "zeroed-byte"): 3, ((), "inherited-epoch"): 8}
+    document = result.partial(identity, evidence, {})
+    assert [(row["id"], row["verdict"]) for row in document["defects"]] == [
+        ("zeroed-byte", "corrected"), ("inherited-epoch", "not found")]
+    assert document.keys().isdisjoint({"format", "library", "sha256"})
+
+
 def test_the_result_has_no_output_of_a_command():
     document = qualify(with_runs("zeroed-byte", [UNFINISHED], [CLEAN]))
     assert "secret" not in json.dumps(document)
-    assert re.search(r"zeroed-byte +zeroed bytes +not decided +2 unfinished +3 clean\n", result.table(document))
+    assert re.search(r"zeroed-byte +zeroed bytes +not decided +- +- +2 unfinished +3 clean\n", result.table(document))
     assert "zeroed-byte: without wrappers: waited" in result.table(document)
 
 
