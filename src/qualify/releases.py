@@ -1,7 +1,7 @@
 """Reads common/engine_releases.tsv, for daos_qualify, the build, the manual and the tests."""
 import re
 from pathlib import Path
-from typing import Dict, List, NamedTuple, Optional
+from typing import Dict, List, NamedTuple, Optional, Tuple
 
 FIXED, CORRECTED, REMAINS = "fixed", "corrected", "remains"
 SIDES = "engine", "client", "both", "libfabric", "trait"
@@ -34,7 +34,7 @@ class Table(NamedTuple):
 
 
 def parse_row(cells: Dict[str, str], releases: List[str]) -> Row:
-    allowed = {"side": SIDES, "wrappers": ("yes", "no"), "case": ("yes", "no")}  # type: Dict[str, tuple]
+    allowed: Dict[str, Tuple[str, ...]] = {"side": SIDES, "wrappers": ("yes", "no"), "case": ("yes", "no")}
     allowed.update(dict.fromkeys(releases, (FIXED, REMAINS) + (CORRECTED,) * (cells["wrappers"] == "yes")))
     for column, words in allowed.items():
         if cells[column] not in words:

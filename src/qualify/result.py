@@ -79,9 +79,10 @@ def table(document: Document) -> str:
         return ", ".join(f"{number} {end}" for end, number in counts.items() if number > 0) or "-"
 
     defects = document["defects"]
+    answers = {True: "yes", False: "NO", None: "-"}
     titles = ["Defect", "Fault", "Verdict", "Expected", "Agrees", "Without Wrappers", "With Wrappers"]
     rows = [titles, ["-" * len(title) for title in titles]]
-    rows += [[d["id"], d["fault"], d["verdict"], d["expected"] or "-", {True: "yes", False: "NO", None: "-"}[d["agrees"]],
+    rows += [[d["id"], d["fault"], d["verdict"], d["expected"] or "-", answers[d["agrees"]],
               runs(d["without_wrappers"]), runs(d["with_wrappers"])] for d in defects]
     widths = [max(map(len, column)) for column in zip(*rows)]
     lines = ["  ".join(cell.ljust(width) for cell, width in zip(cells, widths)).rstrip() for cells in rows]
