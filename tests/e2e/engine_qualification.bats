@@ -274,3 +274,16 @@ is_ignored_because() {
 	run -1 config_check
 	[[ $output == *'must be an absolute path'* ]]
 }
+
+@test "the corrections of each release work without those of the defects that it has fixed" {
+	use_script "STAND_IN_CONTAINER=2.8.2 exec $H/release"
+	make_version 2.8.0 "$H/release"
+	start
+	for release in $("$TOP/scripts/engine-table" releases); do
+		make_version "$release" "$H/release"
+		restart_engine
+		# The stand-in has every defect.
+		unwrapped=$(grep -vwf <("$TOP/scripts/engine-table" corrected "$release" | sed 's/^/^/') <<<"$DEFECTS" | cut -d ' ' -f 2- | xargs -n 1)
+		shows "$(xargs -n 1 <<<"$ALL" | grep -xF "$unwrapped" | xargs)"
+	done
+}
