@@ -343,3 +343,48 @@ pci_bus_range_parse(const char *text, uint8_t *ret_low, uint8_t *ret_high, struc
 	*ret_high = high;
 	return 0;
 }
+
+/* Reads hexadecimal digits, and moves *text past them. */
+static bool
+take_hex(const char **text, unsigned max, unsigned *ret)
+{
+	const char *start = *text;
+
+	for (*ret = 0; isxdigit((unsigned char)**text) && *ret <= max; (*text)++) {
+		int c = tolower((unsigned char)**text);
+
+		*ret = *ret * 16 + (unsigned)(isdigit(c) ? c - '0' : c - 'a' + 10);
+	}
+	return *text != start && *ret <= max;
+}
+
+int
+pci_buses_parse(const char *text, struct pci_buses *ret, struct fault *f)
+{
+	const char *s = text;
+	unsigned    domain, begin = 0, end;
+	bool ok = take_hex(&s, UINT16_MAX, &domain) && *s++ == ':' && take_hex(&s, UINT8_MAX, &begin);
+
+	end = begin;
+	if (ok && *s == '-') {
+		s++;
+		ok = take_hex(&s, UINT8_MAX, &end);
+	}
+	if (!ok || *s != '\0' || begin > end)
+		return fault_plain(f, -EINVAL,
+				   "\"%.60s\" is not DOMAIN:BUS or DOMAIN:LOW-HIGH in hexadecimal "
+				   "without 0x, such as 0000:80-8f",
+				   text);
+	*ret = (struct pci_buses){(uint16_t)domain, (uint8_t)begin, (uint8_t)end};
+	return 0;
+}
+
+char *
+pci_buses_format(const struct pci_buses *b, char buf[PCI_ADDR_TEXT_MAX])
+{
+	if (b->begin == b->end)
+		(void)snprintf(buf, PCI_ADDR_TEXT_MAX, "%04x:%02x", b->domain, b->begin);
+	else
+		(void)snprintf(buf, PCI_ADDR_TEXT_MAX, "%04x:%02x-%02x", b->domain, b->begin, b->end);
+	return buf;
+}

@@ -69,3 +69,17 @@ bool pci_looks_like_addr(const char *text);
 /* `lo-hi`, each decimal, 0x hexadecimal or 0 octal; empty text gives 0 and 0, which stands for all
  * buses. */
 int pci_bus_range_parse(const char *text, uint8_t *ret_low, uint8_t *ret_high, struct fault *f);
+
+#define PCI_HOTPLUG_RANGES_MAX 64 /* that an engine accepts */
+
+/* The buses from `begin` to `end` of one domain. */
+struct pci_buses {
+	uint16_t domain;
+	uint8_t  begin;
+	uint8_t  end;
+};
+
+/* `DDDD:BB` or `DDDD:BB-BB`, in hexadecimal without 0x. -EINVAL with a plain fault. */
+int pci_buses_parse(const char *text, struct pci_buses *ret, struct fault *f);
+/* Canonical text; returns buf. */
+char *pci_buses_format(const struct pci_buses *b, char buf[PCI_ADDR_TEXT_MAX]);

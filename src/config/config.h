@@ -91,6 +91,13 @@ struct cfg_bus_range {
 	uint8_t high;
 };
 
+/* The range 0 to 0 counts as absent. */
+static inline bool
+cfg_bus_range_is_used(const struct cfg_bus_range *range)
+{
+	return range->set && range->high > 0;
+}
+
 /* engines[].storage[] */
 struct cfg_tier {
 	enum cfg_class class;
@@ -103,6 +110,7 @@ struct cfg_tier {
 	int64_t              bdev_number; /* accepted, unused */
 	int64_t              bdev_size;   /* GiB */
 	struct cfg_bus_range bdev_busid_range;
+	struct cfg_list      bdev_hotplug_range; /* texts for pci_buses_parse() */
 	unsigned             bdev_roles; /* enum cfg_role bits */
 };
 

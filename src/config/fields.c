@@ -95,8 +95,14 @@ static const struct cfg_field tier_fields[] = {
 	.help = "class file: size of each file in GiB; required for it"),
     ROW(cfg_tier, bdev_busid_range, "bdev_busid_range", BUS_RANGE,
 	.range = "LOW-HIGH, 0 to 255 each",
-	.unset = "those of the engine's NUMA node; all with VMD",
-	.help  = "class nvme: PCI buses whose hotplug events count"),
+	.unset = "none",
+	.help  = "deprecated: bdev_hotplug_range for PCI domain 0000"),
+    ROW(cfg_tier, bdev_hotplug_range, "bdev_hotplug_range", LIST,
+	.range = "DOMAIN:BUS or DOMAIN:LOW-HIGH, in hexadecimal without 0x",
+	.unset = "the buses of bdev_list; before engine 2.8.2, those of its NUMA node if no other "
+		 "engine has them",
+	.help  = "class nvme without a VMD: PCI buses on which the engine takes new drives; in one "
+		 "tier, for all. Upstream's server knows it from 2.8.2"),
     ROW(cfg_tier, bdev_roles, "bdev_roles", ROLES, .range = "data, meta, wal",
 	.flags = CFG_FIELD_FORMATTED,
 	.help = "what this tier holds with MD-on-SSD; needs control_metadata.path"),

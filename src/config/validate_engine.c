@@ -7,6 +7,7 @@
 
 #include "common/fs.h"
 #include "common/logmask.h"
+#include "common/pci.h"
 #include "config/config_private.h"
 
 #define MAX_BDEV_TIERS 3 /* with roles */
@@ -422,6 +423,62 @@ check_shared_devices(struct engine_check *ec)
 }
 
 static void
+check_hotplug_entries(struct engine_check *ec, size_t tier)
+{
+	const struct cfg_list *list = &ec->e->storage[tier].bdev_hotplug_range;
+	struct fault           f    = FAULT_INIT;
+
+	if (list->n > PCI_HOTPLUG_RANGES_MAX) {
+		(void)fault_plain(&f, -EINVAL,
+				  "bdev_hotplug_range has %zu entries, and the engine takes at most %d",
+				  list->n, PCI_HOTPLUG_RANGES_MAX);
+		report_tier(ec, tier, "bdev_hotplug_range", &f);
+		return;
+	}
+	for (size_t i = 0; i < list->n; i++) {
+		struct pci_buses buses;
+		char             key[32];
+
+		if (pci_buses_parse(list->v[i], &buses, &f) == 0)
+			continue;
+		fault_wrap(&f, "bdev_hotplug_range");
+		(void)snprintf(key, sizeof(key), "bdev_hotplug_range[%u]", (unsigned)i);
+		report_tier(ec, tier, key, &f);
+	}
+}
+
+/* An engine has one range, whichever tier names it. */
+static void
+check_hotplug_ranges(struct engine_check *ec)
+{
+	ssize_t first = -1;
+
+	for (size_t i = 0; i < ec->e->n_storage; i++) {
+		const struct cfg_tier *t       = &ec->e->storage[i];
+		bool                   has_old = cfg_bus_range_is_used(&t->bdev_busid_range);
+		bool                   has_new = t->bdev_hotplug_range.n > 0;
+		struct fault           f       = FAULT_INIT;
+
+		check_hotplug_entries(ec, i);
+		if (!cfg_class_is_bdev(t->class) || (!has_old && !has_new))
+			continue;
+		if (has_old && has_new)
+			(void)fault_plain(&f, -EINVAL,
+					  "tier %zu has both bdev_busid_range and bdev_hotplug_range; "
+					  MARK_FIX "keep only bdev_hotplug_range", i);
+		else if (first >= 0)
+			(void)fault_plain(&f, -EINVAL,
+					  "tiers %zd and %zu both have a hotplug range; " MARK_FIX
+					  "name all buses of the engine in one tier's "
+					  "bdev_hotplug_range", first, i);
+		if (f.set)
+			report_tier(ec, i, has_old ? "bdev_busid_range" : "bdev_hotplug_range", &f);
+		if (first < 0)
+			first = (ssize_t)i;
+	}
+}
+
+static void
 check_tier_kinds(struct engine_check *ec)
 {
 	const struct cfg_engine *e    = ec->e;
@@ -457,6 +514,7 @@ check_tier_kinds(struct engine_check *ec)
 		check_metadata_path(ec);
 	}
 	check_shared_devices(ec);
+	check_hotplug_ranges(ec);
 }
 
 /* Fills in what follows from the tiers. */

@@ -27,6 +27,21 @@ report(struct cfg_check *c, const char *parent, const struct ignorable *rows, si
 }
 
 static void
+report_old_range(struct cfg_check *c, const char *parent, const struct cfg_bus_range *range)
+{
+	struct fault f = FAULT_INIT;
+	char         key[128];
+
+	(void)snprintf(key, sizeof(key), "%sbdev_busid_range", parent);
+	(void)fault_plain(&f, -EINVAL,
+			  "bdev_busid_range is deprecated, and from engine 2.8.2 has no effect "
+			  "outside PCI domain 0000; " MARK_FIX
+			  "write bdev_hotplug_range: [\"0000:%02x-%02x\"], with the drives' domain",
+			  range->low, range->high);
+	cfg_check_notice(c, key, &f);
+}
+
+static void
 check_tier(struct cfg_check *c, size_t engine, size_t index)
 {
 	static const char      why[] = "the class of this tier does not use it";
@@ -38,6 +53,8 @@ check_tier(struct cfg_check *c, size_t engine, size_t index)
 	    {"scm_list", bdev && t->scm_list.n > 0, why},
 	    {"bdev_list", scm && t->bdev_list.n > 0, "start a new entry of storage for it"},
 	    {"bdev_roles", scm && t->bdev_roles != 0, why},
+	    {"bdev_busid_range", scm && cfg_bus_range_is_used(&t->bdev_busid_range), why},
+	    {"bdev_hotplug_range", scm && t->bdev_hotplug_range.n > 0, why},
 	    {"bdev_size", (scm || bdev) && t->class != CFG_CLASS_FILE && t->bdev_size > 0, why},
 	    {"bdev_number", t->bdev_number != 0, "bdev_list names the devices"},
 	};
@@ -45,6 +62,8 @@ check_tier(struct cfg_check *c, size_t engine, size_t index)
 
 	(void)snprintf(parent, sizeof(parent), "engines[%zu].storage[%zu].", engine, index);
 	report(c, parent, rows, ARRAY_SIZE(rows));
+	if (bdev && cfg_bus_range_is_used(&t->bdev_busid_range) && t->bdev_hotplug_range.n == 0)
+		report_old_range(c, parent, &t->bdev_busid_range);
 }
 
 /* Why an entry of env_vars does not reach the engine, or NULL. See harness/launch.c. */

@@ -10,6 +10,7 @@
 #include "harness/embedded.h"
 #include "harness/faults.h"
 #include "harness/harness.h"
+#include "harness/nvme_conf.h"
 #include "harness/settings.h"
 #include "harness/superblock.h"
 #include "loop/adopt.h"
@@ -88,6 +89,7 @@ struct har_instance {
 	uint64_t               last_start;  /* see har_embedded_set_last_start() */
 	bool                   is_embedded; /* while it is ready: har_embedded_owns_storage() */
 	struct start_history   starts;
+	struct har_nvme_conf   nvme_conf;
 	struct har_join_result joined;
 	struct har_faults      faults;
 	struct har_sources     sources; /* of `faults` */
@@ -192,7 +194,9 @@ struct har_work {
 	bool                    has_superblock;
 	bool                    need_format;
 	bool                    need_scm;
-	bool                    conf_regenerated;
+	enum stor_range_form    range_form; /* of daos_nvme.conf: first the wanted one, then its own */
+	char                   *log_path;   /* of the engine */
+	struct stat             log;
 	bool                    replace; /* a format with --replace is pending */
 	int                     err;
 	struct fault            f;

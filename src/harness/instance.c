@@ -25,6 +25,7 @@
 extern char **environ;
 
 static void begin_start(struct har_instance *i);
+static void check_storage(struct har_instance *i);
 static void check_done(struct har_instance *i, struct har_work *w);
 static void prepare(struct har_instance *i);
 
@@ -134,6 +135,19 @@ remove_socket(struct har_instance *i)
 	(void)io_queue_run_once(unlink_path, path, strlen(path) + 1, UNLINK_WAIT_MS);
 }
 
+/* The start goes on with another process, so the exit is no failure. */
+static void
+start_once_more(struct har_instance *i, struct har_exit *report)
+{
+	const struct har_callbacks *cb = &i->h->opts.cb;
+
+	report->expected           = true;
+	i->nvme_conf.is_second_try = true;
+	check_storage(i);
+	if (cb->on_exit != NULL)
+		cb->on_exit(i, report, cb->arg);
+}
+
 static void
 child_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 {
@@ -150,18 +164,24 @@ child_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
         };
 	struct fault f = FAULT_INIT;
 	char         status[128];
-	bool         premature;
+	bool         premature, has_given_up = was == HAR_STATE_STARTING && e->code > 0;
 
 	report.status = loop_exit_format(e, status, sizeof(status));
 	loop_timer_stop(i->limit);
 	i->child  = loop_child_free(c); /* takes e with it */
 	premature = !i->expected && was != HAR_STATE_READY && was != HAR_STATE_STOPPING;
+	if (has_given_up && har_nvme_conf_try_other(i)) {
+		start_once_more(i, &report);
+		return;
+	}
 	if (premature) {
 		_cleanup_(strbuf_fini) struct strbuf b = STRBUF_INIT;
 
 		har_output_summary(&i->output, &b);
-		fault_plain(&f, -ECHILD, "engine %u (%s, pid %d) ended before it was ready: %s%s",
-			    i->idx, i->binary, (int)report.pid, report.status, strbuf_str(&b));
+		if (!has_given_up || !har_nvme_conf_explain(i, &f))
+			fault_plain(&f, -ECHILD,
+				    "engine %u (%s, pid %d) ended before it was ready: %s%s", i->idx,
+				    i->binary, (int)report.pid, report.status, strbuf_str(&b));
 		fault_format(&f, i->last_error, sizeof(i->last_error));
 		i->start_failed = true;
 	} else if (i->last_error[0] == '\0') {
@@ -183,10 +203,19 @@ child_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 /* ---- start: check, format, prepare ---- */
 
 static void
+check_storage(struct har_instance *i)
+{
+	int r = har_work_start(i, WORK_CHECK, check_done);
+
+	har_output_clear(&i->output);
+	set_state(i, HAR_STATE_CHECKING);
+	if (r < 0)
+		start_failed_errno(i, r, "storage check");
+}
+
+static void
 begin_start(struct har_instance *i)
 {
-	int r;
-
 	assert(i->state == HAR_STATE_STOPPED && i->work == NULL);
 	i->want_start    = false;
 	i->check_mode    = i->want_check_mode;
@@ -196,11 +225,8 @@ begin_start(struct har_instance *i)
 	i->given_up      = false;
 	i->start_failed  = false;
 	i->last_error[0] = '\0';
-	har_output_clear(&i->output);
-	r = har_work_start(i, WORK_CHECK, check_done);
-	set_state(i, HAR_STATE_CHECKING);
-	if (r < 0)
-		start_failed_errno(i, r, "storage check");
+	i->nvme_conf.is_second_try = false;
+	check_storage(i);
 }
 
 /* Whether a worker's result is still wanted; if not the instance becomes stopped. */
@@ -254,6 +280,8 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 	const struct har_callbacks *cb = &i->h->opts.cb;
 
 	har_output_add(&i->output, line);
+	if (i->state == HAR_STATE_STARTING)
+		har_nvme_conf_note_line(&i->nvme_conf.report, line);
 	if (strstr(line, CORRECTIONS_CHANGED) != NULL)
 		(void)har_instance_faults(i); /* logs the change at once */
 	if (cb->on_output != NULL)
@@ -373,6 +401,7 @@ prepare_done(struct har_instance *i, struct har_work *w)
 	}
 	if (!still_starting(i, w))
 		return;
+	har_nvme_conf_prepared(i, w);
 	i->replace = i->replace || w->replace;
 	i->was_replaced |= i->replace;
 	har_embedded_make_room(i);

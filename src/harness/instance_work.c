@@ -26,6 +26,7 @@ work_free(struct har_work *w)
 	free(w->socket_dir);
 	free(w->system);
 	free(w->fault_domain);
+	free(w->log_path);
 	free(w);
 }
 
@@ -112,7 +113,7 @@ run_prepare(struct har_work *w)
 	if (r == 0)
 		r = read_superblock(w);
 	if (r == 0)
-		r = stor_engine_check_nvme_conf(w->storage, w->idx, &w->conf_regenerated, &w->f);
+		r = har_nvme_conf_prepare(w);
 	if (r == 0)
 		r = stor_engine_check_memory(w->storage, w->idx, &w->f);
 	w->replace = stor_replacement_is_pending(w->storage, w->idx);
@@ -208,7 +209,8 @@ har_work_start(struct har_instance *i, enum work_kind kind,
 	w->fault_domain    = strdup(h->fault_domain);
 	w->sb              = i->sb;
 	w->done            = done;
-	if (w->superblock_path == NULL || w->socket_dir == NULL || w->system == NULL || w->fault_domain == NULL) {
+	if (w->superblock_path == NULL || w->socket_dir == NULL || w->system == NULL || w->fault_domain == NULL ||
+	    (kind == WORK_PREPARE && har_nvme_conf_plan(i, w) < 0)) {
 		work_free(w);
 		return -ENOMEM;
 	}

@@ -15,6 +15,7 @@ room_sources = files(
   'instance_work.c',
   'launch.c',
   'launch_check.c',
+  'nvme_conf.c',
   'process.c',
   'set_up.c',
   'settings.c',

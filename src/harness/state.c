@@ -18,7 +18,7 @@ static const struct {
 				M(AWAIT_FORMAT) | M(PREPARING) | M(STOPPED)},
     [HAR_STATE_AWAIT_FORMAT] = {"awaiting format", "awaitformat", false, M(PREPARING) | M(STOPPED)},
     [HAR_STATE_PREPARING]    = {"preparing", "stopped", false, M(STARTING) | M(STOPPED)},
-    [HAR_STATE_STARTING]     = {"starting", "starting", true, M(JOINING) | M(STOPPING)},
+    [HAR_STATE_STARTING]     = {"starting", "starting", true, M(JOINING) | M(STOPPING) | M(CHECKING)},
     [HAR_STATE_JOINING]    = {"joining", "starting", true, M(SETTING_UP) | M(READY) | M(STOPPING)},
     [HAR_STATE_SETTING_UP] = {"setting up", "starting", true, M(READY) | M(STOPPING)},
     [HAR_STATE_READY]      = {"ready", "ready", true, M(STOPPING)},

@@ -67,9 +67,6 @@ fill_tier(const struct cfg_tier *c, unsigned number, struct stor_tier *t)
 	t->number        = number;
 	t->role_bits     = c->bdev_roles;
 	t->size_bytes    = c->bdev_size > 0 ? (uint64_t)c->bdev_size * GIB : 0;
-	t->has_bus_range = c->bdev_busid_range.set;
-	t->bus_begin     = c->bdev_busid_range.low;
-	t->bus_end       = c->bdev_busid_range.high;
 	t->cap_devices   = c->bdev_list.n + STOR_TIER_SPARE;
 	t->devices       = calloc(t->cap_devices, sizeof(*t->devices));
 	if (t->devices == NULL)
@@ -81,6 +78,22 @@ fill_tier(const struct cfg_tier *c, unsigned number, struct stor_tier *t)
 		t->n_devices++;
 	}
 	return 0;
+}
+
+/* At most one tier has a range. */
+static void
+fill_range(const struct cfg_tier *c, struct stor_range *range)
+{
+	const struct cfg_bus_range *old = &c->bdev_busid_range;
+
+	if (cfg_bus_range_is_used(old))
+		*range = (struct stor_range){.n = 1, .v = {{.begin = old->low, .end = old->high}}};
+	vec_foreach (&c->bdev_hotplug_range, text) {
+		range->is_list = true;
+		if (range->n < ARRAY_SIZE(range->v) &&
+		    pci_buses_parse(*text, &range->v[range->n], NULL) == 0)
+			range->n++;
+	}
 }
 
 static int
@@ -99,6 +112,7 @@ fill_tiers(const struct cfg_engine *c, struct stor_engine *e)
 		r = fill_tier(t, (unsigned)i, &e->bdevs[e->n_bdevs++]);
 		if (r < 0)
 			return r;
+		fill_range(t, &e->range);
 		e->has_roles     = e->has_roles || t->bdev_roles != 0;
 		e->has_meta_role = e->has_meta_role || (t->bdev_roles & CFG_ROLE_META) != 0;
 	}

@@ -8,6 +8,8 @@
 
 #include "common/pci.h"
 #include "common/str.h"
+#include "nvme_conf_json.h"
+#include "storage/nvme_conf_hotplug.h"
 #include "storage_private.h"
 
 #define AIO_BLOCK_SIZE    4096
@@ -21,6 +23,35 @@ add_method(json_t *list, const char *method, json_t *params)
 	json_t *entry = params ? json_pack("{s:o, s:s}", "params", params, "method", method) : NULL;
 
 	return entry && json_array_append_new(list, entry) == 0 ? 0 : -ENOMEM;
+}
+
+static json_t *
+pack_list(const struct stor_range *range)
+{
+	json_auto_t *list = json_array();
+
+	for (const struct pci_buses *b = range->v; b < range->v + range->n; b++)
+		if (json_array_append_new(list, json_pack("{s:i, s:i, s:i}", "domain", b->domain,
+							  "begin", b->begin, "end", b->end)) != 0)
+			return NULL;
+	return TAKE_PTR(list);
+}
+
+int
+stor_nvme_conf_add_range(json_t *entries, const struct stor_range *range)
+{
+	if (range->n == 0)
+		return 0;
+	return add_method(entries, STOR_METHOD_RANGE,
+			  range->is_list ? pack_list(range)
+					 : json_pack("{s:i, s:i}", "begin", range->v[0].begin, "end",
+						     range->v[0].end));
+}
+
+json_t *
+stor_nvme_conf_switch(bool is_on)
+{
+	return json_pack("{s:b, s:i}", "enable", is_on, "period_us", is_on ? HOTPLUG_PERIOD_US : 0);
 }
 
 static int
@@ -41,10 +72,7 @@ add_daos_data(json_t *list, const struct stor_conf_params *p)
 			       json_pack("{s:b, s:I, s:I}", "enable", 1, "max_io_errs",
 					 (json_int_t)p->max_io_errs, "max_csum_errs",
 					 (json_int_t)p->max_csum_errs));
-	if (r == 0 && p->hotplug)
-		r = add_method(list, "hotplug_busid_range",
-			       json_pack("{s:i, s:i}", "begin", p->bus_begin, "end", p->bus_end));
-	return r;
+	return r ?: stor_nvme_conf_add_range(list, &p->range);
 }
 
 /* The device's name tells the engine its tier and role. */
@@ -85,9 +113,7 @@ add_bdev(json_t *list, const struct stor_conf_params *p, const struct stor_tier 
 			r = add_device(list, p, &tiers[t], i);
 	}
 	if (r == 0)
-		r = add_method(list, "bdev_nvme_set_hotplug",
-			       json_pack("{s:b, s:i}", "enable", p->hotplug, "period_us",
-					 p->hotplug ? HOTPLUG_PERIOD_US : 0));
+		r = add_method(list, STOR_METHOD_HOTPLUG, stor_nvme_conf_switch(p->hotplug));
 	return r;
 }
 
@@ -156,13 +182,26 @@ escape_html(const char *json)
 }
 
 int
+stor_nvme_conf_dump(const json_t *root, char **ret)
+{
+	_cleanup_(freep) char *text = root != NULL ? json_dumps(root, JSON_INDENT(2)) : NULL;
+	json_auto_t           *read = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	/* json_dumps() leaves out keys that it had no memory for. */
+	char *escaped = json_equal(root, read) ? escape_html(text) : NULL;
+
+	if (escaped == NULL)
+		return -ENOMEM;
+	*ret = escaped;
+	return 0;
+}
+
+int
 stor_nvme_conf_print(const struct stor_conf_params *p, const struct stor_tier *tiers, size_t n,
 		     char **ret, struct fault *f)
 {
 	json_t *daos       = json_array();
 	json_t *subsystems = json_array();
 	json_t *root       = NULL;
-	char   *text       = NULL;
 	int     r          = daos && subsystems ? 0 : -ENOMEM;
 
 	for (size_t t = 0; r == 0 && t < n; t++) {
@@ -182,64 +221,22 @@ stor_nvme_conf_print(const struct stor_conf_params *p, const struct stor_tier *t
 	if (r == 0) {
 		root = json_pack("{s:{s:O}, s:O}", "daos_data", "config", daos, "subsystems",
 				 subsystems);
-		text = root ? json_dumps(root, JSON_INDENT(2)) : NULL;
-		/* json_dumps() leaves out keys it had no memory for: a text our own reader refuses
-		 */
-		if (text == NULL || stor_nvme_conf_check(text, strlen(text), NULL) < 0)
-			r = -ENOMEM;
+		r = stor_nvme_conf_dump(root, ret);
 	}
-	if (r == 0) {
-		char *escaped = escape_html(text);
-
-		r = escaped ? 0 : -ENOMEM;
-		if (r == 0)
-			*ret = escaped;
-	}
-	free(text);
 	json_decref(root);
 	json_decref(daos);
 	json_decref(subsystems);
 	return r;
 }
 
-/*
- * The buses of the engine's own NVMe drives. A range cannot be empty, and the engine reads 0 to 0 as all buses, so an
- * engine without such drives gets only the last bus.
- */
-static void
-span_own_drives(const struct stor_engine *e, struct stor_conf_params *p)
+int
+stor_nvme_conf_save(const struct stor_host *h, const struct stor_engine *e, const char *text,
+		    struct fault *f)
 {
-	p->bus_begin = UINT8_MAX;
-	p->bus_end   = 0;
-	for (const struct stor_tier *t = e->bdevs; t < e->bdevs + e->n_bdevs; t++) {
-		for (size_t i = 0; t->class == STOR_CLASS_NVME && i < t->n_devices; i++) {
-			struct pci_addr addr;
+	int r = h->ops->write_file(h->ops, e->nvme_conf, text, strlen(text), STOR_CONF_MODE, h->uid,
+				   h->gid);
 
-			if (pci_addr_parse(t->devices[i], &addr, NULL) < 0)
-				continue;
-			p->bus_begin = MIN(p->bus_begin, addr.bus);
-			p->bus_end   = MAX(p->bus_end, addr.bus);
-		}
-	}
-	p->bus_end = MAX(p->bus_end, p->bus_begin);
-}
-
-/* storage.md §9: all buses with VMD; else the configured range; else those of the engine's NUMA
- * node. */
-static void
-fill_bus_range(const struct stor_host *h, const struct stor_engine *e, struct stor_conf_params *p)
-{
-	const struct stor_tier *first = &e->bdevs[0];
-
-	if (p->vmd) {
-		p->bus_begin = 0;
-		p->bus_end   = 0xff;
-	} else if (first->has_bus_range) {
-		p->bus_begin = first->bus_begin;
-		p->bus_end   = first->bus_end;
-	} else if (hw_pci_bus_range(h->hw, e->numa_node, &p->bus_begin, &p->bus_end) < 0) {
-		span_own_drives(e, p); /* the node has no PCI device */
-	}
+	return r < 0 ? fault_plain(f, r, "cannot write %s: %s", e->nvme_conf, strerror(-r)) : 0;
 }
 
 int
@@ -247,15 +244,10 @@ stor_nvme_conf_write(const struct stor_host *h, const struct stor_engine *e, str
 {
 	_cleanup_(freep) char  *text = NULL;
 	struct stor_conf_params p    = e->conf;
-	int                     r;
+	/* The helper has no engines, and must not read a path that it has not checked yet. */
+	bool is_list = h->n_engines > 0 && stor_nvme_conf_form(e->nvme_conf) == STOR_RANGE_LIST;
 
-	fill_bus_range(h, e, &p);
-	r = stor_nvme_conf_print(&p, e->bdevs, e->n_bdevs, &text, f);
-	if (r < 0)
-		return r;
-	r = h->ops->write_file(h->ops, e->nvme_conf, text, strlen(text), STOR_CONF_MODE, h->uid,
-			       h->gid);
-	if (r < 0)
-		return fault_plain(f, r, "cannot write %s: %s", e->nvme_conf, strerror(-r));
-	return 0;
+	return stor_range_choose(h, e, is_list, NULL, &p.range)
+		   ?: stor_nvme_conf_print(&p, e->bdevs, e->n_bdevs, &text, f)
+		   ?: stor_nvme_conf_save(h, e, text, f);
 }

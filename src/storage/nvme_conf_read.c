@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "common/str.h"
-#include "storage_private.h"
+#include "nvme_conf_json.h"
 
-enum key_type { KEY_END, KEY_BOOL, KEY_U8, KEY_UINT, KEY_TEXT };
+enum key_type { KEY_END, KEY_BOOL, KEY_U8, KEY_U16, KEY_UINT, KEY_TEXT };
 
 struct key {
 	const char   *name;
@@ -26,8 +26,12 @@ static const struct method daos_methods[] = {
     {"accel_props", {{"accel_engine", KEY_TEXT}, {"accel_opts", KEY_UINT}}},
     {"spdk_rpc_srv", {{"enable", KEY_BOOL}, {"sock_addr", KEY_TEXT}}},
     {"auto_faulty", {{"enable", KEY_BOOL}, {"max_io_errs", KEY_UINT}, {"max_csum_errs", KEY_UINT}}},
-    {"hotplug_busid_range", {{"begin", KEY_U8}, {"end", KEY_U8}}},
+    {STOR_METHOD_RANGE, {{"begin", KEY_U8}, {"end", KEY_U8}}},
 };
+
+/* An item of the range's other form, which is a list. */
+static const struct method range_item = {
+    STOR_METHOD_RANGE, {{"domain", KEY_U16}, {"begin", KEY_U8}, {"end", KEY_U8}}};
 
 static const struct method subsystem_methods[] = {
     {"bdev_set_options", {{"bdev_io_pool_size", KEY_UINT}, {"bdev_io_cache_size", KEY_UINT}}},
@@ -39,7 +43,7 @@ static const struct method subsystem_methods[] = {
       {"nvme_ioq_poll_period_us", KEY_UINT}}},
     {"bdev_nvme_attach_controller",
      {{"trtype", KEY_TEXT}, {"name", KEY_TEXT}, {"traddr", KEY_TEXT}}},
-    {"bdev_nvme_set_hotplug", {{"enable", KEY_BOOL}, {"period_us", KEY_UINT}}},
+    {STOR_METHOD_HOTPLUG, {{"enable", KEY_BOOL}, {"period_us", KEY_UINT}}},
     {"vmd_enable", {{NULL, KEY_END}}},
     {"bdev_aio_create", {{"block_size", KEY_UINT}, {"name", KEY_TEXT}, {"filename", KEY_TEXT}}},
     {"iobuf_set_options", {{"small_pool_count", KEY_UINT}, {"large_pool_count", KEY_UINT}}},
@@ -61,8 +65,9 @@ type_matches(const json_t *v, enum key_type type)
 	case KEY_TEXT:
 		return json_is_string(v);
 	case KEY_U8:
+	case KEY_U16:
 		return json_is_integer(v) && json_integer_value(v) >= 0 &&
-		       json_integer_value(v) <= 0xff;
+		       json_integer_value(v) <= (type == KEY_U8 ? UINT8_MAX : UINT16_MAX);
 	case KEY_UINT:
 		return json_is_integer(v) && json_integer_value(v) >= 0;
 	case KEY_END:
@@ -90,6 +95,23 @@ check_params(json_t *params, const struct method *m, struct fault *f)
 			return bad(f, "wrong value of parameter", name);
 	}
 	return 0;
+}
+
+static int
+check_range_list(json_t *list, struct fault *f)
+{
+	int r = 0;
+
+	if (json_array_size(list) > PCI_HOTPLUG_RANGES_MAX)
+		return bad(f, "too many items in", STOR_METHOD_RANGE);
+	for (size_t i = 0; r == 0 && i < json_array_size(list); i++) {
+		json_t *item = json_array_get(list, i);
+
+		r = check_params(item, &range_item, f);
+		if (r == 0 && json_object_size(item) != 3)
+			r = bad(f, "an item lacks domain, begin or end in", STOR_METHOD_RANGE);
+	}
+	return r;
 }
 
 /* Every key of an object must be one of the two. */
@@ -123,6 +145,8 @@ check_entry(json_t *entry, const struct method *methods, size_t n, struct fault 
 	for (size_t i = 0; i < n; i++) {
 		if (!str_eq(methods[i].name, method))
 			continue;
+		if (json_is_array(params) && str_eq(method, STOR_METHOD_RANGE))
+			return check_range_list(params, f);
 		if (!json_is_object(params))
 			return bad(f, "no parameters of method", method);
 		return check_params(params, &methods[i], f);

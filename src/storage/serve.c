@@ -388,11 +388,6 @@ fill_tiers(const struct pbin_bdev_write_config_req *req, struct stor_tier *tiers
 {
 	for (size_t i = 0; i < req->tiers.n; i++)
 		tiers[i] = tier_of(&req->tiers.v[i]);
-	if (req->tiers.n > 0) { /* whoever asks has worked out the range */
-		tiers[0].has_bus_range = true;
-		tiers[0].bus_begin     = (uint8_t)req->bus_begin;
-		tiers[0].bus_end       = (uint8_t)req->bus_end;
-	}
 }
 
 static bool
@@ -424,8 +419,6 @@ stor_serve_write_config(const struct stor_ops *ops, const struct pbin_bdev_write
 	e.conf = (struct stor_conf_params){
 	    .hostname      = req->hostname ? req->hostname : "",
 	    .hotplug       = req->hotplug,
-	    .bus_begin     = (uint8_t)req->bus_begin,
-	    .bus_end       = (uint8_t)req->bus_end,
 	    .accel_engine  = str_empty(req->accel.engine) ? NULL : req->accel.engine,
 	    .accel_opts    = (uint32_t)req->accel.options,
 	    .rpc_enable    = req->rpc_server.enable,
@@ -436,6 +429,9 @@ stor_serve_write_config(const struct stor_ops *ops, const struct pbin_bdev_write
 	    .iobuf_small   = (uint32_t)req->iobuf.small_pool_count,
 	    .iobuf_large   = (uint32_t)req->iobuf.large_pool_count,
 	};
+	/* Whoever asks has worked out the range. */
+	e.range = (struct stor_range){
+	    .n = 1, .v = {{.begin = (uint8_t)req->bus_begin, .end = (uint8_t)req->bus_end}}};
 	fill_tiers(req, tiers);
 	if (str_empty(req->path))
 		r = fault_plain(f, -EINVAL, "no output config directory set in request");

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gate.h"
+#include "hotplug_range.h"
 #include "hw/hw.h"
 #include "ops.h"
 #include "storage/storage.h"
@@ -31,9 +32,6 @@ struct stor_tier {
 	size_t   cap_devices;
 	/* only ever grows, by stor_nvme_add_device(), while others read */
 	_Atomic size_t n_devices;
-	bool           has_bus_range;
-	uint8_t        bus_begin;
-	uint8_t        bus_end;
 	/* Replaced addresses follow devices[cap_devices - 1], because a reader may still hold one. */
 	unsigned n_replaced;
 	_Atomic bool is_changed; /* the devices differ from the configuration's */
@@ -43,8 +41,7 @@ struct stor_tier {
 struct stor_conf_params {
 	const char *hostname; /* borrowed from the host */
 	bool        hotplug;
-	uint8_t     bus_begin;
-	uint8_t     bus_end;
+	struct stor_range range; /* set by stor_nvme_conf_write() */
 	bool        vmd;          /* set by stor_vmd_conf_write() */
 	char       *accel_engine; /* NULL or "none": no entry */
 	uint32_t    accel_opts;
@@ -76,6 +73,7 @@ struct stor_engine {
 	char                   *superblock;
 	char                   *nvme_conf; /* NULL without bdevs */
 	char                   *marker;
+	struct stor_range       range; /* as configured, for hotplug; it may be empty */
 	struct stor_conf_params conf;
 };
 
@@ -361,7 +359,7 @@ int stor_nvme_conf_print(const struct stor_conf_params *p, const struct stor_tie
 			 char **ret, struct fault *f);
 /* Strict check of a file's text: fault 804 for everything the writer would not write. */
 int stor_nvme_conf_check(const char *text, size_t len, struct fault *f);
-/* Writes the engine's file, with the devices as they are listed. */
+/* Writes the engine's file, with the devices as they are listed. Its range keeps its form. */
 int stor_nvme_conf_write(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 /* The same with VMDs: in place of one, the drives that a scan found behind it (vmd.c). */
 int stor_vmd_conf_write(const struct stor_host *h, const struct stor_engine *e,

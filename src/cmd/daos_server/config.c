@@ -11,6 +11,7 @@
 #include "daos_server.h"
 #include "harness/engine_version.h"
 #include "harness/launch.h"
+#include "harness/nvme_conf.h"
 #include "ms_upstream.h"
 #include "security/check.h"
 #include "server/host/steps.h"
@@ -197,6 +198,27 @@ check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problem
 	return r;
 }
 
+/* Adds an error for each daos_nvme.conf that the site maintains, and that its engine would refuse. */
+static int
+check_kept_nvme_confs(const struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	_cleanup_(freep) char *self = realpath("/proc/self/exe", NULL);
+	int                    r    = 0;
+
+	for (unsigned i = 0; r == 0 && i < cfg->n_engines; i++) {
+		_cleanup_(freep) char *program = NULL;
+		struct fault           f       = FAULT_INIT;
+
+		if (har_launch_find_binary(cfg, &cfg->engines[i], self, getenv("PATH"), &program,
+					   NULL) == 0 &&
+		    har_nvme_conf_predict(cfg, i, program, &f) < 0)
+			r = cfg_problems_add_at(problems, cfg->source,
+						"control_metadata.allow_spdk_conf_override",
+						CFG_ERROR, &f);
+	}
+	return r;
+}
+
 static int
 check_volatile_drives(const struct cfg_server *cfg, struct cfg_problems *problems)
 {
@@ -234,6 +256,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		certs.cfg = cfg;
 		check_certificates(&certs);
 		r = check_engine_versions(cfg, &problems);
+		r = check_kept_nvme_confs(cfg, &problems) ?: r;
 		r = check_volatile_drives(cfg, &problems) ?: r;
 		r = certs.error < 0 ? certs.error : r;
 		n_before     = problems.n;

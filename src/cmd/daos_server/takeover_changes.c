@@ -15,8 +15,10 @@
 #include "harness/corrections.h"
 #include "harness/forecast.h"
 #include "harness/launch.h"
+#include "harness/nvme_conf.h"
 #include "old_defaults.h"
 #include "old_release.h"
+#include "storage/storage.h"
 
 struct preview {
 	const struct cfg_server *cfg;
@@ -147,6 +149,24 @@ add_program(struct preview *p, size_t index, const char *path)
 	return forecast.left;
 }
 
+/* A file that cannot be read or parsed, such as that of 2.6, is not converted. */
+static void
+add_nvme_conf(const struct preview *p, unsigned index, const char *path)
+{
+	struct stor_host_opts opts    = {.cfg = p->cfg, .uid = geteuid(), .gid = getegid()};
+	struct engine_program program = engine_program_read(path);
+	struct stor_host     *storage = NULL;
+	struct stor_hotplug   hotplug;
+
+	if (stor_host_new(&opts, &storage, NULL) == 0 &&
+	    stor_nvme_conf_preview_hotplug(storage, index, har_nvme_conf_form(program.version),
+					   &hotplug) == 0 &&
+	    !str_empty(hotplug.change))
+		strbuf_addf(p->out, "      Its daos_nvme.conf keeps its drives, and changes %s.\n",
+			    hotplug.change);
+	(void)stor_host_free(storage); /* always NULL */
+}
+
 static void
 add_engine(struct preview *p, size_t index, const char *self)
 {
@@ -160,6 +180,8 @@ add_engine(struct preview *p, size_t index, const char *self)
 			    index);
 	else
 		left = add_program(p, index, path);
+	if (path != NULL)
+		add_nvme_conf(p, (unsigned)index, path);
 	p->has_faults |= left != 0;
 	if ((left & DEFECT_BIT(DEFECT_STALE_READS)) != 0 && !har_commits_are_configured(engine))
 		strbuf_addf(&p->settings,

@@ -57,6 +57,7 @@ class Drives:
             config = json.load(file)
         calls = [call for part in (config["daos_data"], *config["subsystems"]) for call in part["config"]]
         self.settings = {call["method"]: call["params"] for call in calls}
+        self.check_hotplug_range()
         self.spdk = spdk.Environment("vmd_enable" in self.settings)
         self.seen_at_start = {slot: hardware.serial_in(slot) for slot in hardware.SLOTS.values()}
         for drive in (call["params"] for call in calls if call["method"] == "bdev_nvme_attach_controller"):
@@ -75,6 +76,16 @@ class Drives:
             self.assign_targets(int(options["-t"]))
         for device in self.devices:  # bio/bio_xstream.c, init_bio_bdevs
             self.set_led(device, "ON" if device.faulty else "OFF")
+
+    def check_hotplug_range(self) -> None:
+        """bio/bio_config.c, bio_set_hotplug_filter. With the file lab/range-list, it is that of 2.8.2."""
+        form = list if os.path.exists(f"{lab.LAB}/range-list") else dict
+        if isinstance(self.settings.get("hotplug_busid_range", form()), form):
+            return
+        if "D_LOG_FILE" in os.environ:
+            with open(os.environ["D_LOG_FILE"], "a") as log:
+                print("bio  ERR  src/bio/bio_xstream.c:118 bio_spdk_conf_read() Failed to set hotplug filter", file=log)
+        raise lab.Refusal("the engine cannot start")
 
     def assign_targets(self, count):
         """bio/bio_xstream.c, choose_device and assign_roles: a drive lists a target once for each role."""
@@ -204,7 +215,11 @@ class Drives:
     def may_hotplug(self, slot):
         """bio/bio_config.c, hotplug_filter_fn. SPDK, spdk_vmd_hotplug_monitor: only behind the VMDs that it has."""
         buses = self.settings.get("hotplug_busid_range", {"end": 0})
-        in_range = buses["end"] == 0 or buses["begin"] <= int(slot.address.split(":")[1], 16) <= buses["end"]
+        domain, bus = (int(field, 16) for field in slot.address.split(":")[:2])
+        if isinstance(buses, list):
+            in_range = not buses or any(one["domain"] == domain and one["begin"] <= bus <= one["end"] for one in buses)
+        else:
+            in_range = buses["end"] == 0 or buses["begin"] <= bus <= buses["end"]
         return in_range and (slot.endpoint not in hardware.VMDS or slot.endpoint in self.spdk.groups)
 
     def attach_new_drives(self):

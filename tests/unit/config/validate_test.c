@@ -53,6 +53,64 @@ test_many_broken_rules_at_once(void **state)
 }
 
 static void
+test_hotplug_ranges(void **state)
+{
+#define NEW(list) ", bdev_hotplug_range: [" list "]"
+#define OLD(text) ", bdev_busid_range: " text
+#define TIMES8(x) x x x x x x x x
+	static const struct {
+		const char *first, *second;
+		const char *key, *says; /* NULL: no problem */
+		int         result;
+	} cases[] = {
+	    {"", NEW("'0001:3b-3F', '0:0', 'ffff:ff'")},
+	    {NEW(TIMES8(TIMES8("'0:1',"))), ""},
+	    {OLD("0-0") NEW("'0:1'"), NEW("")},
+	    {"", OLD("128-143"), "storage[2].bdev_busid_range", "\"0000:80-8f\"", 0},
+	    {NEW(TIMES8(TIMES8("'0:1',")) "'0:1'"), "", "storage[1].bdev_hotplug_range", "at most 64", -EINVAL},
+	    {OLD("1-2") NEW("'0:1'"), "", "storage[1].bdev_busid_range", "both", -EINVAL},
+	    {OLD("1-2"), NEW("'0:1'"), "storage[2].bdev_hotplug_range", "tiers 1 and 2", -EINVAL},
+	    {NEW("'0:1', '3b'"), "", "storage[1].bdev_hotplug_range[1]", "3b", -EINVAL},
+	    {NEW("'0x0:0x3b'"), "", "bdev_hotplug_range[0]", "without 0x", -EINVAL},
+	    {NEW("'10000:1'"), "", "bdev_hotplug_range[0]", "10000:1", -EINVAL},
+	    {NEW("'0:100'"), "", "bdev_hotplug_range[0]", "0:100", -EINVAL},
+	    {NEW("'0:2-1'"), "", "bdev_hotplug_range[0]", "0:2-1", -EINVAL},
+	    {NEW("'0:1-'"), "", "bdev_hotplug_range[0]", "0:1-", -EINVAL},
+	    {NEW("'0-1:1'"), "", "bdev_hotplug_range[0]", "0-1:1", -EINVAL},
+	    {NEW("'0000:3b:00.0'"), "", "bdev_hotplug_range[0]", "00.0", -EINVAL},
+	    {NEW("''"), "", "bdev_hotplug_range[0]", "DOMAIN:BUS", -EINVAL},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct cfg_problems problems = CFG_PROBLEMS_INIT;
+		struct cfg_server  *cfg      = NULL;
+		bool                is_found = cases[i].key == NULL;
+		char                text[1200];
+
+		print_message("case %zu\n", i);
+		(void)snprintf(
+		    text, sizeof(text),
+		    TOP "mgmt_svc_replicas: [a, b, c]\ncontrol_metadata: {path: /md}\nengines:\n"
+			"- {targets: 8, fabric_iface: ib0, fabric_iface_port: 5, storage: [\n"
+			"  {class: ram, scm_mount: /scm},\n"
+			"  {class: nvme, bdev_roles: [wal], bdev_list: ['0000:81:00.0']%s},\n"
+			"  {class: nvme, bdev_roles: [meta, data], bdev_list: ['0000:82:00.0']%s}]}\n",
+		    cases[i].first, cases[i].second);
+		assert_int_equal(load(text, &cfg, &problems), 0);
+		assert_int_equal(cfg_server_validate(cfg, &problems), cases[i].result);
+		for (size_t k = 0; k < problems.n; k++) {
+			if (cases[i].key == NULL)
+				assert_null(strstr(problems.v[k].key, "_range"));
+			else if (str_ends(problems.v[k].key, cases[i].key))
+				is_found = strstr(problems.v[k].fault.description, cases[i].says) != NULL;
+		}
+		assert_true(is_found);
+		cfg = cfg_server_free(cfg);
+		cfg_problems_fini(&problems);
+	}
+}
+
+static void
 test_replica_addresses(void **state)
 {
 	static const struct {
@@ -297,6 +355,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_many_broken_rules_at_once),
 	    cmocka_unit_test(test_engines_that_clash),
+	    cmocka_unit_test(test_hotplug_ranges),
 	    cmocka_unit_test(test_replica_addresses),
 	    cmocka_unit_test(test_class_dir),
 	    cmocka_unit_test(test_control_addr),

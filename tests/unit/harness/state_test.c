@@ -23,7 +23,7 @@ test_only_the_listed_moves_are_allowed(void **state)
 	    {S(JOINING), S(SETTING_UP)},     {S(JOINING), S(READY)},
 	    {S(JOINING), S(STOPPING)},       {S(SETTING_UP), S(READY)},
 	    {S(SETTING_UP), S(STOPPING)},    {S(READY), S(STOPPING)},
-	    {S(STOPPING), S(STOPPED)},
+	    {S(STOPPING), S(STOPPED)},       {S(STARTING), S(CHECKING)},
 	};
 
 	for (int from = 0; from < _HAR_STATE_MAX; from++)

@@ -9,6 +9,7 @@ unit_tests = [
   'gate',
   'helper_limit',
   'host_config',
+  'hotplug',
   'leftovers',
   'metadata',
   'mountinfo',

@@ -29,7 +29,7 @@ static const char *golden_aio =
 static void
 one_file_device_is_1102_bytes(void **state)
 {
-	struct stor_conf_params p = {.hostname = "host1", .hotplug = true};
+	struct stor_conf_params p = {.hostname = "host1", .hotplug = true, .range.n = 1};
 	struct stor_tier        t = {
 		   .class = STOR_CLASS_FILE, .number = 1, .devices = file_device, .n_devices = 1};
 	_cleanup_(freep) char *text = NULL;
@@ -45,7 +45,7 @@ all_entries_come_in_order(void **state)
 {
 	struct stor_conf_params p       = {.hostname      = "h",
 					   .hotplug       = true,
-					   .bus_end       = 0xff,
+					   .range         = {.n = 1, .v = {{.end = 0xff}}},
 					   .vmd           = true,
 					   .accel_engine  = (char *)"spdk",
 					   .accel_opts    = 3,
@@ -123,6 +123,7 @@ reader_refuses_what_it_does_not_know(void **state)
 #define HEAD "{\"daos_data\":{\"config\":["
 #define MID  "]},\"subsystems\":[{\"subsystem\":\"bdev\",\"config\":["
 #define TAIL "]}]}"
+#define RANGE(params) HEAD "{\"method\":\"hotplug_busid_range\",\"params\":" params "}" MID TAIL
 	static const struct {
 		const char *text;
 		int         want;
@@ -139,6 +140,13 @@ reader_refuses_what_it_does_not_know(void **state)
 	    {HEAD "{\"method\":\"auto_faulty\"}" MID TAIL, -EINVAL, "auto_faulty"},
 	    {HEAD "{\"method\":\"hotplug_busid_range\",\"params\":{\"begin\":256}}" MID TAIL,
 	     -EINVAL, "begin"},
+	    {RANGE("[]"), 0, NULL},
+	    {RANGE("[{\"domain\":65535,\"begin\":1,\"end\":255}]"), 0, NULL},
+	    {RANGE("[{\"domain\":65536,\"begin\":1,\"end\":2}]"), -EINVAL, "domain"},
+	    {RANGE("[{\"begin\":1,\"end\":2}]"), -EINVAL, "lacks domain"},
+	    {RANGE("[7]"), -EINVAL, "lacks domain"},
+	    {RANGE("{\"domain\":0,\"begin\":1,\"end\":2}"), -EINVAL, "domain"},
+	    {HEAD "{\"method\":\"auto_faulty\",\"params\":[]}" MID TAIL, -EINVAL, "auto_faulty"},
 	    {HEAD MID "{\"method\":\"bdev_aio_create\",\"params\":{\"block_size\":-1}}" TAIL,
 	     -EINVAL, "block_size"},
 	    {HEAD MID "{\"method\":\"bdev_aio_create\",\"params\":{\"name\":7}}" TAIL, -EINVAL,
@@ -176,7 +184,8 @@ static void
 running_out_of_memory_is_an_error(void **state)
 {
 	struct stor_conf_params p = {
-	    .hostname = "h", .hotplug = true, .vmd = true, .iobuf_large = 1};
+	    .hostname = "h", .hotplug = true, .vmd = true, .iobuf_large = 1,
+	    .range = {.is_list = true, .n = 2}};
 	struct stor_tier t = {
 	    .class = STOR_CLASS_NVME, .number = 1, .devices = nvme_devices, .n_devices = 2};
 	char                  *text = NULL;
