@@ -19,11 +19,24 @@ too_old(const char *name, const char *version, struct fault *f)
 {
 	(void)fault_plain(f, -EPROTONOSUPPORT,
 			  "engine program %s is DAOS %s, but this server needs " SUPPORTED_SERIES
-			  " or later: it would misread the events of an older engine",
+			  ": it would misread the events of an older engine",
 			  name, version);
 	fault_resolve(f, "upgrade upstream's packages to " SUPPORTED_SERIES
 			 " on all servers, or set engine_path to an engine of that version");
-	return HAR_ENGINE_VERSION_TOO_OLD;
+	return HAR_ENGINE_VERSION_REFUSED;
+}
+
+/* Its request for a reintegration has other fields, and it answers ours with DER_INVAL. */
+static enum har_engine_version
+too_new(const char *name, const char *version, struct fault *f)
+{
+	(void)fault_plain(f, -EPROTONOSUPPORT,
+			  "engine program %s is DAOS %s, but this server needs " SUPPORTED_SERIES
+			  ": it could reintegrate no rank with a later engine",
+			  name, version);
+	fault_resolve(f, "install upstream's packages of " SUPPORTED_SERIES
+			 " on this host, or set engine_path to an engine of that version");
+	return HAR_ENGINE_VERSION_REFUSED;
 }
 
 static enum har_engine_version
@@ -31,7 +44,7 @@ unknown(const char *name, struct fault *f)
 {
 	(void)fault_plain(f, -ENODATA,
 			  "the DAOS version of engine program %s cannot be determined; " MARK_FIX
-			  "make sure that the engine is " SUPPORTED_SERIES " or later",
+			  "make sure that the engine is " SUPPORTED_SERIES,
 			  name);
 	return HAR_ENGINE_VERSION_UNKNOWN;
 }
@@ -52,11 +65,7 @@ judge_file(const char *path, const char *name, struct fault *f)
 		return HAR_ENGINE_VERSION_SUPPORTED;
 	if (strverscmp(version, SUPPORTED_SERIES) < 0)
 		return too_old(name, version, f);
-	(void)fault_plain(f, -ENOTSUP,
-			  "engine program %s is DAOS %s; this server implements " SUPPORTED_SERIES
-			  " and does not offer later features",
-			  name, version);
-	return HAR_ENGINE_VERSION_NEWER;
+	return too_new(name, version, f);
 }
 
 enum har_engine_version
@@ -66,11 +75,11 @@ har_engine_version_of_file(const char *program, struct fault *f)
 }
 
 int
-har_engine_version_refuse_old(const char *program, struct fault *f)
+har_engine_version_check(const char *program, struct fault *f)
 {
 	struct fault found = FAULT_INIT;
 
-	if (judge_file(program, program, &found) != HAR_ENGINE_VERSION_TOO_OLD)
+	if (judge_file(program, program, &found) != HAR_ENGINE_VERSION_REFUSED)
 		return 0;
 	*f = found;
 	return -EPROTONOSUPPORT;
@@ -101,10 +110,10 @@ har_instance_check_version(struct har_instance *i, pid_t pid, struct fault *f)
 	if (version == HAR_ENGINE_VERSION_SUPPORTED)
 		return 0;
 	fault_wrap(&found, "engine %u", i->idx);
-	if (version != HAR_ENGINE_VERSION_TOO_OLD) {
+	if (version != HAR_ENGINE_VERSION_REFUSED) {
 		log_notice("%s", found.description);
 		return 0;
 	}
 	har_instance_fail_start(i, &found);
-	return fault_plain(f, -EPROTONOSUPPORT, "engine %u is too old", i->idx);
+	return fault_plain(f, -EPROTONOSUPPORT, "engine %u has an unsupported version", i->idx);
 }

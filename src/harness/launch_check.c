@@ -18,7 +18,7 @@ har_launch_check_program(unsigned idx, const char *binary, bool is_embedded_stor
 {
 	int r = is_embedded_storage ? har_embedded_check_program(idx, binary, f) : 0;
 
-	return r ?: har_engine_version_refuse_old(binary, f);
+	return r ?: har_engine_version_check(binary, f);
 }
 
 /* A program that runs has passed its check, which reads the whole file. */

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The server refuses an engine older than DAOS 2.8, and reports one whose version is newer or unknown.
+# The server refuses an engine older or newer than DAOS 2.8, and reports one whose version is unknown.
 bats_require_minimum_version 1.5.0
 load lib
 
@@ -57,17 +57,37 @@ logged() { grep -q "$1" "$H/log/server.out"; }
 	run ! logged "engine program"
 }
 
-@test "a newer engine joins with a notice, and is checked again at each start" {
+@test "a 2.9 engine is refused by config check, at start, and behind a wrapper script" {
+	local cause="$H/engine is DAOS 2.9.100, but this server needs 2.8: it could reintegrate no rank"
 	engine_of 2.9.100
+	config_line "engine_path: $H/engine"
+	check
+	[ "$status" = 1 ]
+	[[ $output == *"$cause"*"install upstream's packages of 2.8"* ]]
+	run_server --auto-format
+	[ "$status" = 1 ]
+	[[ $output == *"$cause"* ]]
+	[ -z "$(ls -A "$H/scm0")" ]
+
+	config_set '/^engine_path:/d'
+	use_wrapper
+	start_server --auto-format
+	wait_until 20 logged "$cause"
+	wait_until 20 has_leader
+	[ "$(dmg_json system query | jq '.response.members | length')" = 0 ]
+}
+
+@test "the engine is checked again at each start" {
+	engine_of 2.8.1
 	config_line "engine_path: $H/engine"
 	start_server --auto-format
 	await_ranks 1
-	logged "$H/engine is DAOS 2.9.100"
 	dmg system stop --force
-	engine_of 2.6.5
-	run dmg system start
-	[ "$status" = 1 ]
-	[[ $output == *"is DAOS 2.6.5"* ]]
+	for version in 2.6.5 2.9.100; do
+		engine_of $version
+		run -1 dmg system start
+		[[ $output == *"is DAOS $version"* ]]
+	done
 }
 
 @test "an engine of unknown version joins with a notice" {

@@ -162,7 +162,7 @@ check_certificates(struct certificate_check *c)
 		add_certificate_problem(SEC_PROBLEM_INVALID, "cert", &f, c);
 }
 
-/* Adds an error for each engine program of this host that is too old, and a notice for a doubtful one. */
+/* Adds an error for each engine program of this host that is not 2.8, and a notice for a doubtful one. */
 static int
 check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problems)
 {
@@ -186,12 +186,12 @@ check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problem
 		version  = har_engine_version_of_file(previous, &f);
 		if (version == HAR_ENGINE_VERSION_SUPPORTED)
 			continue;
-		if (version == HAR_ENGINE_VERSION_TOO_OLD)
+		if (version == HAR_ENGINE_VERSION_REFUSED)
 			r = -EINVAL;
 		if (!str_empty(engine->engine_path))
 			(void)snprintf(key, sizeof(key), "engines[%zu].engine_path", i);
 		if (cfg_problems_add_at(problems, cfg->source, key,
-					version == HAR_ENGINE_VERSION_TOO_OLD ? CFG_ERROR : CFG_NOTICE,
+					version == HAR_ENGINE_VERSION_REFUSED ? CFG_ERROR : CFG_NOTICE,
 					&f) < 0)
 			return -ENOMEM;
 	}
