@@ -128,14 +128,29 @@
 #define HARM_STOP        CMD_HARM(KILL_RANKS, "dmg system stop --force --ranks {ranks}")
 
 /* Only mentioned */
-#define NAME_CERT_ISSUE       CMD_NAME("daos_server cert issue")
-#define NAME_POOL_LIST        CMD_NAME("dmg pool list -nv")
-#define NAME_POOL_QUERY       CMD_NAME("dmg pool query")
-#define NAME_EVENTS           CMD_NAME("dmg system events")
-#define NAME_HEALTH_IGNORE    CMD_NAME("dmg system health --ignore")
-#define NAME_HEALTH_REFRESH   CMD_NAME("dmg system health --refresh")
-#define NAME_HEALTH_VERBOSE   CMD_NAME("dmg system health --verbose")
-#define NAME_HEALTH           CMD_NAME("dmg system health")
+#define NAME_CERT_ISSUE     CMD_NAME("daos_server cert issue")
+#define NAME_POOL_LIST      CMD_NAME("dmg pool list -nv")
+#define NAME_POOL_QUERY     CMD_NAME("dmg pool query")
+#define NAME_EVENTS         CMD_NAME("dmg system events")
+#define NAME_HEALTH_IGNORE  CMD_NAME("dmg system health --ignore")
+#define NAME_HEALTH_REFRESH CMD_NAME("dmg system health --refresh")
+#define NAME_HEALTH_VERBOSE CMD_NAME("dmg system health --verbose")
+#define NAME_HEALTH         CMD_NAME("dmg system health")
+/* The ways on from engines of different releases. */
+#define HEALTH_FIX_ONE_HOST                                                                        \
+	"give a single host the release of the others: " CMD_HARM(                                 \
+	    ENTER_MAINTENANCE, "dmg system maintenance enter HOST") "; install that release "      \
+								    "there; then: " CMD("dmg "     \
+											"system "  \
+											"maintena" \
+											"nce "     \
+											"exit "    \
+											"HOST")
+#define HEALTH_FIX_INSTALLED                                                                       \
+	"install the same release for all these ranks; while engines run, it must be theirs"
+#define HEALTH_FIX_ALL_HOSTS                                                                       \
+	"Or give all hosts one release, as in \"Upgrade the engines\" in docs/upgrade.md"
+
 #define NAME_MAINTENANCE_EXIT CMD_NAME("dmg system maintenance exit")
 #define NAME_MAINTENANCE_LIST CMD_NAME("dmg system maintenance list")
 #define NAME_REVOKE           CMD_NAME("dmg system revoke --list")

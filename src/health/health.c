@@ -45,6 +45,7 @@ health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
 	health_check_hosts(&run);
 	health_check_certificates(&run);
 	health_check_ranks(&run);
+	health_check_releases(&run);
 	health_check_fabric(&run);
 	health_check_shared_drives(&run);
 	health_check_pools(&run);

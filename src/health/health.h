@@ -78,6 +78,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(ENGINE_WITHOUT_RANK, WARN)                                                               \
 	X(DEVICE_FAULTY, WARN)                                                                     \
 	X(DEVICE_SHARED, WARN)                                                                     \
+	X(ENGINE_MIXED, WARN)                                                                      \
 	X(ENGINE_UNCORRECTED, WARN)                                                                \
 	X(QUALIFICATION_IGNORED, WARN)                                                             \
 	X(CORRECTION_FAILED, WARN)                                                                 \

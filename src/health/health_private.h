@@ -420,6 +420,12 @@ void health_check_memory(struct health_run *run, const Health__Host *host);
 /* Adds a condition for each of the hosts that has state in memory. */
 void health_warn_of_memory(struct health_run *run, const struct health_stop *stop);
 
+/* ---- mixed_engines.c ---- */
+
+void health_check_releases(struct health_run *run);
+/* Adds a reason for each pool in which the stop needs a move between releases, or begins a mix. */
+void health_check_mixed_stop(struct health_run *run, const struct health_stop *stop);
+
 /* ---- eviction.c ---- */
 
 /* Adds a reason and returns false if the pool would not evict the ranks. It must have a status. */

@@ -156,6 +156,7 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 		check_no_maintenance(run);
 		check_can_start(run, stop);
 		health_check_launches(run, stop);
+		health_check_mixed_stop(run, stop);
 		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
 		return;
 	}

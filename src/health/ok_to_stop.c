@@ -509,6 +509,7 @@ health_check_stop(struct health_run *run, const struct health_stop *stop)
 		health_check_quorum(run, stop);
 	health_check_volatile(run, stop);
 	health_check_next_start(run, stop);
+	health_check_mixed_stop(run, stop);
 	return known;
 }
 

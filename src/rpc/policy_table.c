@@ -120,6 +120,7 @@ const struct rpc_policy rpc_policies[] = {
 
 	ADDRESS(CheckEmptying,          SERVER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	ADDRESS(CheckReplacement,       SERVER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
+	ADDRESS(CheckReturn,            SERVER,         LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
 	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_address")),
 	ADDRESS(SetUuid,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_uuid")),
 

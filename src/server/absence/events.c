@@ -248,15 +248,18 @@ avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, 
 }
 
 void
-avail_pool_declined(struct avail *a, const struct uuid *pool, bool leads, uint64_t now_ms)
+avail_pool_declined(struct avail *a, const struct uuid *pool, enum avail_decline why,
+		    uint64_t now_ms)
 {
 	struct avail_pool *p = avail_find_pool(a, pool);
 
 	avail_pool_changed(a, pool, NULL, now_ms);
 	if (p != NULL)
 		(void)rank_set_add(&p->declined, p->offered_rank);
-	if (p != NULL && leads)
+	if (p != NULL && why != AVAIL_DECLINE_DRIVES) {
 		(void)rank_set_add(&p->withheld, p->offered_rank);
+		p->why_withheld = why;
+	}
 }
 
 /* ---- ranks ---- */

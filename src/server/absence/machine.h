@@ -187,11 +187,16 @@ void avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_p
 /* error is NULL for a success. */
 void avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error,
 			uint64_t now_ms);
-/*
- * Instead of that, for a reintegration: no target of the rank can return, because it leads the pool,
- * or else because of its drives.
- */
-void avail_pool_declined(struct avail *a, const struct uuid *pool, bool leads, uint64_t now_ms);
+/* Why no target of a rank can return, so that no repetition helps. */
+enum avail_decline {
+	AVAIL_DECLINE_NONE,
+	AVAIL_DECLINE_DRIVES,
+	AVAIL_DECLINE_LEADER,   /* it leads the pool */
+	AVAIL_DECLINE_RELEASES, /* the engines differ */
+};
+/* Instead of avail_pool_changed(), for a reintegration. */
+void avail_pool_declined(struct avail *a, const struct uuid *pool, enum avail_decline why,
+			 uint64_t now_ms);
 /* `silent` are the ranks whose hosts did not answer. They are no error. */
 void avail_ranks_changed(struct avail *a, uint64_t id, const char *error,
 			 const struct rank_set *silent);

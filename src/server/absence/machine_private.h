@@ -87,10 +87,11 @@ struct avail_pool {
 	    excluded_version; /* of its map after a degraded stop's exclusion, before the eviction */
 	bool had_queued_death; /* those ranks were already dead when it excluded them */
 	/* Returning ranks: that of the latest request, and those whose request has had its answer. */
-	uint32_t        offered_rank;
-	struct rank_set accepted, declined;
-	struct rank_set withheld;    /* declined because they led the pool */
-	uint64_t        progress_ms; /* when its map or its rebuild last changed */
+	uint32_t           offered_rank;
+	struct rank_set    accepted, declined;
+	struct rank_set    withheld;     /* declined, although their drives work */
+	enum avail_decline why_withheld; /* of the latest */
+	uint64_t           progress_ms;  /* when its map or its rebuild last changed */
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
 	uint64_t updated_ms;               /* when more were last seen */

@@ -3,10 +3,17 @@
  * only a restart moves that leadership. So such ranks restart first, if no pool needs them.
  * Otherwise server/pools declines the reintegration, and the return ends with an error.
  */
+#include "common/error_cause.h"
 #include "server/absence/machine_private.h"
 
 #define RESTARTS_MAX 3 /* a rank that has restarted can win the election */
 #define QUERY_TRIES  3
+
+#define LED_POOL "it led the pool, and its uncorrected engine would have skipped objects"
+#define MIXED                                                                                      \
+	"the pool" CAUSE_TEXT_MIXED "; " MARK_FIX                                                  \
+	"follow the fix of ENGINE_MIXED, and then that of "                                        \
+	"the pool, in: " CMD("dmg system health")
 
 static bool
 can_elect_other(const struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
@@ -127,10 +134,9 @@ avail_report_withheld(struct avail_step *s, struct avail_item *x)
 	vec_foreach (&s->a->pools, p) {
 		if (!avail_overlap(&x->ranks, &p->withheld))
 			continue;
-		avail_append(s, x, &x->msg->error,
-			     "a rank of %s stays out of pool %s: it led the pool, and its "
-			     "uncorrected engine would have skipped objects",
-			     x->msg->name, p->stored->name);
+		avail_append(s, x, &x->msg->error, "a rank of %s stays out of pool %s: %s",
+			     x->msg->name, p->stored->name,
+			     p->why_withheld == AVAIL_DECLINE_LEADER ? LED_POOL : MIXED);
 		return;
 	}
 }

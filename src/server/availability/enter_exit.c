@@ -9,6 +9,8 @@
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
 #include "server/health/health.h"
+#include "server/pools/pools.h"
+#include "server/releases/releases.h"
 
 struct op {
 	struct srv_availability *s;
@@ -166,6 +168,55 @@ srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *
 
 /* ---- exit ---- */
 
+/* If a release is not known, the leader repeats each reintegration until it is. */
+static void
+on_releases_checked(int err, const struct fault *f, void *arg)
+{
+	struct op   *op      = arg;
+	struct fault refusal = FAULT_INIT;
+
+	if (err == 0 || err == -EHOSTUNREACH) {
+		srv_store_release(op->s, (const Admin__ReleaseReq *)op->req, op_finish, op);
+		return;
+	}
+	if (err == -EXDEV) {
+		refusal = *f;
+		fault_wrap(&refusal, "the hosts stay in maintenance");
+	}
+	op_finish(err, &refusal, op);
+}
+
+/* Adds the ranks that the end of their maintenance would reintegrate. */
+static int
+find_returning(const struct sys_db *db, const Admin__ReleaseReq *req, struct rank_set *out)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int r = sys_reservations_read(db, &table);
+
+	for (size_t i = 0; r == 0 && i < req->n_names; i++) {
+		const struct sys_reservation *found = sys_reservations_find(&table, req->names[i]);
+
+		if (found != NULL && reservation_has_left_pools(found->msg))
+			r = rank_set_merge(out, &found->ranks);
+	}
+	return r;
+}
+
+/* Only a running engine shows its release for certain, so this follows the start. */
+static void
+end_maintenance(struct op *op, const struct sys_db *db)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	const Admin__ReleaseReq                 *req   = (const Admin__ReleaseReq *)op->req;
+	int r = req->force ? 0 : find_returning(db, req, &ranks);
+
+	if (r == 0 && !rank_set_empty(&ranks))
+		r = srv_releases_check(srv_pools_releases(op->s->deps.pools),
+				       (struct srv_move){.ranks = &ranks}, on_releases_checked, op);
+	if (r < 0 || rank_set_empty(&ranks))
+		on_releases_checked(r, NULL, op);
+}
+
 /* A rank that has not joined would not be reintegrated, so the client asks again. */
 static void
 on_started(int err, const char *error, void *arg)
@@ -182,7 +233,7 @@ on_started(int err, const char *error, void *arg)
 	else if (error == NULL && !req->force && !avail_ranks_run(&ms, &op->ranks))
 		op_finish(-ESTALE, NULL, op);
 	else
-		srv_store_release(op->s, req, op_finish, op);
+		end_maintenance(op, db);
 }
 
 void

@@ -1,7 +1,9 @@
 /* Sends the machine's requests to a pool, and reads the answers. */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/der.h"
+#include "common/error_cause.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
@@ -152,13 +154,18 @@ struct job {
 	const char              *reason;
 };
 
-/* No repetition helps: the rank's drives keep its targets out, or it leads the pool. */
-static bool
-is_declined(const struct job *j, const struct rpc_status *failed)
+static enum avail_decline
+why_declined(const struct job *j, const struct rpc_status *failed)
 {
-	return j->kind == AVAIL_POOL_REINTEGRATE && failed != NULL &&
-	       failed->detail == RPC_DETAIL_DAOS_STATUS &&
-	       (failed->daos_status == -DER_NVME_IO || failed->daos_status == SRV_POOL_RANK_LEADS);
+	if (j->kind != AVAIL_POOL_REINTEGRATE || failed == NULL)
+		return AVAIL_DECLINE_NONE;
+	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
+		return strstr(failed->message ?: "", CAUSE_TEXT_MIXED) != NULL
+			   ? AVAIL_DECLINE_RELEASES
+			   : AVAIL_DECLINE_NONE;
+	if (failed->daos_status == SRV_POOL_RANK_LEADS)
+		return AVAIL_DECLINE_LEADER;
+	return failed->daos_status == -DER_NVME_IO ? AVAIL_DECLINE_DRIVES : AVAIL_DECLINE_NONE;
 }
 
 static int
@@ -166,9 +173,9 @@ on_answer(const struct srv_walk_step *step, const struct rpc_status *failed,
 	  const ProtobufCMessage *resp, void *arg)
 {
 	const struct job *j = arg;
-	char              text[300];
+	char              text[1200];
 
-	if (is_declined(j, failed))
+	if (why_declined(j, failed) != AVAIL_DECLINE_NONE)
 		log_notice("pool %s takes no target back: %s", step->pool,
 			   rpc_status_format(failed, text, sizeof(text)));
 	else if (failed != NULL)
@@ -191,11 +198,10 @@ on_done(const struct rpc_status *failed, void *arg)
 {
 	_cleanup_(freep) struct job *j = arg;
 	struct avail                *a = srv_availability_wake(j->s, j->term);
-	char                         text[300];
+	char                         text[1200];
 
-	if (a != NULL && is_declined(j, failed))
-		avail_pool_declined(a, &j->pool, failed->daos_status == SRV_POOL_RANK_LEADS,
-				    loop_now_ms(j->s->loop));
+	if (a != NULL && why_declined(j, failed) != AVAIL_DECLINE_NONE)
+		avail_pool_declined(a, &j->pool, why_declined(j, failed), loop_now_ms(j->s->loop));
 	else if (a != NULL)
 		avail_pool_changed(a, &j->pool,
 				   failed != NULL ? rpc_status_format(failed, text, sizeof(text))

@@ -104,8 +104,8 @@ status_text(const struct rpc_status *status)
 }
 
 /* A fault without a code arrives as one text, with its actions beside it. */
-static void
-take_refusal(const struct rpc_status *refusal, struct fault *f)
+void
+srv_take_refusal(const struct rpc_status *refusal, struct fault *f)
 {
 	const char *text = status_text(refusal);
 	const char *fix  = strstr(text, "; " MARK_FIX);
@@ -130,7 +130,7 @@ explain(const struct rpc_status *failed, struct fault *f)
 		fault_advise(f, ADVICE(REEXEC_SERVER, .hosts = "?"),
 			     "upgrade the servers of all replicas (docs/upgrade.md)");
 	} else if (ctl_status_weight(failed) == CTL_WEIGHT_REFUSED) {
-		take_refusal(failed, f);
+		srv_take_refusal(failed, f);
 	} else {
 		(void)fault_plain(f, -EIO, "no leader says whether a pool needs the engine: %s",
 				  status_text(failed));

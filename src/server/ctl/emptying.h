@@ -4,6 +4,7 @@
 #include "storage/storage.h"
 
 struct ctl_ms_call;
+struct rpc_status;
 struct srv_ctl;
 struct srv_op;
 struct srv_outcome;
@@ -28,3 +29,6 @@ int  srv_emptying_take_answer(struct srv_emptying *x, struct srv_op *op,
 void srv_emptying_cancel(struct srv_emptying *x);
 /* From now on the step also waits until the pools have dropped the rank. */
 void srv_emptying_note_stop(struct srv_emptying *x);
+
+/* The leader's refusal of a check, as a fault with its advice. */
+void srv_take_refusal(const struct rpc_status *refusal, struct fault *f);

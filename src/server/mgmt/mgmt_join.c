@@ -24,6 +24,7 @@
 #include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
+#include "server/releases/releases.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
 
@@ -487,6 +488,31 @@ replacement_checked(const struct fault *refusal, void *arg)
 	}
 }
 
+static void
+release_checked(int err, const struct fault *f, void *arg)
+{
+	struct srv_join *j = arg;
+
+	if (err == 0)
+		err = srv_db_get(j->s->database) != NULL ? take_turn(j) : -EBUSY;
+	if (err == -EXDEV) {
+		join_fail(j, -EPERM, f);
+	} else if (err < 0) {
+		srv_call_fail(j->call, err, NULL);
+		join_free(j);
+	}
+}
+
+/* A rank that returns may find a pool in the midst of moving its data. */
+static int
+check_release(struct srv_join *j)
+{
+	int r = srv_releases_check_join(srv_pools_releases(j->s->pools), srv_db_get(j->s->database),
+					j->req->rank, j->addr, release_checked, j);
+
+	return r == 0 ? take_turn(j) : MIN(r, 0);
+}
+
 /* The rank must not hold data of a pool any more. One that is not found is refused in its batch. */
 static int
 check_replacement(struct srv_join *j)
@@ -498,7 +524,7 @@ check_replacement(struct srv_join *j)
 
 	fill_request(j, &req);
 	if (!req.replace || sys_join_find_replaced(&ms, &req, &o.rank, NULL) < 0)
-		return take_turn(j);
+		return check_release(j);
 	return srv_join_check_replacement(j->s, &o);
 }
 

@@ -7,6 +7,7 @@
 #include "server/engines/engines.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pool_private.h"
+#include "server/releases/releases.h"
 #include "server/space/space.h"
 #include "server/targets/targets.h"
 
@@ -107,8 +108,11 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	s->targets   = srv_targets_new(s->loop, s->client);
 	s->space =
 	    srv_space_new(&(struct srv_space_deps){s->loop, s->client, s->targets, known_ranks, s});
+	s->releases = srv_releases_new(
+	    &(struct srv_releases_deps){s->loop, s->client, s->harness, s->runner, s->poolquery});
 
-	r = s->targets != NULL && s->space != NULL ? srv_pools_init(s) : -ENOMEM;
+	r = s->targets != NULL && s->space != NULL && s->releases != NULL ? srv_pools_init(s)
+									  : -ENOMEM;
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_space_doubt_all, s->space);
 	if (r == 0)
@@ -130,6 +134,12 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	}
 	*ret = s;
 	return 0;
+}
+
+struct srv_releases *
+srv_pools_releases(const struct srv_pools *s)
+{
+	return s->releases;
 }
 
 void
@@ -161,6 +171,8 @@ srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_serv
 			?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, &count_handler,
 						   1, s->harness);
 	if (r == 0)
+		r = srv_releases_register(s->releases, rpc);
+	if (r == 0)
 		r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, upcalls, ARRAY_SIZE(upcalls), s);
 	return r;
 }
@@ -182,6 +194,7 @@ srv_pools_free(struct srv_pools *s)
 	if (s == NULL)
 		return NULL;
 	vec_fini(&s->refusals.ranks);
+	(void)srv_releases_free(s->releases);
 	(void)srv_space_free(s->space);
 	(void)srv_targets_free(s->targets);
 	free(s);

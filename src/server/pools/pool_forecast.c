@@ -188,6 +188,20 @@ forecast_check(void *arg)
 	return r < 0 ? r : SRV_STEP_NEXT;
 }
 
+static bool
+is_move(const void *arg)
+{
+	return srv_pool_is_move(((const struct forecast *)arg)->req);
+}
+
+static int
+forecast_check_releases(void *arg)
+{
+	struct forecast *x = arg;
+
+	return srv_op_wait(srv_pool_check_releases(x->s, x->req, false, srv_op_on_commit, x));
+}
+
 static int
 forecast_read_map(void *arg)
 {
@@ -259,6 +273,8 @@ forecast_read_targets_done(void *arg, const struct srv_outcome *outcome)
 
 static const struct srv_step forecast_steps[] = {
     {"check the request", SRV_NEEDS_LEADER, .start = forecast_check},
+    {"check the engines' releases", SRV_NEEDS_LEADER, .start = forecast_check_releases,
+     .only_if = is_move},
     {"read the pool's map", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = forecast_read_map,
      .done = forecast_read_map_done},
     {"read the rank's targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = forecast_read_targets,

@@ -65,8 +65,9 @@ struct srv_pools {
 	struct srv_group        *group;
 	struct srv_poolquery    *poolquery;
 
-	struct srv_targets *targets;
-	struct srv_space   *space;
+	struct srv_targets  *targets;
+	struct srv_space    *space;
+	struct srv_releases *releases;
 
 	VEC(struct srv_pool_lock) locks;
 	struct srv_pool_watch *watches;
@@ -214,6 +215,11 @@ int srv_pool_step_check_status(void *arg, const struct srv_outcome *outcome);
  */
 int srv_pool_step_fail_call(struct srv_pools *s, struct srv_op *op,
 			    const struct srv_outcome *outcome);
+/* Whether it is a drain, an extension or a reintegration. */
+bool srv_pool_is_move(const ProtobufCMessage *req);
+/* srv_releases_check() for such a request, which names a listed pool. */
+int srv_pool_check_releases(struct srv_pools *s, const ProtobufCMessage *req, bool is_routine,
+			    sys_done_cb cb, void *arg);
 /* A srv_pool_strays_fn for those of these ranks that are up, or for all that are up if n is 0. */
 int srv_pool_find_strays(const struct srv_pools *s, const struct uuid *pool, const uint32_t *ranks,
 			 size_t n);

@@ -1,8 +1,11 @@
 /* Parts of steps that several operations on pools share. */
+#include <assert.h>
+
 #include "server/db/pause.h"
 #include "common/der.h"
 #include "health/pool_probe.h"
 #include "server/pools/pool_private.h"
+#include "server/releases/releases.h"
 
 void
 srv_pool_step_on_answer(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
@@ -78,6 +81,43 @@ srv_pool_step_note_left(struct srv_pools *s, struct srv_op *op, const struct uui
 	if (r == 0) /* there is nothing to write */
 		return SRV_STEP_NEXT;
 	return srv_op_wait_for_commit(op, r);
+}
+
+/* ---- the releases of the engines ---- */
+
+bool
+srv_pool_is_move(const ProtobufCMessage *req)
+{
+	return req->descriptor == &mgmt__pool_drain_req__descriptor ||
+	       req->descriptor == &mgmt__pool_extend_req__descriptor ||
+	       req->descriptor == &mgmt__pool_reint_req__descriptor;
+}
+
+int
+srv_pool_check_releases(struct srv_pools *s, const ProtobufCMessage *req, bool is_routine,
+			sys_done_cb cb, void *arg)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
+	_cleanup_(rank_set_fini) struct rank_set     ranks   = RANK_SET_INIT;
+	const Mgmt__PoolDrainReq                    *drain   = (const Mgmt__PoolDrainReq *)req;
+	const Mgmt__PoolExtendReq                   *extend  = (const Mgmt__PoolExtendReq *)req;
+	const Mgmt__PoolReintReq                    *reint   = (const Mgmt__PoolReintReq *)req;
+	struct uuid                                  pool;
+	int                                          r;
+
+	assert(srv_pool_is_move(req));
+	if (req->descriptor == &mgmt__pool_drain_req__descriptor)
+		r = srv_pool_resolve(s, drain->id, &pool, &unknown)
+			?: rank_set_add(&ranks, drain->rank);
+	else if (req->descriptor == &mgmt__pool_extend_req__descriptor)
+		r = srv_pool_resolve(s, extend->id, &pool, &unknown)
+			?: rank_set_add_array(&ranks, extend->ranks, extend->n_ranks);
+	else
+		r = srv_pool_resolve(s, reint->id, &pool, &unknown)
+			?: rank_set_add(&ranks, reint->rank);
+	return r
+		   ?: srv_releases_check(s->releases, (struct srv_move){&pool, &ranks, is_routine},
+					 cb, arg);
 }
 
 /* ---- a pool's map with the targets of its disabled ranks, through a probe of src/health ---- */

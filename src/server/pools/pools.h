@@ -23,6 +23,7 @@ struct srv_host;
 struct srv_names;
 struct srv_poolquery;
 struct srv_pools;
+struct srv_releases;
 struct sys_host_view;
 
 /* All borrowed. */
@@ -43,6 +44,9 @@ int srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_
 /* Call it before the loop is freed, and srv_pools_free() after. Both accept NULL. */
 void              srv_pools_detach(struct srv_pools *s);
 struct srv_pools *srv_pools_free(struct srv_pools *s);
+
+/* Borrowed. */
+struct srv_releases *srv_pools_releases(const struct srv_pools *s);
 
 /* srv_pool_id_resolve() with this server's database. Only for an id that a client has sent. */
 int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uuid,
@@ -225,7 +229,7 @@ struct srv_walk_step {
 struct srv_walk_opts {
 	/* Through the management service, as a client: it repeats what is busy. Else at the engine. */
 	bool     relayed;
-	bool     only_checks; /* no pool is asked, so a step that passes has no answer */
+	bool     only_checks; /* no pool is changed, and a step that passes has no answer */
 	bool     forecasts;   /* relayed; each step is a PoolReintegrate, and gets its dry run */
 	uint64_t time_ms;
 	/*

@@ -194,7 +194,10 @@ answer(struct world *w, struct request *r)
 	else if (r->kind == AVAIL_POOL_QUERY)
 		avail_pool_queried(a, pool, r->error == NULL ? &r->map : NULL, w->now_ms);
 	else if (r->error == POOL_DECLINES || r->error == POOL_WITHHOLDS)
-		avail_pool_declined(a, pool, r->error == POOL_WITHHOLDS, w->now_ms);
+		avail_pool_declined(a, pool,
+				    r->error == POOL_WITHHOLDS ? AVAIL_DECLINE_LEADER
+							       : AVAIL_DECLINE_DRIVES,
+				    w->now_ms);
 	else if (is_for_pool(r))
 		avail_pool_changed(a, pool, r->error, w->now_ms);
 	else if (r->kind == AVAIL_JUDGE)

@@ -39,6 +39,8 @@ def check_start(host: Host) -> None:
     for reason in answer.response.get("reasons") or []:
         if reason["id"] == "STOP_CANNOT_START":
             raise Failure(f"{host.params['address']} could not start again: {reason['summary']}\nFix: {reason['fix']}")
+        if reason["id"] == "STOP_ENGINES_MIXED":
+            raise Failure(f"{host.params['address']} must not reboot: {reason['summary']}\nFix: {reason['fix']}")
 
 
 def change(host: Host) -> Json:

@@ -85,7 +85,8 @@ answer(struct fixture *f, const struct avail_request *request)
 		   !f->is.is_embedded &&
 		   (f->is.absent_faults & ENGINE_FAULT_SKIPPED_OBJECTS) == 0) {
 		strbuf_add(&f->changes, "declined ");
-		avail_pool_declined(f->machine, &request->pool, true, f->now_s * 1000ULL);
+		avail_pool_declined(f->machine, &request->pool, AVAIL_DECLINE_LEADER,
+				    f->now_s * 1000ULL);
 	} else if (request->kind == AVAIL_POOL_REINTEGRATE) {
 		strbuf_addf(&f->changes, "%s ", request->pool.s);
 		f->has_rank[str_eq(request->pool.s, "b")] = true;

@@ -1,0 +1,6 @@
+room_sources = files(
+  'check.c',
+  'joins.c',
+  'returns.c',
+  'table.c',
+)
