@@ -198,6 +198,7 @@ destroy_again() {
 }
 
 @test "drives: the pool's leader restarts before its target returns, and skips no container that is new to it" {
+	needs_defect skipped-objects
 	UNCORRECTED=1 SYNC_COMMITS=1 site # a restart under writes needs them
 	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
 	daos container create tank load
@@ -219,6 +220,7 @@ destroy_again() {
 }
 
 @test "drives: the pool's leader restarts when its drain is cancelled, and skips no container that is new to it" {
+	needs_defect skipped-objects
 	UNCORRECTED=1 SYNC_COMMITS=1 site
 	leader=$(dmg_json pool query --health-only tank | jq .response.svc_ldr)
 	member() { dmg_json system query --ranks "$leader" | jq -r ".response.members[0].$1"; }
@@ -259,6 +261,7 @@ reuse_drive() {
 }
 
 @test "drives: an uncorrected engine gets its drive back at once, unless it leads the pool" {
+	needs_defect skipped-objects
 	UNCORRECTED=1 site
 	find_leader
 	set_faulty "$following" ssd1
@@ -279,6 +282,7 @@ reuse_drive() {
 }
 
 @test "drives: a command reintegrates an uncorrected leader with a warning, and health names the check" {
+	needs_defect skipped-objects
 	UNCORRECTED=1 site
 	find_leader
 	dmg pool exclude tank --ranks "$leader" --target-idx 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Runs the checks and repairs of docs/engine-faults.md and uncorrected-engines.md, with the uncorrected engine of DAOS 2.8.0.
+# Runs the checks and repairs of docs/engine-faults.md and uncorrected-engines.md, with the uncorrected engine of DAOS 2.8.
 # An engine with correct parity fails the tests that expect the damage.
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
@@ -65,6 +65,7 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 }
 
 @test "the check finds wrong parity after a restart, and a rebuild of that rank repairs it" {
+	needs_defect parity-after-restart
 	new_overwritten_file
 	restart --ranks "$rank"
 	await_aggregation
@@ -81,6 +82,7 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 }
 
 @test "after a restart of all ranks, a copy survives the loss of a rank and the original reads wrong" {
+	needs_defect parity-after-restart
 	new_overwritten_file
 	restart
 	await_aggregation

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The leader's release of a rank, with the pools of DAOS 2.8.0's unmodified engine.
+# The leader's release of a rank, with the pools of DAOS 2.8's unmodified engine.
 bats_require_minimum_version 1.5.0
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"

@@ -18,6 +18,19 @@ address() { echo "$NET.$1:10001"; }
 addresses() { seq -f "'$NET.%g:10001'" -s , "$1"; }
 logged() { grep -qs "$1" "$H"/log/*; }
 
+# ---- the release ----
+
+# release_of [BIN]: the version of upstream's programs, as in 2.8.1.
+release_of() { "${1:-$UPSTREAM_BIN}/daos" version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+' | head -n 1; }
+# cell_of ROW [BIN]: from the table of releases. It fails for a release that the table lacks.
+cell_of() { "$TOP/scripts/engine-table" cell "$1" "$(release_of "${2:-}")"; }
+# needs_defect ROW: skips a case that is only about that defect.
+needs_defect() {
+	local cell
+	cell=$(cell_of "$1")
+	[ "$cell" != fixed ] || skip "$(release_of) has fixed $1"
+}
+
 # ---- the site ----
 
 # new_site HOSTS embedded|upstream [REPLICAS]: nothing is started. The first three hosts are the replicas, or the first of fewer.

@@ -101,6 +101,7 @@ fix_of() { dmg_json system health | jq -r --arg id "$1" '.response.problems[]? |
 advises() { [[ $(fix_of "$1") == *"$2"* ]]; }
 
 @test "a system of 0.6.0 gets the corrections by a reexec and what health advises" {
+	needs_defect stale-reads
 	local previous=$TOP/build-releases/0.6.0/bin host
 	[ -x "$previous/daos_server" ] || skip 'release 0.6.0 is not built; scripts/build-release 0.6.0 builds it'
 	BIN=$previous busy_site 5

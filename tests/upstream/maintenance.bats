@@ -110,6 +110,7 @@ new_site_with_data() {
 }
 
 @test "with default commits, a hold and a rolling restart wait for a pause in the writes" {
+	needs_defect stale-reads
 	UNCORRECTED=1 new_site_with_data 3
 	daos container create tank load
 	start_load tank load

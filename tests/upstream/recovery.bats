@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Follows docs/recovery.md with the unmodified engine of DAOS 2.8.0.
+# Follows docs/recovery.md with the unmodified engine of DAOS 2.8.
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
 

@@ -88,6 +88,10 @@ copies_whole_file() {
 	modelled_site 3
 	posix_box box rd_fac:1 --file-oclass RP_2G1
 	both box 'tr "\0" x <$DATA >file; truncate -s 1048577 file'
-	known_defect truncation-past-chunk \
-		"has the size 2097152 and returns 2097152 of 1048577 bytes; 1 are wrong, from 1048576.*$WRONG_LIVE" check_box
+	if [ "$(cell_of truncation-past-chunk)" = fixed ]; then
+		check_box
+	else
+		known_defect truncation-past-chunk \
+			"has the size 2097152 and returns 2097152 of 1048577 bytes; 1 are wrong, from 1048576.*$WRONG_LIVE" check_box
+	fi
 }

@@ -145,6 +145,7 @@ upgrade_under_writer() {
 }
 
 @test "uncorrected engines get wrong parity unless they follow the precautions, and a copy undoes truncations" {
+	needs_defect parity-after-restart
 	local pool
 	POOLS=(old-plain new-plain old-safe new-safe)
 	move_from_2_6 # once with corrections, for the headers of 2.6
