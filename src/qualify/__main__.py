@@ -15,7 +15,7 @@ from typing import Any, List, Optional
 
 import installation
 import result
-from defects import CASES, ORDINARY_WORK
+from defects import CASES, CHECKS
 from lab import Lab
 from outcome import Refusal
 from progress import Progress
@@ -40,7 +40,7 @@ class LastValue(argparse.Action):
 
 
 def case_list(text: str) -> List[str]:
-    known = sorted(set(CASES) - {ORDINARY_WORK})
+    known = sorted(set(CASES) - set(CHECKS))
     for name in text.split(","):
         if name not in known:
             raise argparse.ArgumentTypeError(f'there is no case "{name}". The cases are: {", ".join(known)}')

@@ -44,6 +44,18 @@ def ordinary_work(pool: Pool) -> None:
     pool.compare()
 
 
+def slow_start(pool: Pool) -> None:
+    """The map changes while an engine still prepares a rebuild. A wrapper that ends it then can crash that engine."""
+    write_files(pool.new_container("RP_2G1"), 16, 0, STRIPE)
+    leader = pool.leader()
+    slow, first, second = (rank for rank in pool.ranks if rank != leader)
+    with pool.slow_start(slow):
+        pool.change("drain", first)
+    pool.change("drain", second)
+    pool.await_rest(second, "down_out")
+    pool.compare()
+
+
 # ---- a returning target ----
 
 def skipped_objects(pool: Pool) -> None:
@@ -107,6 +119,23 @@ def writes_during_move(pool: Pool) -> None:
         for_each(names(32), lambda name: container.truncate(name, size))
     pool.rebuild("drain", pool.ranks[2])
     pool.lose(pool.ranks[1])
+    pool.compare()
+
+
+def revived_shards(pool: Pool) -> None:
+    """The spare targets miss the truncations, which must come in the 5 s before the rebuild starts."""
+    container = pool.new_container("RP_2G1", CHUNK, checksums=False)
+    leader = pool.leader()
+    changing, other = (rank for rank in pool.ranks if rank != leader)
+    pool.set("self_heal:exclude;delay_rebuild")
+    pool.change("exclude", changing)
+    write_files(container, 16, 0, 2 * CHUNK)
+    pool.change("reintegrate", changing)
+    for_each(names(16), lambda name: container.truncate(name, 37 * KIB))
+    pool.change("exclude", changing)
+    pool.start_rebuild()
+    pool.await_rest(changing, "down_out")
+    pool.lose(other)
     pool.compare()
 
 

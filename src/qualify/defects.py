@@ -26,8 +26,11 @@ class Defect(NamedTuple):
 
 
 ORDINARY_WORK = "ordinary-work"
+SLOW_START = "slow-start"
+CHECKS = (ORDINARY_WORK, SLOW_START)  # they show no defect, only harm by wrappers
 CASES = {
     ORDINARY_WORK: Case(cases.ordinary_work, 4, 80),
+    SLOW_START: Case(cases.slow_start, 4, 80),
     "skipped-objects": Case(cases.skipped_objects, 3, 90, is_race=True),
     "parity-after-restart": Case(cases.parity_after_restart, 3, 130, restarts=True),
     "parity-after-snapshot": Case(cases.parity_after_snapshot, 3, 70),
@@ -53,6 +56,7 @@ CASES = {
     "outdated-rebuild": Case(cases.outdated_rebuild, 4, 90),
     "old-version": Case(cases.old_version, 3, 90, restarts=True),
     "failed-addition": Case(cases.failed_addition, 4, 60, is_race=True, new_ranks=1),
+    "revived-shards": Case(cases.revived_shards, 3, 70, is_race=True),
 }
 
 TABLE = releases.read()

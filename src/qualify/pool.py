@@ -1,6 +1,8 @@
 """The pool of one case, and what an administrator does to it. Only a restart concerns other pools."""
 import contextlib
+import glob
 import time
+from pathlib import Path
 from typing import Any, Iterator, List, Optional, Set
 
 import blob_headers
@@ -86,6 +88,16 @@ class Pool:
     def rebuild(self, command: str, rank: int, targets: int = TARGETS) -> None:
         with self.rebuilding(command, rank, targets):
             pass
+
+    @contextlib.contextmanager
+    def slow_start(self, rank: int) -> Iterator[None]:
+        """The block requests a rebuild. It ends while the rank prepares that, which slow_start.c delays."""
+        name = f"slow-{self._uuid[:8]}-{rank}"
+        flags = {Path(log).with_name(name) for log in glob.glob(self._access.engine_logs)}
+        for flag in flags:
+            flag.touch()
+        yield
+        wait_for("a slow start of a rebuild", REBUILD_LIMIT_S, lambda: not all(map(Path.exists, flags)), pause_s=0.2)
 
     def change(self, command: str, rank: int) -> None:
         """Does not wait for the rebuild."""

@@ -8,7 +8,7 @@ from collections import defaultdict
 from typing import Dict, Iterable, List, Optional, Tuple
 
 import result
-from defects import CASES, DEFECTS, ORDINARY_WORK
+from defects import CASES, CHECKS, DEFECTS, ORDINARY_WORK
 from lab import Lab
 from outcome import End, Outcome, Refusal, Unfinished
 from progress import Progress
@@ -54,7 +54,7 @@ class Qualification:
         return {case: goal for case, goal in goals.items() if case in self._chosen}
 
     def _wrapped_goals(self, wrappers: Wrappers) -> Goals:
-        return self._of_chosen({ORDINARY_WORK: 1, **dict.fromkeys(wrappers, CLEAN_RUNS)})
+        return self._of_chosen({**dict.fromkeys(CHECKS, 1), **dict.fromkeys(wrappers, CLEAN_RUNS)})
 
     def _needless(self) -> List[str]:
         """Candidates and vendors' builds have a release's version, and can lack its fixes."""

@@ -17,7 +17,7 @@ import installation  # noqa: E402
 import report  # noqa: E402
 import result  # noqa: E402
 from batch import Ended  # noqa: E402
-from defects import CASES, DEFECTS, ORDINARY_WORK, TABLE  # noqa: E402
+from defects import CASES, CHECKS, DEFECTS, TABLE  # noqa: E402
 from engine_log import EngineLog  # noqa: E402
 from outcome import End, Outcome, Refusal, Unfinished  # noqa: E402
 from progress import Progress  # noqa: E402
@@ -45,7 +45,7 @@ class ScriptedLab:
         wrappers = self.wrappers(trial)
         for case in cases:
             self.runs[wrappers, case] += 1
-            usual = CLEAN if case in (ORDINARY_WORK, *wrappers) else SHOWN
+            usual = CLEAN if case in (*CHECKS, *wrappers) else SHOWN
             yield Ended(case, self.script(case, wrappers, self.runs[wrappers, case]) or usual, self.probe(trial))
 
 
@@ -121,6 +121,13 @@ def test_each_wrapper_that_breaks_ordinary_work_is_withdrawn():
         for outcome in SHOWN, UNFINISHED:
             lab = ScriptedLab(lambda _, wrappers, __: outcome if culprits & set(wrappers) else None)
             assert changes(lab) == {name: ("remains" if name in CASES else "not decided", False) for name in culprits}
+
+
+def test_a_wrapper_that_crashes_an_engine_in_a_slow_start_is_withdrawn():
+    def script(case, wrappers, _):
+        return UNFINISHED if case == "slow-start" and "outdated-rebuild" in wrappers else None
+
+    assert changes(ScriptedLab(script)) == {"outdated-rebuild": ("remains", False)}
 
 
 def test_a_wrapper_that_keeps_the_engines_from_starting_is_withdrawn():
@@ -211,7 +218,7 @@ def test_the_result_has_no_output_of_a_command():
 
 
 def test_the_table_knows_each_case():
-    assert {defect.id for defect in DEFECTS if defect.case is not None} == set(CASES) - {"ordinary-work"}
+    assert {defect.id for defect in DEFECTS if defect.case is not None} == set(CASES) - set(CHECKS)
 
 
 def test_one_engine_decides_against_all_others():

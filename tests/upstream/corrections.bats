@@ -79,6 +79,14 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 	ends clean writes-during-move 3 --dfuse
 }
 
+@test "off: a rank that is excluded, taken back and excluded again brings truncated data back" {
+	UNCORRECTED=1 shows 'live files wrong' revived-shards 3
+}
+
+@test "on: a rank that is excluded, taken back and excluded again brings nothing back" {
+	ends clean revived-shards 3
+}
+
 @test "off: a restart after overwrites leaves wrong parity" {
 	UNCORRECTED=1 shows 'live files wrong' parity-after-restart 3
 }
