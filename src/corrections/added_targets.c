@@ -4,6 +4,7 @@
  * So it goes back to its former state, as it does when the engine gives up a rebuild.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "corrections/pool_map_private.h"
 
@@ -78,4 +79,46 @@ list_absent(void *map, struct ranks *ret)
 	return rc;
 }
 
+/* Appends what lies that many levels below, with the NEW domains behind those that are joining. */
+static struct component * /* NOLINTNEXTLINE(misc-no-recursion) */
+list_level(const struct domain *d, int depth, struct component *next)
+{
+	const struct domain *below = d->children;
+	uint32_t             n = below != NULL ? d->c.n_children : d->n_targets, used = n;
+
+	if (depth == 0) {
+		*next            = d->c;
+		next->n_children = n;
+		return next + 1;
+	}
+	if (below == NULL)
+		return mempcpy(next, d->targets, n * sizeof(*next));
+	while (used > 0 && (below[used - 1].c.state == NEW || is_joining(&below[used - 1].c)))
+		used--;
+	for (uint32_t i = 0; i < 2 * n; i++)
+		if ((i % n >= used && below[i % n].c.state == NEW) == (i >= n))
+			next = list_level(&below[i % n], depth - 1, next);
+	return next;
+}
+
+/* Clients would miss that shards move whose hash passes a NEW domain. No layout has either yet. */
+static int
+store_map(void *map, struct stored_map **ret, word r3, word r4, word r5, word r6)
+{
+	int                  rc   = ORIGINAL(store_import, store_map)(map, ret, r3, r4, r5, r6);
+	const struct domain *root = rc == 0 ? root_of(map) : NULL;
+	struct component *next = root != NULL && root->c.padding != 0 ? (*ret)->components : NULL;
+
+	if (next != NULL &&
+	    (next->id != root->children->c.id ||
+	     (*ret)->count != (struct domain *)root->targets - root->children + root->n_targets))
+		correction_revoke(&store_import);
+	else
+		for (int depth = 1; next != NULL && next < (*ret)->components + (*ret)->count;
+		     depth++)
+			next = list_level(root, depth, next);
+	return rc;
+}
+
 struct import absent_import = {"libcont.so", "map_ranks_failed", list_absent};
+struct import store_import  = {"libpool.so", "pool_buf_extract", store_map};

@@ -59,6 +59,11 @@ static const struct correction {
     {DEFECT_FAILED_ADDITION,
      {&change_import, &start_import, &report_import, &discard_import, &absent_import},
      BIT(DEFECT_OUTDATED_REBUILD)},
+    {DEFECT_REVIVED_SHARDS,
+     {&change_import, &start_import, &report_import, &discard_import, &end_import},
+     BIT(DEFECT_OUTDATED_REBUILD)},
+    {DEFECT_SECOND_EXTENSION, {&change_import, &store_import}},
+    {DEFECT_UNPREPARED_TASK, {&job_import}},
 };
 
 _Static_assert(ARRAY_SIZE(corrections) == ARRAY_SIZE(ids), "the table says which have wrappers");

@@ -81,6 +81,11 @@ change(void *uuid, void *map, const struct target_ids *list, int operation, word
 	int  rc       = 0;
 	struct component *t;
 
+	if (root != NULL && corrects(DEFECT_REVIVED_SHARDS) &&
+	    count_change(uuid, map, list, operation))
+		return 0;
+	if (root != NULL)
+		root->c.padding = operation == EXTEND; /* for store_map(), which omits the root */
 	for (int i = 0; is_known && i < list->count; i++)
 		is_known =
 		    pool_map.find_target(map, list->ids[i], &t) == 1; /* or the engine refuses */

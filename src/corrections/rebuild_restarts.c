@@ -9,18 +9,9 @@
 
 #include "corrections/pool_map_private.h"
 
-#define ANY       UINT32_MAX
-#define COMPLETED 2    /* DRS_COMPLETED */
-#define HAS_ENDED 0x11 /* riv_global_done and riv_sync */
-#define TO_ALL    2    /* CRT_IV_SYNC_LAZY */
-#define WAIT_MS   6000 /* the engines and the leader each look every two seconds */
-
-struct report { /* struct rebuild_iv */
-	unsigned char uuid[UUID_SIZE];
-	uint64_t      counts[4], term, more[4];
-	uint32_t      unused[3], rank, leader, version, generation, flags;
-	int32_t       error;
-};
+#define ANY     UINT32_MAX
+#define TO_ALL  2    /* CRT_IV_SYNC_LAZY */
+#define WAIT_MS 6000 /* the engines and the leader each look every two seconds */
 
 static PER_TARGET struct discard { /* on the stack of its user-level thread */
 	struct discard *next;
@@ -28,8 +19,8 @@ static PER_TARGET struct discard { /* on the stack of its user-level thread */
 } *waiting;
 
 static struct status *(*find_running)(void *uuid, uint32_t version, uint32_t generation);
-static uint32_t *(*find_job)(void *uuid, uint32_t operation, uint32_t version, uint32_t generation);
-static void (*put_running)(struct status *running), (*put_job)(uint32_t *job);
+static struct job *(*find_job)(void *uuid, uint32_t operation, uint32_t version, uint32_t gen);
+static void (*put_running)(struct status *running), (*put_job)(struct job *job);
 static void (*query_local)(void *uuid, uint32_t operation, uint32_t *ret_version, void *, void *);
 static void (*abort_local)(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
 static int (*sleep_ms)(uint64_t ms);
@@ -46,8 +37,7 @@ local_version(void *uuid, uint32_t operation)
 	return version;
 }
 
-/* The record of the task that this engine leads, until the next yield. */
-static struct status *
+struct status *
 led_task(void *uuid)
 {
 	struct status *running = find_running(uuid, ANY, ANY);
@@ -67,16 +57,16 @@ is_outdated(struct report *r)
 	       (led == NULL || led->state != COMPLETED);
 }
 
-/* For an engine that has missed the end. The record is a struct rebuild_tgt_pool_tracker. */
+/* For an engine that has missed the end. */
 static void
 end_local_rebuild(struct report *r)
 {
-	uint32_t *job = find_job(r->uuid, REBUILD, r->version, r->generation);
+	struct job *job = find_job(r->uuid, REBUILD, r->version, r->generation);
 
 	if (job == NULL)
 		return;
-	if (job[54] == (uint32_t)r->term) /* rt_leader_term */
-		job[75] |= 0x40;          /* rt_global_done */
+	if (job->term == r->term && job->condition != 0 && job->layout == 0 && job->flags <= 0xff)
+		job->flags |= JOB_HAS_ENDED;
 	else
 		correction_revoke(&report_import);
 	put_job(job);
@@ -86,7 +76,8 @@ end_local_rebuild(struct report *r)
 static int
 send_report(void *channel, struct report *r, word shortcut, word mode, word repeats, word r6)
 {
-	__typeof__(send_report) *send = report_import.original;
+	__typeof__(send_report) *send   = report_import.original;
+	bool                     is_end = (r->flags & HAS_ENDED) == HAS_ENDED;
 
 	for (const struct discard *d = waiting; d != NULL; d = d->next)
 		if (memcmp(d->uuid, r->uuid, UUID_SIZE) == 0)
@@ -98,8 +89,26 @@ send_report(void *channel, struct report *r, word shortcut, word mode, word repe
 	r->flags = 0;
 	r->error = r->error ?: STALE;
 	(void)send(channel, r, 0, 0, false, r6); /* to itself; a stopped rebuild keeps its error */
-	r->flags = HAS_ENDED;                    /* nobody else would end that of a former leader */
+	if (!is_end && led_task(r->uuid) != NULL && led_task(r->uuid)->version == r->version)
+		return 0; /* the leader announces that end itself, once all engines have begun */
+	r->flags = HAS_ENDED; /* nobody else would end that of a former leader */
 	return send(channel, r, 0, TO_ALL, true, r6); /* an engine refuses until it has the map */
+}
+
+/* Only an announcement names a generation and no operation. It would follow the null pointer. */
+static struct job *
+find_prepared(void *uuid, uint32_t op, word version, uint32_t gen, word r5, word r6)
+{
+	for (int ms = 0; ms < 60000; ms += 100) { /* the sender's default timeout */
+		struct job *job =
+		    ORIGINAL(job_import, find_prepared)(uuid, op, version, gen, r5, r6);
+
+		if (job == NULL || op != ANY || gen == ANY || job->pool != 0)
+			return job;
+		put_job(job);
+		(void)sleep_ms(100);
+	}
+	return NULL;
 }
 
 /* The caller has locked the map, so no change can follow this check. */
@@ -157,3 +166,4 @@ static const struct dependency dependencies[] = {
 
 struct import report_import  = {"librebuild.so", "rebuild_iv_update", send_report, dependencies};
 struct import discard_import = {"libpool.so", "ds_pool_lookup", find_pool, dependencies, probe};
+struct import job_import     = {"librebuild.so", "rpt_lookup", find_prepared, dependencies};

@@ -30,7 +30,10 @@ copying-upgrade copies
 stored-times times
 old-version version outdated added
 outdated-rebuild outdated added
-failed-addition added'
+failed-addition added
+revived-shards
+second-extension
+unprepared-task'
 export IDS='CORRECT|QUALIF'
 
 setup() {
@@ -129,6 +132,15 @@ is_ignored_because() {
 		shows "$symptoms"
 		run -1 grep "^defect $id:" "$REPORT"
 	done 4<<<"$DEFECTS"
+}
+
+@test "the end of a rebuild waits until the engine has prepared it" {
+	use_result
+	start STAND_IN_PREPARES=1
+	shows ''
+	qualify 'defect("unprepared-task").install = false'
+	restart_engine
+	shows unprepared
 }
 
 @test "defects that share a wrapper can be installed without the others" {
@@ -250,7 +262,7 @@ is_ignored_because() {
 		restart_engine
 		is_ignored_because "$1"
 		server_said "$1"
-		[ "$(grep -c '^defect .*: active' "$REPORT")" = "$(wc -l <<<"$DEFECTS")" ]
+		[ "$(grep -c '^defect .*: active' "$REPORT")" = "$("$BATS_TEST_DIRNAME/../../scripts/engine-table" corrected 2.8.0 | wc -w)" ]
 		qualify '.defects = []'
 	}
 	cp "$STAND_IN/engine_lazy" "$PROGRAM"

@@ -91,6 +91,7 @@ excludes_added_targets(void)
 				{0, ADDING, .id = 2, .failure_sequence = 1}}};
 
 	assert(update(&map, EXCLUDE, 1) == 10 && update(&map, EXCLUDE, 2) == 11);
+	assert(pool_buf_extract(&map, NULL) == STALE);
 	if (map.targets[1].state == DOWN)
 		return true;
 	assert(map.targets[1].state == OUT && map.targets[1].failure_sequence == 3);

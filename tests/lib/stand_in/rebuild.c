@@ -43,7 +43,7 @@ struct task {
 	struct target_list targets;
 	uint32_t           operation;
 	uint64_t           reclaim_epoch, due;
-	uint32_t           version;
+	uint32_t           version, unused[3], next_operation;
 };
 
 static struct pool_map map = {
@@ -52,8 +52,9 @@ static struct pool_map map = {
 static struct task
 start_task(uint32_t operation, uint32_t target, int last_error)
 {
-	struct task task = {.uuid = {7}, {1, &target}, operation, .version = 2};
-	uint32_t    version;
+	struct task task = {
+	    .uuid = {7}, {1, &target}, operation, .version = 2, .next_operation = 0xffff};
+	uint32_t version;
 
 	rebuilding_pool.map = &map;
 	rebuilding_pool.led = (struct rebuild_status){2, .error = last_error};
@@ -84,8 +85,18 @@ report(uint32_t version, uint32_t rank)
 	assert(rebuild_iv_update(NULL,
 				 &(struct rebuild_report){{7}, .rank = rank, .version = version}, 1,
 				 0, false) == 0);
-	assert((rebuilding_pool.local_version == 0) == (rebuilding_pool.led.error != 0));
+	assert(rebuilding_pool.local_version != 0); /* other engines may still prepare it */
 	return rebuilding_pool.led.error;
+}
+
+/* The leader's own announcement must pass, however outdated its task is. */
+static bool
+ends_own_task(void)
+{
+	struct rebuild_report end = {{7}, .version = 4, .has_ended = 1, .is_for_all = 1};
+
+	(void)report(4, 0);
+	return rebuild_iv_update(NULL, &end, 0, 2, true) == 0 && rebuilding_pool.local_version == 0;
 }
 
 /* Whether a rank ends its part of a rebuild that nobody leads. Rank 0 leads the pool. */
@@ -97,11 +108,44 @@ ends_orphan(uint32_t rank, uint32_t later_version, bool sends_map)
 	rebuilding_pool.led           = (struct rebuild_status){0};
 	rebuilding_pool.local_version = r.version;
 	rebuilding_pool.local_job[54] = (uint32_t)r.term;
-	rebuilding_pool.later_version = later_version;
-	rebuilding_pool.sends_map     = sends_map;
+	rebuilding_pool.local_job[0] = rebuilding_pool.local_job[72] = 1; /* pointers */
+	rebuilding_pool.later_version                                = later_version;
+	rebuilding_pool.sends_map                                    = sends_map;
 	assert(rebuild_iv_update(NULL, &r, 1, 0, false) == 0);
 	rebuilding_pool.later_version = 0;
 	return rebuilding_pool.local_version == 0;
+}
+
+static bool has_met_null;
+
+static void
+receive_announcement(void)
+{
+	has_met_null = *(uint32_t *)rpt_lookup(rebuilding_pool.uuid, UINT32_MAX, 4, 1) == 0;
+}
+
+static void
+prepare_task(void)
+{
+	rebuilding_pool.local_job[0] = 1;
+}
+
+bool
+meets_unprepared_task(void)
+{
+	rebuilding_pool.local_version = 4;
+	rebuilding_pool.local_job[0]  = 0;
+	run_threads(receive_announcement, prepare_task);
+	return has_met_null;
+}
+
+/* Its wrapper has work only in sequences, which tests/upstream/map_model has. */
+static void
+end_reclaim(void)
+{
+	struct task task = {.uuid = {7}, .operation = RECLAIM};
+
+	assert(rebuild_notify_ras_end(task.uuid, 4, "Reclaim", 3) == 3);
 }
 
 static bool
@@ -114,8 +158,9 @@ announces_end(uint32_t later_version, bool sends_map)
 bool
 continues_outdated_rebuild(void)
 {
-	assert(report(5, 0) == 0 && report(4, 1) == 0);
+	assert(report(5, 0) == 0 && report(4, 1) == 0 && ends_own_task());
 	assert(!ends_orphan(1, 0, false)); /* an uncorrected leader may resume it */
+	end_reclaim();
 	return report(4, 0) != STALE || !ends_orphan(1, 5, false) || !announces_end(0, false) ||
 	       !announces_end(0, true) || !announces_end(5, false);
 }

@@ -48,7 +48,8 @@ ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, 
 void *
 rpt_lookup(void *uuid, uint32_t operation, uint32_t version, uint32_t generation)
 {
-	assert(operation == REBUILD && rebuilding_pool.local_version != 0);
+	assert((operation == REBUILD || operation == UINT32_MAX) &&
+	       rebuilding_pool.local_version != 0);
 	return rebuilding_pool.local_job;
 }
 
@@ -91,4 +92,28 @@ void
 rgt_put(void *status)
 {
 	assert(status == &rebuilding_pool.led);
+}
+
+int
+rebuild_notify_ras_end(void *uuid, uint32_t version, const char *operation, int result)
+{
+	return result;
+}
+
+int
+ds_pool_iv_prop_fetch(void *pool, void *ret)
+{
+	return STALE;
+}
+
+int
+ds_pool_tgt_revert_rebuild(void *uuid, const struct target_list *list)
+{
+	return STALE;
+}
+
+int
+pool_buf_extract(struct pool_map *map, void **ret)
+{
+	return STALE;
 }

@@ -284,6 +284,10 @@ void  ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_ver
 void  ds_rebuild_abort(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
 int   rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcut,
 			unsigned mode, bool repeats);
+int   rebuild_notify_ras_end(void *uuid, uint32_t version, const char *operation, int result);
+int   ds_pool_iv_prop_fetch(void *pool, void *ret);
+int   ds_pool_tgt_revert_rebuild(void *uuid, const struct target_list *list);
+int   pool_buf_extract(struct pool_map *map, void **ret);
 void  rgt_put(void *status);
 void  rpt_put(void *job);
 void *rpt_lookup(void *uuid, uint32_t operation, uint32_t version, uint32_t generation);
@@ -320,6 +324,7 @@ void start_rebuild(uint64_t pool);
 bool keeps_moved_writes(void);
 bool starts_for_old_version(void);
 bool continues_outdated_rebuild(void);
+bool meets_unprepared_task(void);
 
 /* aggregation.c: each returns whether the fault shows. */
 bool        shows_in_aggregation(scenario_fn *scenario);
