@@ -4,10 +4,16 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=../lib/known_defect.bash
 . "$BATS_TEST_DIRNAME/../lib/known_defect.bash"
 
+cell() { "$SOURCE_DIR/scripts/engine-table" cell "$1" "$RELEASE"; }
+
 setup_file() {
-	local installed=$UPSTREAM_BIN/.. source=${UPSTREAM_SOURCE:-}/src
+	local installed=$UPSTREAM_BIN/.. source=${UPSTREAM_SOURCE:-}/src row
 	[ -e "$source/rebuild/rebuild_internal.h" ] || skip 'UPSTREAM_SOURCE does not name the source of DAOS 2.8'
-	export MODEL=$BATS_FILE_TMPDIR/map_model D_LOG_MASK=EMIT D_LOG_FILE=/dev/null
+	RELEASE=$(sed 's/-.*//' "$UPSTREAM_SOURCE/VERSION") WITHOUT=
+	for row in draining-targets old-version outdated-rebuild failed-addition second-extension revived-shards; do
+		[ "$(cell $row)" = corrected ] || WITHOUT+=" $row"
+	done
+	export RELEASE WITHOUT MODEL=$BATS_FILE_TMPDIR/map_model D_LOG_MASK=EMIT D_LOG_FILE=/dev/null
 	# shellcheck disable=SC2086 # a list of options
 	"${CC:-cc}" -O2 -D_GNU_SOURCE -DDAOS_BUILD_RELEASE -rdynamic -o "$MODEL" "$BATS_TEST_DIRNAME"/map_model/*.c \
 		"$SOURCE_DIR"/src/corrections/{import,map_changes,added_targets,rebuild_versions,rebuild_restarts}.c \
@@ -17,30 +23,31 @@ setup_file() {
 		-lpool -lrebuild -ldaos -ldaos_common -lcart -lgurt -luuid
 }
 
-# holds ARGUMENT...: no sequence goes wrong. Revived shards are only counted; cases of their own follow below.
+# holds ARGUMENT...: no sequence goes wrong.
 holds() {
 	run "$MODEL" "$@"
 	echo "# $*: ${lines[-1]}" >&3
 	[ "$status" = 0 ]
 }
 
+is_clean() { "$MODEL" "$@"; }
+
 # is_right SHAPE STEP...
 is_right() {
 	run "$MODEL" "$@"
 	echo "$output"
-	[[ $status = 0 && $output = '1 right, 0 revived, 0 wrong' ]]
+	[[ $status = 0 && $output = '1 right, 0 wrong' ]]
 }
 
 # shows FAULT WITHOUT STEP...: the sequence is right with all corrections, and has that fault without these.
 shows() {
-	"$MODEL" hosts "${@:3}" | grep -x '1 right, 0 revived, 0 wrong'
-	WITHOUT=$2 "$MODEL" hosts "${@:3}" | grep "^$1:"
+	"$MODEL" hosts "${@:3}" | grep -x '1 right, 0 wrong'
+	WITHOUT="$WITHOUT $2" "$MODEL" hosts "${@:3}" | grep "^$1:"
 }
 
-@test "all sequences of two events are right, and revive no shard" {
+@test "all sequences of two events are right" {
 	for shape in hosts racks pairs; do
 		holds $shape all 2
-		[[ ${lines[-1]} = *' 0 revived,'* ]]
 	done
 }
 
@@ -89,15 +96,41 @@ DELAYED=(drain:6 degrade:4 start wait:5 die:5 resume)
 	holds second drain:4 settle extend:6
 }
 
-@test "known: a pool is extended to a second engine on an old host while targets are out" {
-	known_defect 'a further rank on a host changes the layouts' '^STALE:' is_right second drain:4 settle extend:5
+@test "a pool is extended to a second engine on an old host while targets are out" {
+	if [ "$(cell further-rank)" = fixed ]; then
+		holds second all 2
+	else
+		known_defect 'a further rank on a host changes the layouts' '^STALE:' is_clean second all 2
+	fi
 }
 
-@test "known: no shard is revived if the pool's leader changes before a reclaim has ended" {
-	is_right hosts extend:7 end wait:2 settle die:7
-	known_defect 'stale shards that remain' '^REVIVED:' is_right hosts extend:7 end wait:2 leader settle die:7
+@test "an extension after a failed one reads right, with its correction where the release needs it" {
+	local steps=(extend:7 die:7 settle extend:8)
+	is_right hosts "${steps[@]}"
+	is_right pairs extend:12 die:12 settle extend:13 settle extend:12
+	[ "$(cell second-extension)" = fixed ] || shows STALE second-extension "${steps[@]}"
 }
 
-@test "known: no shard is revived if three changes arrive before a rebuild starts" {
-	known_defect 'stale shards that remain' '^REVIVED:' is_right hosts drain:1 extend:7 die:6
+@test "without the reclaim that is owed, shards are revived" {
+	shows REVIVED revived-shards extend:7 end wait:2 leader settle die:7
+	shows REVIVED revived-shards drain:1 extend:7 die:6
+	shows REVIVED revived-shards exclude:1 back:1 exclude:1
+}
+
+# cleanups COUNT STEP...: so many of the kind that also empties returning targets have run.
+cleanups() {
+	is_right hosts "${@:2}"
+	[ "$(VERBOSE=1 "$MODEL" hosts "${@:2}" | grep -c 'Fail_reclaim \[started')" = "$1" ]
+}
+
+@test "a rebuild waits for a reclaim only if one is owed, also under a new leader" {
+	cleanups 0 die:1 die:6
+	cleanups 0 drain:1 settle back:1 settle extend:7 leader settle die:6
+	cleanups 1 extend:7 end wait:2 leader settle die:7
+}
+
+@test "no reclaim is added while a target returns with its data" {
+	cleanups 1 forbid:1 forbid:6 back:1
+	cleanups 0 forbid:1 forbid:6 keep:1 keep:6 resume
+	cleanups 0 forbid:1 forbid:6 keep:1 keep:6 resume leader
 }

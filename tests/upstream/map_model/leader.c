@@ -48,7 +48,7 @@ copy_of(struct pool_map *map)
 	struct pool_buf *stored;
 	struct pool_map *copy;
 
-	D_ASSERT(pool_buf_extract(map, &stored) == 0);
+	D_ASSERT(extract_map(map, &stored) == 0);
 	D_ASSERT(pool_map_create(stored, pool_map_get_version(map), &copy) == 0);
 	pool_buf_free(stored);
 	return copy;
@@ -140,7 +140,8 @@ request(struct pool_map *map, int operation, uint32_t targets, bool is_death)
 	ids[list.pti_number++].pti_id = id;
 	if (!update(map, operation, &list, is_death, &version))
 		return false;
-	if (version != 0 && is_pool_rebuild_allowed(&the_pool, the_pool.sp_self_heal, is_death))
+	if (version != 0 && the_pool.sp_reint_mode == DAOS_REINT_MODE_DATA_SYNC &&
+	    is_pool_rebuild_allowed(&the_pool, the_pool.sp_self_heal, is_death))
 		ds_rebuild_schedule(&the_pool, version, d_hlc_get(), 0, &list, RB_OP_REBUILD,
 				    RB_OP_NONE, 0, false, NULL, is_delayed ? (uint64_t)-1 : 5);
 	return true;
@@ -166,7 +167,8 @@ reintegrate(int rank)
 	if (out == 0 || targets_of(rank, PO_COMP_ST_NEW | PO_COMP_ST_DRAIN) != 0)
 		return false;
 	broken &= ~out;
-	request_discard(rank, out);
+	if (the_pool.sp_reint_mode == DAOS_REINT_MODE_DATA_SYNC)
+		request_discard(rank, out);
 	return request(copy_of(the_pool.sp_map), MAP_REINT, targets_of(rank, ANY_STATE), false);
 }
 
@@ -209,16 +211,17 @@ ds_pool_tgt_revert_rebuild(uuid_t uuid, struct pool_target_id_list *list)
 int
 ds_pool_iv_prop_fetch(struct ds_pool *of, daos_prop_t *ret)
 {
-	*ret                = *daos_prop_alloc(1);
-	ret->dpp_entries[0] = (struct daos_prop_entry){.dpe_type = DAOS_PROP_PO_SELF_HEAL,
-						       .dpe_val  = the_pool.sp_self_heal};
-	return 0;
+	struct daos_prop_entry all[] = {
+	    {.dpe_type = DAOS_PROP_PO_SELF_HEAL, .dpe_val = the_pool.sp_self_heal},
+	    {.dpe_type = DAOS_PROP_PO_REINT_MODE, .dpe_val = the_pool.sp_reint_mode}};
+
+	return daos_prop_copy(ret, &(daos_prop_t){.dpp_nr = ARRAY_SIZE(all), .dpp_entries = all});
 }
 
 void
 change_leader(void)
 {
-	daos_prop_t properties;
+	daos_prop_t properties = {0};
 
 	drop_threads();
 	is_finishing = false;

@@ -40,7 +40,7 @@ const struct shape *shape;
 
 static FILE *out; /* the engine's libraries print to standard output */
 static struct {
-	unsigned right, revived, wrong;
+	unsigned right, wrong;
 	char     trail[400]; /* of the process that runs */
 }          *shared;
 static char trail[sizeof(shared->trail)];
@@ -66,8 +66,6 @@ report(const char *fault)
 {
 	if (fault == NULL)
 		shared->right++;
-	else if (strcmp(fault, "REVIVED") == 0)
-		shared->revived++;
 	else
 		shared->wrong++;
 	if (fault != NULL)
@@ -80,7 +78,7 @@ judge(void)
 	memcpy(shared->trail, trail, sizeof(trail));
 	alarm(HANG_S);
 	report(conclude() != 0 ? fault_names[__builtin_ctz(faults)] : NULL);
-	_exit((faults & ~REVIVED) != 0);
+	_exit(faults != 0);
 }
 
 /* Returns true in the child. The parent waits for it, and stores whether it has succeeded. */
@@ -239,7 +237,6 @@ main(int argc, char **argv)
 				_exit(fprintf(out, "refused: %s\n", argv[i]) > 0);
 		judge();
 	}
-	fprintf(out, "%u right, %u revived, %u wrong\n", shared->right, shared->revived,
-		shared->wrong);
-	return shared->right + shared->revived == 0 || shared->wrong != 0;
+	fprintf(out, "%u right, %u wrong\n", shared->right, shared->wrong);
+	return shared->right == 0 || shared->wrong != 0;
 }

@@ -50,6 +50,17 @@ install_corrections(const char *without)
 	wrap(&start_import, DEFECT_OLD_VERSION);
 	wrap(&report_import, DEFECT_OUTDATED_REBUILD);
 	wrap(&discard_import, DEFECT_OUTDATED_REBUILD);
+	wrap(&end_import, DEFECT_REVIVED_SHARDS);
+	wrap(&store_import, DEFECT_SECOND_EXTENSION);
+}
+
+int
+extract_map(void *map, void *ret)
+{
+	int (*extract)(void *, void *, word, word, word, word) =
+	    store_import.is_installed ? store_import.wrapper : store_import.original;
+
+	return extract(map, ret, 0, 0, 0, 0);
 }
 
 int

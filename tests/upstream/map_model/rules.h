@@ -9,5 +9,7 @@ void install_corrections(const char *without);
 /* Calls ds_pool_map_tgts_update() as libpool.so does. */
 int change_targets(void *uuid, void *map, void *list, int operation, bool whole_rank,
 		   uint32_t *ret_version);
+/* Calls pool_buf_extract() as libpool.so does. */
+int extract_map(void *map, void *ret);
 /* Calls rebuild_iv_update() as an engine does that reports to the leader. */
 int send_report(void *report);

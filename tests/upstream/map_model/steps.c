@@ -65,6 +65,18 @@ lose_drive(int rank)
 	return exclude(first, false);
 }
 
+/* As dmg pool reintegrate --keep-data does before it starts the rebuild. */
+static bool
+keep_data(int rank)
+{
+	bool has_returned;
+
+	the_pool.sp_reint_mode = DAOS_REINT_MODE_NO_DATA_SYNC;
+	has_returned           = reintegrate(rank);
+	the_pool.sp_reint_mode = DAOS_REINT_MODE_DATA_SYNC;
+	return has_returned;
+}
+
 static bool
 degrade(int rank)
 {
@@ -129,7 +141,7 @@ static const struct {
     {"degrade", degrade},  {"forbid", die_without_rebuild},
     {"stop", stop},        {"resume", resume},
     {"fail", fail},        {"leader", lose_leader},
-    {"restart", restart},
+    {"restart", restart},  {"keep", keep_data},
 };
 
 bool
