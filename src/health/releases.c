@@ -103,12 +103,30 @@ health_releases_conflict(const char *a, const char *b)
 				 engine_release_has(b, DEFECT_MIXED_RELEASES));
 }
 
+static bool
+is_within(const struct rank_set *ranks, uint32_t rank)
+{
+	return rank_set_count(ranks) == (size_t)rank_set_has(ranks, rank);
+}
+
+/* A single engine that changes its release meets no other. */
+static bool
+share_only_rank(const struct health_release *a, const struct health_release *b)
+{
+	uint64_t rank = 0;
+
+	if (!rank_set_next(rank_set_empty(&a->running) ? &a->installed : &a->running, &rank))
+		return true;
+	return is_within(&a->running, (uint32_t)rank) && is_within(&a->installed, (uint32_t)rank) &&
+	       is_within(&b->running, (uint32_t)rank) && is_within(&b->installed, (uint32_t)rank);
+}
+
 bool
 health_releases_are_mixed(const struct health_releases *releases)
 {
 	vec_foreach (&releases->list, a)
 		vec_foreach (&releases->list, b)
-			if (health_releases_conflict(a->text, b->text))
+			if (health_releases_conflict(a->text, b->text) && !share_only_rank(a, b))
 				return true;
 	return false;
 }

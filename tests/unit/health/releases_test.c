@@ -76,6 +76,17 @@ engines_of_unknown_version_count_as_one_release(void **state)
 	assert_false(health_releases_are_mixed(&releases));
 }
 
+static void
+a_single_engine_is_no_mix(void **state)
+{
+	RELEASES releases = {0};
+
+	add(&releases, 0, READY, "2.8.0", "2.8.1");
+	assert_false(health_releases_are_mixed(&releases));
+	add(&releases, 1, READY, "2.8.0", "2.8.1");
+	assert_true(health_releases_are_mixed(&releases));
+}
+
 static int
 may_move(const struct health_releases *all, const char *enabled, uint32_t service_rank)
 {
@@ -159,6 +170,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_second_engine_mixes_by_what_it_runs_or_would_start),
 	    cmocka_unit_test(engines_of_unknown_version_count_as_one_release),
+	    cmocka_unit_test(a_single_engine_is_no_mix),
 	    cmocka_unit_test(only_the_ranks_in_use_and_those_of_the_service_count),
 	    cmocka_unit_test(a_large_system_is_described_briefly),
 	    cmocka_unit_test(the_rebuild_after_a_failure_is_no_move),
