@@ -1,6 +1,7 @@
 /* Words the warnings about engines. */
 #include "health/engine_notes.h"
 
+#include "common/engine_defects.h"
 #include "health/fault_gate.h"
 #include "health/health_private.h"
 #include "health/pool_usage.h"
@@ -100,19 +101,38 @@ find_faulty(const Health__HostFacts *host, uint32_t faults, struct rank_set *ret
 	return found;
 }
 
-/* The corrections leave this risk. Only the embedded engine has no fault at all. */
-static void
-note_degraded_reads(const Health__SystemFacts *facts, struct strbuf *out)
+/* Only the embedded engine has no fault at all. */
+static bool
+any_engine_has(const Health__SystemFacts *facts, enum engine_defect defect)
 {
-	_cleanup_(rank_set_fini) struct rank_set faulty = RANK_SET_INIT;
-	uint32_t                                 faults = 0;
+	for (size_t h = 0; h < facts->n_hosts; h++) {
+		const Health__HostFacts *host = facts->hosts[h]->facts;
 
-	for (size_t i = 0; i < facts->n_hosts; i++)
-		faults |= find_faulty(facts->hosts[i]->facts, ENGINE_FAULTS_ALL, &faulty);
-	if (faults != 0)
+		for (size_t i = 0; host != NULL && i < host->n_engines; i++) {
+			const Health__Engine *e = host->engines[i];
+
+			if (e->state == HEALTH__ENGINE__STATE__READY &&
+			    (ENGINE_FAULTS_ALL & ~e->absent_faults) != 0 &&
+			    engine_release_has(e->version != NULL ? e->version->text : "", defect))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* The corrections leave these risks. A release has one of them, so the graver one is enough. */
+static void
+note_degrade(const Health__SystemFacts *facts, struct strbuf *out)
+{
+	if (any_engine_has(facts, DEFECT_RACING_READS))
 		strbuf_add(out,
 			   "Warning: while a rank is out, a read of an erasure-coded file that was "
 			   "just truncated can return wrong bytes, also with corrections; see "
+			   "docs/engine-faults.md");
+	else if (any_engine_has(facts, DEFECT_DEGRADED_AGGREGATION))
+		strbuf_add(out,
+			   "Warning: while a rank is out, a container frees no space once one of "
+			   "its erasure-coded files is partly overwritten or truncated; see "
 			   "docs/engine-faults.md");
 }
 
@@ -129,7 +149,7 @@ health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reserva
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		faults |= find_faulty(facts->hosts[i]->facts, possible, &faulty);
 	if (faults == 0 && like->degrade)
-		note_degraded_reads(facts, out);
+		note_degrade(facts, out);
 	if (faults == 0)
 		return;
 	strbuf_add(out, "Warning: corrections are missing on ");

@@ -307,6 +307,23 @@ a_degraded_stop_warns_of_reads_on_corrected_engines(void **state)
 }
 
 static void
+a_degraded_stop_warns_of_space_where_reads_are_right(void **state)
+{
+	Admin__ReserveReq     degrade = ADMIN__RESERVE_REQ__INIT;
+	Health__EngineVersion version = HEALTH__ENGINE_VERSION__INIT;
+	bool                  warns   = false;
+
+	degrade.degrade = true;
+	version.text    = (char *)"2.8.1";
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.engines[i].version = s.engines[i].next_version = &version;
+	assert_false(warns_of_reads(degrade, ENGINE_FAULT_FAULTY_TARGETS));
+	for (size_t i = 0; i < s.admission.notes.n; i++)
+		warns |= strstr(s.admission.notes.v[i], "frees no space") != NULL;
+	assert_true(warns);
+}
+
+static void
 a_rebuild_that_keeps_failing_is_no_progress(void **state)
 {
 	struct rank_set ranks = {&(struct rank_range){5, 5}, 1, 1};
@@ -841,6 +858,7 @@ main(void)
 	    CASE(a_refusal_names_the_ranks_to_drain),
 	    CASE(a_treatment_warns_of_the_faults_that_it_provokes),
 	    CASE(a_degraded_stop_warns_of_reads_on_corrected_engines),
+	    CASE(a_degraded_stop_warns_of_space_where_reads_are_right),
 	    CASE(a_rebuild_that_keeps_failing_is_no_progress),
 	    CASE(only_maintenance_and_removals_are_admitted),
 	    CASE(a_replica_without_ranks_is_removed_without_a_reservation),
