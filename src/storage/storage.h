@@ -135,8 +135,8 @@ int stor_engine_after_exit(const struct stor_host *h, unsigned idx, struct fault
 
 /*
  * BLOCKING (reads /proc/meminfo and asks the file system). Just before an engine starts: fault 215
- * when a mounted ramdisk is larger than configured, fault 214 when it is not mounted and
- * MemAvailable is below 90 % of its size.
+ * when a mounted ramdisk is larger than configured, fault 214 when it is not mounted or only a cache,
+ * and MemAvailable and its files together are below 90 % of its size.
  */
 int stor_engine_check_memory(const struct stor_host *h, unsigned idx, struct fault *f);
 
@@ -342,6 +342,9 @@ struct stor_smd_dev {
 
 /* Fills avail_bytes and usable_bytes of all devices of one host. 0 or -ENOMEM. */
 int stor_usable_bdevs(struct stor_smd_dev *devs, size_t n);
+
+/* With MD-on-SSD, upstream's engine rounds each target's memory file up to a multiple of this. */
+#define STOR_MEMORY_PAGE_BYTES (16 * MIB)
 
 /* SCM bytes usable by pools on engine idx when its mount has avail_bytes left. */
 uint64_t stor_usable_scm(const struct stor_host *h, unsigned idx, uint64_t avail_bytes);

@@ -61,7 +61,10 @@ stor_usable_scm(const struct stor_host *h, unsigned idx, uint64_t avail_bytes)
 	usable = take(avail_bytes, rdb);
 	if (!e->has_meta_role || lies_under(h->meta_path, e->scm_mount))
 		usable = take(usable, CONTROL_PLANE_BYTES);
-	return take(usable, FS_OVERHEAD_BYTES);
+	if (!e->has_meta_role)
+		return take(usable, FS_OVERHEAD_BYTES);
+	/* The engine would round each target's file up, into the space of the pool's service. */
+	return usable - usable % (MAX(e->targets, 1U) * STOR_MEMORY_PAGE_BYTES);
 }
 
 void

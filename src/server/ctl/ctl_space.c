@@ -13,7 +13,6 @@
 #define ENGINE_MS              1000 /* for each of two questions; the leader waits for 3 s */
 #define DRIVES_MAX             64
 #define PAGE_BYTES             (4 * KIB)
-#define ZONE_BYTES             (16 * MIB) /* of the allocator that upstream's engine has with MD-on-SSD */
 #define EMBEDDED_SERVICE_BYTES MIB
 
 struct engine_space {
@@ -102,7 +101,7 @@ add_drive(struct engine_space *e, const Ctl__SmdDevice *device)
 	drive->targets      = srv_smd_count_targets(device);
 	drive->free_bytes   = health->avail_bytes;
 	if (drive->has_meta)
-		e->row.scm_unit_bytes = ZONE_BYTES;
+		e->row.scm_unit_bytes = STOR_MEMORY_PAGE_BYTES;
 	/* The smallest never overstates what a pool needs. */
 	e->row.cluster_bytes = MIN(e->row.cluster_bytes ?: UINT64_MAX, health->cluster_size);
 	e->drive_list[e->row.n_drives++] = drive;

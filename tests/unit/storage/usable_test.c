@@ -20,10 +20,10 @@ scm_formula(void **state)
 	    {"one byte", GIB + 17 * MIB + 1, false, false, false, 0, NULL, 1},
 	    {"DAOS_MD_CAP", 6 * GIB, true, true, false, 512 * MIB, NULL, 6 * GIB - 529 * MIB},
 	    {"bad DAOS_MD_CAP", 6 * GIB, true, false, false, 0, NULL, 0},
-	    {"meta role elsewhere", 6 * GIB, false, false, true, 0, "/var/daos", 5 * GIB - MIB},
+	    {"meta role elsewhere", 6 * GIB, false, false, true, 0, "/var/daos", 5 * GIB},
 	    {"meta below the mount", 6 * GIB, false, false, true, 0, "/mnt/daos/meta",
-	     5 * GIB - 17 * MIB},
-	    {"similar name", 6 * GIB, false, false, true, 0, "/mnt/daos2", 5 * GIB - MIB},
+	     5 * GIB - 16 * MIB},
+	    {"similar name", 6 * GIB, false, false, true, 0, "/mnt/daos2", 5 * GIB},
 	    {"meta role without path", 6 * GIB, false, false, true, 0, NULL, 0},
 	};
 
@@ -38,6 +38,25 @@ scm_formula(void **state)
 		print_message("%s\n", rows[i].what);
 		assert_int_equal(stor_usable_scm(&h, 0, rows[i].avail), rows[i].want);
 	}
+}
+
+/* The engine rounds each target's file up to 16 MiB. The files and the pool's service must still fit. */
+static void
+memory_files_fit_with_any_number_of_targets(void **state)
+{
+	struct stor_host h = {.n_engines = 1, .meta_path = (char *)"/var/daos"};
+
+	for (unsigned targets = 1; targets <= 32; targets++)
+		for (uint64_t avail = 4 * GIB - 4 * KIB; avail < 8 * GIB; avail += GIB + 4 * KIB) {
+			uint64_t step = 16 * MIB * targets, usable, files;
+
+			h.engines[0] = (struct stor_engine){.scm_mount     = (char *)"/mnt/daos",
+							    .targets       = targets,
+							    .has_meta_role = true};
+			usable       = stor_usable_scm(&h, 0, avail);
+			files        = (usable + step - 1) / step * step;
+			assert_in_range(files + GIB, avail - step + 1, avail);
+		}
 }
 
 static void
@@ -181,6 +200,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(scm_formula),
+	    cmocka_unit_test(memory_files_fit_with_any_number_of_targets),
 	    cmocka_unit_test(meta_request_formula),
 	    cmocka_unit_test(device_formula),
 	    cmocka_unit_test(smallest_device_of_a_rank_decides),
