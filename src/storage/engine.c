@@ -187,7 +187,7 @@ stor_engine_unmount(const struct stor_host *h, unsigned idx, struct fault *f)
 int
 stor_engine_after_exit(const struct stor_host *h, unsigned idx, struct fault *f)
 {
-	bool is_cache  = h->meta_path != NULL && !stor_ramdisk_is_only_copy(&h->engines[idx]);
+	bool is_cache  = stor_ramdisk_is_cache(h, &h->engines[idx]);
 	int  cleaned   = stor_engine_clean(h, idx, f);
 	int  unmounted = is_cache ? stor_engine_unmount(h, idx, f) : 0;
 

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "common/size.h"
+#include "ramdisk.h"
 #include "storage_private.h"
 
 int
@@ -25,14 +26,11 @@ stor_check_ram_available(uint64_t ramdisk_bytes, uint64_t available_bytes, struc
 }
 
 static int
-check_mounted_size(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+check_mounted_size(const struct stor_engine *e, struct stor_fs_info info, struct fault *f)
 {
-	struct stor_fs_info info;
-	char                have[SIZE_TEXT_MAX], want[SIZE_TEXT_MAX];
-	int                 r = h->ops->fs_info(h->ops, e->scm_mount, &info);
+	char have[SIZE_TEXT_MAX], want[SIZE_TEXT_MAX];
+	int  r;
 
-	if (r < 0)
-		return fault_plain(f, r, "cannot examine %s: %s", e->scm_mount, strerror(-r));
 	if (info.total_bytes / GIB < e->scm_size_bytes / GIB)
 		log_notice(
 		    "engine %u: the ramdisk at %s keeps its %s until it is made anew, although "
@@ -55,25 +53,41 @@ check_mounted_size(const struct stor_host *h, const struct stor_engine *e, struc
 	return r;
 }
 
+/* The files on a mounted ramdisk have their memory already. */
+static int
+check_free_memory(const struct stor_host *h, const struct stor_engine *e, uint64_t used_bytes,
+		  struct fault *f)
+{
+	struct hw_mem mem;
+	int           r = hw_mem_read_totals(h->hw, &mem, f);
+
+	if (r < 0)
+		return r;
+	r = stor_check_ram_available(e->scm_size_bytes, mem.mem_available_kb * KIB + used_bytes, f);
+	hw_mem_fini(&mem);
+	return r;
+}
+
 int
 stor_engine_check_memory(const struct stor_host *h, unsigned idx, struct fault *f)
 {
 	const struct stor_engine *e = &h->engines[idx];
 	struct stor_mount         m;
-	struct hw_mem             mem;
+	struct stor_fs_info       info;
 	int                       r;
 
 	if (e->scm_class != STOR_CLASS_RAM || e->scm_size_bytes == 0)
 		return 0;
 	r = stor_find_mount(h, e->scm_mount, &m);
-	if (r == 0)
-		return check_mounted_size(h, e, f);
-	if (r != -ENOENT)
-		return fault_plain(f, r, "cannot read the mount table: %s", strerror(-r));
-	r = hw_mem_read_totals(h->hw, &mem, f);
+	if (r == -ENOENT)
+		return check_free_memory(h, e, 0, f);
 	if (r < 0)
+		return fault_plain(f, r, "cannot read the mount table: %s", strerror(-r));
+	r = h->ops->fs_info(h->ops, e->scm_mount, &info);
+	if (r < 0)
+		return fault_plain(f, r, "cannot examine %s: %s", e->scm_mount, strerror(-r));
+	r = check_mounted_size(e, info, f);
+	if (r < 0 || !stor_ramdisk_is_cache(h, e))
 		return r;
-	r = stor_check_ram_available(e->scm_size_bytes, mem.mem_available_kb * KIB, f);
-	hw_mem_fini(&mem);
-	return r;
+	return check_free_memory(h, e, info.total_bytes - info.avail_bytes, f);
 }

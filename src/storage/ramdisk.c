@@ -31,6 +31,12 @@ stor_ramdisk_is_only_copy(const struct stor_engine *e)
 	       str_eq(magic, ENGINE_SYSDB_MAGIC);
 }
 
+bool
+stor_ramdisk_is_cache(const struct stor_host *h, const struct stor_engine *e)
+{
+	return h->meta_path != NULL && !stor_ramdisk_is_only_copy(e);
+}
+
 int
 stor_ramdisk_check_owner(const struct stor_host *h, const struct stor_engine *e,
 			 const struct stor_scm_state *s, struct fault *f)

@@ -101,6 +101,31 @@ memory_is_checked_before_a_start(void **state)
 	}
 }
 
+/* The fixture's ramdisk has 6 GiB, and its files take 1 GiB. */
+static void
+a_mounted_ramdisk_needs_memory_only_as_a_cache(void **state)
+{
+	struct fix   x;
+	struct fault f = FAULT_INIT;
+
+	fix_init(&x);
+	fix_engine(&x, STOR_CLASS_RAM);
+	assert_int_equal(mkdir(x.host.engines[0].scm_mount, 0700), 0);
+	assert_int_equal(stor_engine_mount(&x.host, 0, &f), 0);
+	fix_write(&x, "hw/proc/meminfo", "MemTotal: 9 kB\nMemFree: 9 kB\nMemAvailable: 4613735 kB\n");
+	assert_int_equal(stor_engine_check_memory(&x.host, 0, &f), 0);
+
+	x.host.meta_path = fix_path(&x, "meta");
+	assert_int_equal(stor_engine_check_memory(&x.host, 0, &f), -ENOMEM);
+	assert_int_equal(f.code, FAULT_SCM_RAMDISK_LOW_MEM);
+	/* After a kill of the server, the ramdisk still has the files. */
+	fix_write(&x, "scm0/vos-0", "x");
+	assert_int_equal(stor_engine_check_memory(&x.host, 0, &f), 0);
+	fix_write(&x, "hw/proc/meminfo", "MemTotal: 9 kB\nMemFree: 9 kB\nMemAvailable: 4613734 kB\n");
+	assert_int_equal(stor_engine_check_memory(&x.host, 0, &f), -ENOMEM);
+	fix_fini(&x);
+}
+
 static void
 mounting_and_unmounting_may_be_repeated(void **state)
 {
@@ -178,6 +203,7 @@ main(void)
 	    cmocka_unit_test(an_engine_added_later_gets_its_directory),
 	    cmocka_unit_test(conf_is_regenerated_only_when_unparsable),
 	    cmocka_unit_test(memory_is_checked_before_a_start),
+	    cmocka_unit_test(a_mounted_ramdisk_needs_memory_only_as_a_cache),
 	    cmocka_unit_test(mounting_and_unmounting_may_be_repeated),
 	    cmocka_unit_test(an_offline_command_mounts_formatted_persistent_memory),
 	    cmocka_unit_test(erase_removes_superblock_and_database_only),
