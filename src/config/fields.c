@@ -28,7 +28,7 @@
 		.flags = CFG_FIELD_ALWAYS | CFG_FIELD_COMMON,                                      \
 		.help  = "true: no TLS, no certificates; anyone on the network is trusted"),        \
 	    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, .applies = CFG_LIVE, __VA_ARGS__,            \
-		.help = "servers only: directory of the certificates of known clients"),           \
+		.help = "servers only: directory of the certificates of known clients; only its owner may write it"),           \
 	    ROW(cfg_transport, ca_cert, "ca_cert", STRING, .applies = CFG_LIVE, .def = CERTS "daosCA.crt",              \
 		.flags = CFG_FIELD_ALWAYS, .help = "certificate of the authority"),                \
 	    ROW(cfg_transport, cert, "cert", STRING, .applies = CFG_LIVE, .def = CERTS role ".crt",                     \

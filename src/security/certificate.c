@@ -3,7 +3,6 @@
  * and key. Each file is opened once, and what is checked is what is read. Builds no TLS
  * context; context.c does.
  */
-#include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,6 +11,7 @@
 #include <openssl/x509v3.h>
 
 #include "certificate_private.h"
+#include "common/fs.h"
 #include "common/str.h"
 
 #define MAX_CA_CERTS    1024
@@ -317,18 +317,37 @@ check_leaf(const struct cfg_transport *t, enum sec_role role, int level,
 		invalid_cert(cert, &why);
 }
 
+/* Whoever can put a certificate there can sign the credentials of any user. */
+static void
+check_client_dir_mode(const char *path, mode_t mode, struct sec_report *report)
+{
+	struct fault f = FAULT_INIT;
+	int          r;
+
+	if ((mode & (S_IWGRP | S_IWOTH)) == 0)
+		return;
+	r = fault_set(&f, FAULT_SECURITY_UNREADABLE_CERT_FILE,
+		      "client_cert_dir %s has mode %04o, so other users can add certificates", path,
+		      (unsigned)(mode & 07777));
+	fault_resolve(
+	    &f, "check that it has only your agents' certificates, and run: " CMD("chmod go-w " ARG),
+	    path);
+	sec_report_add(report, SEC_PROBLEM_INVALID, "client_cert_dir", r, &f);
+}
+
 static void
 check_client_dir(const char *path, struct sec_report *report)
 {
-	DIR *dir;
+	_cleanup_(closep) int fd = -EBADF;
+	struct stat           st;
 
 	if (str_empty(path))
 		return;
-	dir = opendir(path);
-	if (dir == NULL)
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0 || fstat(fd, &st) < 0)
 		open_failed(&(struct file){"client_cert_dir", path, .report = report}, errno);
 	else
-		(void)closedir(dir); /* read-only, nothing to lose */
+		check_client_dir_mode(path, st.st_mode, report);
 }
 
 static mode_t

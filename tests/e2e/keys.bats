@@ -348,6 +348,20 @@ replicates() {
 	[ "$(dmg system events --id leader_elected)" = "$before" ]
 }
 
+@test "a client_cert_dir that others can write is refused by the check, a reload and the start" {
+	new_system
+	fix="chmod go-w $H/certs/clients"
+	chmod g+w "$H/certs/clients"
+	fails "$fix" daos_server config check -o "$H/conf/server.yml"
+	kill -HUP "$SERVER_PID"
+	wait_until 20 grep 'old ones stay in use.*other users can add certificates' "$H/log/server.log"
+	stop_server
+	fails "$fix" timeout 30 "$BIN/daos_server" start -o "$H/conf/server.yml"
+	$fix
+	start_server
+	await_ranks 1
+}
+
 @test "a reload takes another CA only after both were loaded" {
 	new_system
 	daos_server cert create --key ec:P-256 "$H/new"

@@ -153,6 +153,20 @@ test_missing_client_directory(void **state)
 }
 
 static void
+test_client_directory_that_others_can_write(void **state)
+{
+	static const mode_t refused[] = {0775, 0757, 01777}, accepted[] = {0755, 02750, 0700};
+	struct files       *f = *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
+		assert_int_equal(chmod(f->clients, refused[i]), 0);
+		expect(f, SEC_ROLE_SERVER, FAULT_SECURITY_UNREADABLE_CERT_FILE, f->clients);
+		assert_int_equal(chmod(f->clients, accepted[i]), 0);
+		expect_good(f, SEC_ROLE_SERVER);
+	}
+}
+
+static void
 test_unreadable_file(void **state)
 {
 	struct files   *f     = *state;
@@ -320,6 +334,7 @@ main(void)
 	    CASE(test_insecure_loads_nothing),
 	    CASE(test_missing_files),
 	    CASE(test_missing_client_directory),
+	    CASE(test_client_directory_that_others_can_write),
 	    CASE(test_unreadable_file),
 	    CASE(test_modes),
 	    CASE(test_not_a_regular_file),
