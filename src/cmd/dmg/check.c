@@ -235,20 +235,6 @@ dmg_check_repair(struct cli_call *call, void *args, struct cli_error *e)
 
 /* ---- commands that show something ---- */
 
-/*
- * With -j a refusal is `null` without an error, and success: scripts written for dmg 2.8 rely on it where the checker
- * is off. The reason goes to standard error by the log, at debug level.
- */
-static int
-refused(struct cli_call *call, int r, const struct daosctl_error *error, struct cli_error *e)
-{
-	if (!call->json)
-		return dmg_error(e, r, error);
-	log_debug("%s: %s", call->command->path, error->text);
-	cli_print_envelope(call, NULL, NULL, NULL);
-	return 0;
-}
-
 int
 dmg_check_query(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -263,7 +249,7 @@ dmg_check_query(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	r = daosctl_check_query(dmg_control(call), pools.v, a->pools.n, NULL, 0, &state, &error);
 	if (r != 0)
-		return refused(call, r, &error, e);
+		return dmg_error(e, r, &error);
 	if (!call->json) {
 		show_check(&state, a->verbose, &out);
 		r = dmg_print_text(call, &out, e);
@@ -283,7 +269,7 @@ dmg_check_get_policy(struct cli_call *call, void *args, struct cli_error *e)
 	int r = daosctl_check_get_policies(dmg_control(call), a->list, a->last, &policies, &error);
 
 	if (r != 0)
-		return refused(call, r, &error, e);
+		return dmg_error(e, r, &error);
 	if (!call->json) {
 		show_check_policies(&policies, &out);
 		r = dmg_print_text(call, &out, e);
