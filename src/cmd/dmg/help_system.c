@@ -208,7 +208,7 @@ const struct cli_page dmg_system_help[] = {
     {.path = "system rebuild stop",
      .description =
 	 "The pools lack some redundancy until you start their rebuilds again, so a further "
-	 "failure can lose data. The command fails if no pool is rebuilding.",
+	 "failure can lose data. Only with --json is it an error if a pool is not rebuilding.",
      .examples = "dmg system rebuild stop --verbose"},
     {.path = "system self-heal",
      .description =

@@ -168,26 +168,26 @@ write_rebuild(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
+enum rebuild_outcome { REBUILD_REQUESTED, REBUILD_IDLE, REBUILD_FAILED };
+
 /* DER_BUSY: the rebuild only reclaims space by now. The answer has no status beside its text. */
-static bool
-is_idle(const struct daosctl_pool_result *p)
+static enum rebuild_outcome
+outcome_of(const struct daosctl_pool_result *p)
 {
-	return p->errored && p->op == DAOSCTL_REBUILD_STOP &&
-	       (strstr(p->msg, FOREIGN_DER_NONEXIST) != NULL ||
-		strstr(p->msg, FOREIGN_DER_BUSY) != NULL);
+	if (!p->errored)
+		return REBUILD_REQUESTED;
+	if (p->op != DAOSCTL_REBUILD_STOP)
+		return REBUILD_FAILED;
+	if (strstr(p->msg, FOREIGN_DER_BUSY) != NULL)
+		return REBUILD_REQUESTED;
+	return strstr(p->msg, FOREIGN_DER_NONEXIST) != NULL ? REBUILD_IDLE : REBUILD_FAILED;
 }
 
-/* A stop that has stopped nothing fails, because scripts repeat it until the rebuild has begun. */
-static size_t
-count_idle_beside_stopped(const struct daosctl_pool_results *r)
+/* With --json every refusal counts, because scripts repeat a stop until the rebuild has begun. */
+static bool
+has_failed(const struct cli_call *call, const struct daosctl_pool_result *p)
 {
-	size_t idle = 0, done = 0;
-
-	for (size_t i = 0; i < r->n; i++) {
-		idle += is_idle(&r->v[i]);
-		done += !r->v[i].errored;
-	}
-	return done > 0 ? idle : 0;
+	return call->json ? p->errored : outcome_of(p) == REBUILD_FAILED;
 }
 
 /* Labels of the failed pools that have the reason of pool `first`. False if an earlier one has it. */
@@ -209,14 +209,14 @@ list_pools_with_reason(const struct daosctl_pool_results *r, size_t first, struc
 
 /* People get each reason once, with its pools and its advice. */
 static void
-group_rebuild_errors(struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
-		     bool skip_idle)
+group_rebuild_errors(const struct cli_call *call, struct cli_error *e, const char *op,
+		     const struct daosctl_pool_results *r)
 {
 	const struct diag_layout layout   = cli_error_details(e);
 	size_t                   n_failed = 0;
 
 	for (size_t i = 0; i < r->n; i++)
-		n_failed += r->v[i].errored && !(skip_idle && is_idle(&r->v[i]));
+		n_failed += has_failed(call, &r->v[i]);
 	if (n_failed < 2)
 		return;
 	cli_error_reword(e, "%zu pools did not %s a rebuild", n_failed, op);
@@ -224,8 +224,7 @@ group_rebuild_errors(struct cli_error *e, const char *op, const struct daosctl_p
 	for (size_t i = 0; i < r->n; i++) {
 		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 
-		if (!r->v[i].errored || (skip_idle && is_idle(&r->v[i])) ||
-		    !list_pools_with_reason(r, i, &text))
+		if (!has_failed(call, &r->v[i]) || !list_pools_with_reason(r, i, &text))
 			continue;
 		strbuf_addf(&text, ": %s", r->v[i].msg);
 		diag_error(&layout, strbuf_str(&text), NULL, NULL);
@@ -233,43 +232,62 @@ group_rebuild_errors(struct cli_error *e, const char *op, const struct daosctl_p
 }
 
 static int
-rebuild_error(const struct cli_call *call, struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
-	      bool skip_idle)
+rebuild_error(const struct cli_call *call, struct cli_error *e, const char *op,
+	      const struct daosctl_pool_results *r)
 {
 	_cleanup_(name_list_fini) struct name_list failures = {.shows_all = call->json};
 
 	for (size_t i = 0; i < r->n; i++)
-		if (r->v[i].errored && !(skip_idle && is_idle(&r->v[i])))
+		if (has_failed(call, &r->v[i]))
 			name_list_addf(&failures, "pool-rebuild %s failed on pool %s: %s",
 				    op, r->v[i].pool, r->v[i].msg);
 	if (dmg_pool_failures_error(e, &failures, r) == 0)
 		return 0;
-	group_rebuild_errors(e, op, r, skip_idle);
+	group_rebuild_errors(call, e, op, r);
 	return -EREMOTEIO;
 }
 
-static void
-print_rebuild(struct cli_call *call, const char *op, bool verbose,
-	      const struct daosctl_pool_results *r, size_t n_idle)
+/* Adds the line of one outcome, unless no pool has it. Returns the number of those pools. */
+static size_t
+add_outcome(struct strbuf *out, const char *title, enum rebuild_outcome outcome, bool verbose,
+	    const struct daosctl_pool_results *r)
 {
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf ids = STRBUF_INIT;
 	size_t                               n   = 0;
 
 	for (size_t i = 0; i < r->n; i++)
-		if (!r->v[i].errored)
-			strbuf_addf(&ids, "%s%s", n++ > 0 ? " " : "", r->v[i].pool);
-	if (n == 0 && r->n > 0) /* it failed on every pool */
-		return;
-	strbuf_addf(&out, "System-rebuild %s request succeeded on ", op);
-	dmg_add_count(&out, n, "pool");
+		if (outcome_of(&r->v[i]) == outcome)
+			strbuf_addf(&ids, "%s%s", n++ > 0 ? ", " : "", r->v[i].pool);
+	if (n == 0)
+		return 0;
+	strbuf_addf(out, "- %-34s ", title);
+	dmg_add_count(out, n, "pool");
 	if (verbose)
-		strbuf_addf(&out, " [%s]", strbuf_str(&ids));
-	if (n_idle > 0) {
-		strbuf_add(&out, "\nNo rebuild to stop on ");
-		dmg_add_count(&out, n_idle, "pool");
+		strbuf_addf(out, " (%s)", strbuf_str(&ids));
+	strbuf_add_char(out, '\n');
+	return n;
+}
+
+/* Scripts read these lines, which are those of DAOS 2.8.2. */
+static void
+print_rebuild(struct cli_call *call, const char *op, bool verbose,
+	      const struct daosctl_pool_results *r)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const char                          *requested =
+	    str_eq(op, "stop") ? "With active or finishing rebuild:" : "Successfully requested:";
+
+	if (r->n == 0) {
+		strbuf_add(&out, "No pools in system.");
+	} else {
+		strbuf_addf(&out, "System-rebuild %s requested for ", op);
+		dmg_add_count(&out, r->n, "pool");
 	}
 	strbuf_add_char(&out, '\n');
+	(void)add_outcome(&out, requested, REBUILD_REQUESTED, verbose, r);
+	(void)add_outcome(&out, "Without active rebuild:", REBUILD_IDLE, verbose, r);
+	if (add_outcome(&out, "Errors:", REBUILD_FAILED, verbose, r) == 0)
+		strbuf_add(&out, "Command completed successfully.\n");
 	cli_print(call, strbuf_str(&out));
 }
 
@@ -280,16 +298,14 @@ rebuild(struct cli_call *call, const struct dmg_rebuild_args *a, enum daosctl_re
 	const char                 *name = op == DAOSCTL_REBUILD_START ? "start" : "stop";
 	struct daosctl_pool_results resp;
 	struct daosctl_error        error;
-	size_t                      n_idle;
 	int                         r;
 
 	r = daosctl_system_rebuild(dmg_control(call), op, a->force, &resp, &error);
 	if (r != 0)
 		return failed(e, r, &error, call->command->path);
-	n_idle = call->json ? 0 : count_idle_beside_stopped(&resp);
-	r      = rebuild_error(call, e, name, &resp, n_idle > 0);
+	r = rebuild_error(call, e, name, &resp);
 	cli_print_envelope(call, write_rebuild, &resp, e);
-	print_rebuild(call, name, a->verbose, &resp, n_idle);
+	print_rebuild(call, name, a->verbose, &resp);
 	daosctl_pool_results_fini(&resp);
 	return r == 0 ? 0 : failed(e, r, NULL, call->command->path);
 }
