@@ -55,10 +55,8 @@ teardown() { end_host; }
 	[ "$output" = "system set-prop succeeded" ]
 	[ "$(dmg_json system get-prop self_heal | jq -r '.response[] | select(.key == "self_heal") | .value')" = 'exclude;pool_rebuild' ]
 	[ "$(dmg_json system get-prop pool_scrub_mode | jq -r '.response[] | select(.key == "pool_scrub_mode") | .value')" = lazy ]
-	# what was ever set is in every answer
-	[ "$(dmg_json system get-prop daos_version | jq -c '[.response[].key] | sort')" = \
-		'["daos_version","pool_scrub_mode","self_heal"]' ]
-	# except in that to an engine: upstream's rejects it
+	[ "$(dmg_json system get-prop daos_version | jq -c '[.response[].key]')" = '["daos_version"]' ]
+	# Upstream's engine rejects an answer with other properties.
 	run "$LIB/srv_upcall" "$H/run/daos_server.sock" 311 '{"sys": "blue", "keys": ["self_heal"]}'
 	[[ $output == *'exclude;pool_rebuild'* && $output != *pool_scrub_mode* ]]
 	run dmg system query
@@ -156,9 +154,9 @@ teardown() { end_host; }
 		[[ $output == *"invalid rank(s): 5"* ]]
 	done
 	run dmg system rebuild start
-	[ "$output" = "System-rebuild start request succeeded on 0 pools" ]
+	[ "$output" = $'No pools in system.\nCommand completed successfully.' ]
 	run dmg system rebuild stop --force
-	[ "$output" = "System-rebuild stop request succeeded on 0 pools" ]
+	[ "$output" = $'No pools in system.\nCommand completed successfully.' ]
 	run dmg system cleanup node1
 	[ "$output" = "No handles cleaned up" ]
 }

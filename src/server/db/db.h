@@ -171,6 +171,4 @@ void srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err,
 const char *srv_system_property(const struct srv_db *s, const struct sysprop *p);
 /* The self_heal property in force, borrowed. */
 const char *srv_self_heal_policy(const struct srv_db *s);
-/* NULL when the property was never set. */
-const char *srv_stored_property(const struct srv_db *s, const struct sysprop *p);
 bool        srv_checker_is_enabled(const struct srv_db *s);

@@ -5,8 +5,9 @@
 #include "common/version.h"
 #include "server/db/db_private.h"
 
-const char *
-srv_stored_property(const struct srv_db *s, const struct sysprop *p)
+/* NULL when the property was never set. */
+static const char *
+stored_property(const struct srv_db *s, const struct sysprop *p)
 {
 	char key[64];
 
@@ -21,7 +22,7 @@ srv_system_property(const struct srv_db *s, const struct sysprop *p)
 
 	if (p->preset == NULL)
 		return str_eq(p->key, "daos_version") ? DAOS_VERSION : s->cfg->name;
-	stored = srv_stored_property(s, p);
+	stored = stored_property(s, p);
 	return stored == NULL ? p->preset : stored;
 }
 

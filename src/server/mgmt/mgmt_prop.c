@@ -276,13 +276,10 @@ is_named(const Mgmt__SystemGetPropReq *req, const struct sysprop *p)
 	return false;
 }
 
-/*
- * The properties asked for, or all; *ret has room for them. Those that were ever set are in every answer, as upstream's
- * server has it.
- */
+/* The properties asked for, or all; *ret has room for them. */
 static int
-choose(const struct srv_mgmt *s, const Mgmt__SystemGetPropReq *req, const struct sysprop **ret,
-       size_t *ret_n, struct fault *f)
+choose(const Mgmt__SystemGetPropReq *req, const struct sysprop **ret, size_t *ret_n,
+       struct fault *f)
 {
 	const struct sysprop *p;
 	size_t                n = 0;
@@ -291,8 +288,7 @@ choose(const struct srv_mgmt *s, const Mgmt__SystemGetPropReq *req, const struct
 		if (sysprop_find(req->keys[i]) == NULL)
 			return fault_plain(f, -EINVAL, "unknown property \"%.64s\"", req->keys[i]);
 	for (size_t i = 0; (p = sysprop_at(i)) != NULL; i++)
-		if (req->n_keys == 0 || is_named(req, p) ||
-		    srv_stored_property(s->database, p) != NULL)
+		if (req->n_keys == 0 || is_named(req, p))
 			ret[n++] = p;
 	*ret_n = n;
 	return 0;
@@ -355,7 +351,7 @@ srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 		srv_call_fail_db(s->database, call, -EAGAIN, NULL);
 		return;
 	}
-	r = choose(s, req, props, &n, &f);
+	r = choose(req, props, &n, &f);
 	if (r < 0) {
 		srv_call_fail(call, r, &f);
 		return;
