@@ -198,6 +198,9 @@ FAULT_CODE(SERVER_TRANSPARENT_HUGEPAGE_ENABLED, 623, "server", EBUSY,
 /* Not in DAOS 2.8. */
 FAULT_CODE(SERVER_OTHER_SYSTEM, 690, "server", EXDEV,
 	   "check that mgmt_svc_replicas names the replicas of the system that the host belongs to")
+/* DAOS 2.8.2 calls it 621, and has raised the three codes from there on by one. */
+FAULT_CODE(SERVER_POOL_TOO_FEW_FAULT_DOMAINS, 691, "server", EINVAL,
+	   "lower rd_fac or add ranks on other hosts")
 FAULT_CODE(SERVER_CONFIG_UNKNOWN, 700, "serverconfig", EINVAL,
 	   "list every problem of the configuration file: " CMD("daos_server config check"))
 FAULT_CODE(SERVER_BAD_CONFIG, 701, "serverconfig", EINVAL,

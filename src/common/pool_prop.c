@@ -375,9 +375,8 @@ pool_prop_check_rd_fac(uint64_t rd_fac, size_t n_domains, struct fault *f)
 {
 	if (rd_fac == 0 || rd_fac < n_domains)
 		return 0;
-	return fault_plain(f, -EINVAL,
-			   "rd_fac:%" PRIu64 " needs %" PRIu64
-			   " fault domains, but the pool's ranks are in %zu; " MARK_FIX
-			   "lower rd_fac or add ranks on other hosts",
-			   rd_fac, rd_fac + 1, n_domains);
+	return fault_set(f, FAULT_SERVER_POOL_TOO_FEW_FAULT_DOMAINS,
+			 "rd_fac:%" PRIu64 " needs %" PRIu64
+			 " fault domains, but the pool's ranks are in %zu",
+			 rd_fac, rd_fac + 1, n_domains);
 }

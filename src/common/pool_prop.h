@@ -71,7 +71,7 @@ char *pool_prop_text(const struct pool_prop *p, const struct pool_prop_value *va
 
 /* Of upstream's engine, which lowers it to the number of fault domains minus one. */
 #define POOL_RD_FAC_DEFAULT 3
-/* -EINVAL with a plain fault when a new pool has too few fault domains for its rd_fac. */
+/* -EINVAL with fault 691 when a new pool has too few fault domains for its rd_fac. */
 int pool_prop_check_rd_fac(uint64_t rd_fac, size_t n_domains, struct fault *f);
 
 struct pool_setting {

@@ -49,10 +49,10 @@ setup() { rm -f "$H"/scm0/answer.*; }
 	[ -z "$(calls PoolOverwriteACL)" ]
 }
 
-@test "the server explains a refused rd_fac" {
-	answer PoolCreate '{"status": -1003}'
+@test "the server refuses an rd_fac with a fault, which upstream's dmg shows too" {
 	run -1 dmg pool create --size 100M -P rd_fac:2 vat
 	[[ $output == *'rd_fac:2 needs 3 fault domains'*'are in 1'*'lower rd_fac'* ]]
+	[[ $(dmg_json pool create --size 100M -P rd_fac:2 vat | jq -r .error) == *'server: code = 691 '*'needs 3'* ]]
 }
 
 @test "system drain fails for a pool that cannot be queried" {

@@ -59,7 +59,7 @@ as_planned() {
 		cmp "$H/value" "$H/$label"
 	done
 	DMG=$UPSTREAM_BIN/dmg run -1 create_pool -P rd_fac:3 wide
-	[[ $output == *DER_INVAL* ]]
+	[[ $output == *'rd_fac:3 needs 4'* ]]
 	run -1 create_pool -P rd_fac:3 wide
 	[[ $output == *'rd_fac:3 needs 4'* ]]
 }

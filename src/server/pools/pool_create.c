@@ -410,9 +410,9 @@ create_call_engine(void *arg)
 	return SRV_STEP_WAIT;
 }
 
-/* The engine's reason, or the rule behind the bare DER_INVAL of an engine that gives none. */
+/* The engine's reason, or the usual cause of the bare status of an engine that gives none. */
 static void
-explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp, struct fault *f)
+explain_refusal(const Mgmt__PoolCreateResp *resp, struct fault *f)
 {
 	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
 
@@ -420,8 +420,6 @@ explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp
 		(void)fault_plain(f, -EREMOTEIO, "%s", ext->reason);
 	else if (resp->status == -DER_NO_HDL)
 		(void)fault_plain(f, -EREMOTEIO, SRV_POOL_FAULTY_DRIVE_HINT);
-	else if (resp->status == -DER_INVAL)
-		(void)srv_pool_check_rd_fac(req, f); /* f tells */
 }
 
 /* Only the leader can say what would fit, but an engine's reason is better than a doubt. */
@@ -457,7 +455,7 @@ create_call_engine_done(void *arg, const struct srv_outcome *outcome)
 			(void)srv_pool_note_answer(c->s, c->req, true); /* only a hint is lost */
 		if (resp->status != -DER_INVAL)
 			srv_space_doubt(c->s->space, c->req->ranks, c->req->n_ranks);
-		explain_refusal(c->req, resp, &why);
+		explain_refusal(resp, &why);
 		explain_lack_of_space(&c->space, resp, &why);
 		rpc_status_from_daos_reason(&c->refusal, resp->status, why.description);
 		return SRV_STEP_NEXT;

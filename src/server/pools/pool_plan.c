@@ -504,8 +504,8 @@ given_rd_fac(const Mgmt__PoolCreateReq *req)
 	return p != NULL && p->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL ? p : NULL;
 }
 
-int
-srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f)
+static int
+check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f)
 {
 	const Mgmt__PoolProperty *given = given_rd_fac(req);
 
@@ -538,12 +538,12 @@ srv_pool_settle_rd_fac(const struct srv_pools *s, Mgmt__PoolCreateReq *req,
 	struct fault f = FAULT_INIT;
 	char         value[16];
 
-	if ((req->fault_domains[0] & SYS_DOMAIN_HAS_PERFORMANCE_LEVELS) == 0)
-		return 0;
-	if (srv_pool_check_rd_fac(req, &f) < 0) {
-		rpc_status_from_daos_reason(failed, -DER_INVAL, f.description);
+	if (check_rd_fac(req, &f) < 0) {
+		srv_error_status(-EINVAL, &f, failed);
 		return -EREMOTEIO;
 	}
+	if ((req->fault_domains[0] & SYS_DOMAIN_HAS_PERFORMANCE_LEVELS) == 0)
+		return 0;
 	if (find_property(req, PROP_RD_FAC) != NULL || has_embedded_engine(s))
 		return 0;
 	(void)snprintf(value, sizeof(value), "%u", resulting_rd_fac(req, false));
@@ -603,14 +603,10 @@ make_plan(struct srv_pools *s, Mgmt__PoolCreateReq *req, struct rpc_status *fail
 
 	uuid_new(&pool);
 	r = srv_pool_check_identity(s, &pool, req, &f)
-		?: srv_pool_complete_request(s, req, &is_chosen, &f);
-	if (r < 0) {
+		?: srv_pool_complete_request(s, req, &is_chosen, &f)
+		?: check_rd_fac(req, &f);
+	if (r < 0)
 		srv_error_status(r, &f, failed);
-		return r;
-	}
-	r = srv_pool_check_rd_fac(req, &f);
-	if (r < 0) /* as the creation would answer */
-		rpc_status_from_daos_reason(failed, -DER_INVAL, f.description);
 	return r;
 }
 

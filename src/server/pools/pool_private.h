@@ -391,11 +391,10 @@ int srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, boo
 			      struct fault *f);
 /* For later choices: the engines have answered a complete request, whose record still exists. */
 int srv_pool_note_answer(struct srv_pools *s, const Mgmt__PoolCreateReq *req, bool is_refused);
-/* For a complete request: whether it has the fault domains for its rd_fac. */
-int srv_pool_check_rd_fac(const Mgmt__PoolCreateReq *req, struct fault *f);
 /*
- * For a complete request. An engine checks rd_fac and chooses its default, but counts the upper level
- * of the paths too. Where there is one, this does both instead. *failed is set unless it returns -ENOMEM.
+ * Refuses a complete request that lacks the fault domains for its rd_fac. An engine chooses the default,
+ * but counts the upper level of the paths too. Where there is one, this chooses it instead.
+ * *failed is set unless it returns -ENOMEM.
  */
 int srv_pool_settle_rd_fac(const struct srv_pools *s, Mgmt__PoolCreateReq *req,
 			   struct rpc_status *failed);

@@ -103,7 +103,7 @@ test_numbers_names_and_domains(void **state)
 
 	for (uint32_t code = 0; code < 2000; code++)
 		n_catalogue += catalogue[code].name != NULL;
-	assert_int_equal(n + 1, n_catalogue); /* only SERVER_OTHER_SYSTEM is our own */
+	assert_int_equal(n + 2, n_catalogue); /* only 690 and 691 are our own */
 }
 
 /* Whether the text names something to act on: a key, a program, a file, an option. */
