@@ -77,6 +77,8 @@ ADVICE_ACTION(FORMAT_HOSTS, "format-hosts", ADVICE_CURRENT_DATABASE,
 ADVICE_ACTION(FORMAT_REPLICA, "format-replica", 0, "what is on the devices of unformatted engines")
 ADVICE_ACTION(REPLACE_RANKS, "replace-ranks", ADVICE_CURRENT_DATABASE,
 	      "what is on the devices of unformatted engines")
+ADVICE_ACTION(RENUMBER_RANKS, "renumber-ranks", ADVICE_CURRENT_DATABASE,
+	      "what is on the devices of unformatted engines, and their former ranks")
 ADVICE_ACTION(DISCARD_ENGINE, "discard-engine", ADVICE_CURRENT_DATABASE,
 	      "all pool data of the engine")
 ADVICE_ACTION(REPLACE_DEVICE, "replace-device", 0, "what is on the new device")

@@ -23,6 +23,7 @@
 #define CAUSE_TEXT_NO_ENGINE       "no replica of the management service has a running engine"
 #define CAUSE_TEXT_HELD            ", so the pool cannot be destroyed"
 #define CAUSE_TEXT_RESERVED        " takes no data: it is "
+#define CAUSE_TEXT_REFORMATTED     ", and this engine has other storage"
 #define CAUSE_TEXT_LIMITED         "this certificate is limited to pools whose labels begin with "
 #define CAUSE_TEXT_NO_SCM          "Not enough SCM storage available"
 #define CAUSE_TEXT_QUEUE_FULL      " pool creations are waiting already"

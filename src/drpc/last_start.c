@@ -50,9 +50,9 @@ last_start_extract(const ProtobufCMessage *msg)
 }
 
 void
-no_rank_attach(ProtobufCMessage *msg, struct no_rank_field *mem)
+no_rank_attach(ProtobufCMessage *msg, enum no_rank kind, struct no_rank_field *mem)
 {
-	mem->value = 1;
+	mem->value = (uint8_t)kind;
 	add_field(msg, mem->fields,
 		  (ProtobufCMessageUnknownField){.tag       = NO_RANK_FIELD_NUMBER,
 						 .wire_type = PROTOBUF_C_WIRE_TYPE_VARINT,
@@ -60,13 +60,17 @@ no_rank_attach(ProtobufCMessage *msg, struct no_rank_field *mem)
 						 .data      = &mem->value});
 }
 
-bool
+enum no_rank
 no_rank_extract(const ProtobufCMessage *msg)
 {
-	for (unsigned i = 0; i < msg->n_unknown_fields; i++)
-		if (msg->unknown_fields[i].tag == NO_RANK_FIELD_NUMBER)
-			return true;
-	return false;
+	for (unsigned i = 0; i < msg->n_unknown_fields; i++) {
+		const ProtobufCMessageUnknownField *u = &msg->unknown_fields[i];
+
+		if (u->tag == NO_RANK_FIELD_NUMBER)
+			return u->len == 1 && u->data[0] == NO_RANK_WANTS_NEW ? NO_RANK_WANTS_NEW
+									      : NO_RANK_YET;
+	}
+	return NO_RANK_UNSAID;
 }
 
 void

@@ -26,9 +26,14 @@ struct no_rank_field {
 	uint8_t                      value;
 };
 
-/* In a JoinReq: the storage has never joined, so the rank in the request is only a preference. */
-void no_rank_attach(ProtobufCMessage *msg, struct no_rank_field *mem);
-bool no_rank_extract(const ProtobufCMessage *msg);
+/* In a JoinReq: the storage has never joined, so a rank in the request is only a preference. */
+enum no_rank {
+	NO_RANK_UNSAID,
+	NO_RANK_YET,
+	NO_RANK_WANTS_NEW, /* even if a member has its addresses */
+};
+void         no_rank_attach(ProtobufCMessage *msg, enum no_rank kind, struct no_rank_field *mem);
+enum no_rank no_rank_extract(const ProtobufCMessage *msg);
 
 struct domain_source_field {
 	ProtobufCMessageUnknownField fields[4];

@@ -86,8 +86,8 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 	if (engine->erased && lacks_rank)
 		fix =
 		    FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
-			  STEP(FORMAT_HOSTS, "Only if their pool data is not needed (add --replace "
-					     "to keep the ranks): " HARM_STORAGE_FORMAT_HOSTS));
+			  STEP(REPLACE_RANKS, "Only if their pool data is not needed, one host at a "
+					      "time: " HARM_STORAGE_FORMAT_REPLACE));
 	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,

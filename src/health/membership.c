@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/error_cause.h"
 #include "common/foreign_phrases.h"
 #include "health/health_private.h"
 
@@ -69,6 +70,9 @@ fix_for_refused(const struct health_run *run, const Health__Host *host,
 				  health_rank_host(run, rank)->address);
 		return FIX(SET_ADDRESS, text);
 	}
+	if (engine->rank == DAOS_RANK_NIL && strstr(engine->cause, CAUSE_TEXT_REFORMATTED) != NULL)
+		return FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+			     STEP(REPLACE_RANKS, HEALTH_FIX_REPLACE));
 	if (engine->rank == DAOS_RANK_NIL && health_refused_as_excluded(engine))
 		return FIXES(
 		    STEP(INSPECT, "clear the exclusion of the rank that the refusal names"),

@@ -12,6 +12,7 @@
 
 #include "common/address.h"
 #include "common/advice.h"
+#include "common/error_cause.h"
 #include "common/fault_domain.h"
 #include "common/foreign_phrases.h"
 #include "common/str.h"
@@ -507,6 +508,65 @@ rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_
 	return 0;
 }
 
+static unsigned
+count_mismatches(const struct sys_member *m, const struct sys_join_req *req, const char *domain)
+{
+	bool secondary = m->n_secondary_uris == req->n_secondary_uris;
+	bool contexts  = m->n_secondary_nctxs == req->n_secondary_nctxs;
+
+	for (size_t i = 0; secondary && i < req->n_secondary_uris; i++)
+		secondary = strcmp(m->secondary_uris[i], req->secondary_uris[i]) == 0;
+	for (size_t i = 0; contexts && i < req->n_secondary_nctxs; i++)
+		contexts = m->secondary_nctxs[i] == req->secondary_nctxs[i];
+	return (unsigned)(strcmp(m->addr, req->addr) != 0) +
+	       (unsigned)(strcmp(m->uri, req->uri) != 0) + (unsigned)!secondary +
+	       (unsigned)(m->nctxs != req->nctxs) + (unsigned)!contexts +
+	       (unsigned)(strcmp(m->fault_domain, domain) != 0);
+}
+
+/* A host that has got new ranks matches its former ones too. The one that started last counts. */
+static const struct sys_member *
+find_alike(const struct sys_members *ms, const struct parsed *p)
+{
+	const struct sys_member *newest = NULL;
+
+	for (size_t i = 0; i < ms->n; i++)
+		if (str_eq(ms->v[i]->addr, p->req->addr) &&
+		    count_mismatches(ms->v[i], p->req, p->domain_text) == 0 &&
+		    (newest == NULL || ms->v[i]->incarnation >= newest->incarnation))
+			newest = ms->v[i];
+	return newest;
+}
+
+/* Storage that has a rank is never refused: a restored database may have forgotten that one. */
+static int
+check_not_reformatted(const struct sys_members *ms, const struct parsed *p,
+		      struct sys_join_outcome *out)
+{
+	const struct sys_join_req *req = p->req;
+	const struct sys_member   *m;
+
+	if (req->wants_new_rank || (req->rank != DAOS_RANK_NIL && !req->is_preference))
+		return 0;
+	m = find_alike(ms, p);
+	if (m == NULL)
+		return 0;
+	(void)refuse_coded(out, SYS_JOIN_REFORMATTED, FAULT_SYSTEM_JOIN_MEMBER_EXISTS,
+			   "rank %" PRIu32 " already exists at this address" CAUSE_TEXT_REFORMATTED,
+			   m->rank);
+	fault_advise(&out->fault, ADVICE(MOUNT_STORAGE, .hosts = req->addr),
+		     "check that the rank's storage is mounted");
+	fault_advise(&out->fault, ADVICE(REPLACE_RANKS, .hosts = req->addr),
+		     "Only if it is lost for good, take the rank back: " CMD_HARM(
+			 REPLACE_RANKS, "dmg storage format --replace -l " HOST_ARG),
+		     req->addr);
+	fault_advise(&out->fault, ADVICE(RENUMBER_RANKS, .hosts = req->addr),
+		     "Or give it up for a new one: " CMD_HARM(
+			 RENUMBER_RANKS, "dmg storage format --new-rank -l " HOST_ARG),
+		     req->addr);
+	return -EINVAL;
+}
+
 /* The counter, moved past numbers that members asked for. */
 static uint32_t
 free_rank(const struct sys_join_env *env)
@@ -533,6 +593,9 @@ join_new(const struct sys_join_env *env, const struct parsed *p, struct sys_join
 		return refuse(out, SYS_JOIN_UUID_EXISTS,
 			      PREFIX "failed to add new member: member with uuid %s already exists",
 			      p->uuid.s);
+	r = check_not_reformatted(&env->members, p, out);
+	if (r < 0)
+		return r;
 	*ret_next = env->next_rank;
 	if (rank == DAOS_RANK_NIL) {
 		rank = free_rank(env);
@@ -550,22 +613,6 @@ join_new(const struct sys_join_env *env, const struct parsed *p, struct sys_join
 
 /* ---- replacing ---- */
 
-static unsigned
-count_mismatches(const struct sys_member *m, const struct sys_join_req *req, const char *domain)
-{
-	bool secondary = m->n_secondary_uris == req->n_secondary_uris;
-	bool contexts  = m->n_secondary_nctxs == req->n_secondary_nctxs;
-
-	for (size_t i = 0; secondary && i < req->n_secondary_uris; i++)
-		secondary = strcmp(m->secondary_uris[i], req->secondary_uris[i]) == 0;
-	for (size_t i = 0; contexts && i < req->n_secondary_nctxs; i++)
-		contexts = m->secondary_nctxs[i] == req->secondary_nctxs[i];
-	return (unsigned)(strcmp(m->addr, req->addr) != 0) +
-	       (unsigned)(strcmp(m->uri, req->uri) != 0) + (unsigned)!secondary +
-	       (unsigned)(m->nctxs != req->nctxs) + (unsigned)!contexts +
-	       (unsigned)(strcmp(m->fault_domain, domain) != 0);
-}
-
 static void
 advise_plain_format(const struct parsed *p, struct fault *f)
 {
@@ -575,11 +622,10 @@ advise_plain_format(const struct parsed *p, struct fault *f)
 		     p->req->addr);
 }
 
-/* A host that was formatted again matches its former ranks too. The one that started last counts. */
 static const struct sys_member *
 find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_join_outcome *out)
 {
-	const struct sys_member *newest = NULL;
+	const struct sys_member *newest = find_alike(ms, p);
 	unsigned                 fewest = UINT32_MAX;
 
 	if (p->req->rank != DAOS_RANK_NIL) {
@@ -592,13 +638,6 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 		advise_plain_format(p, &out->fault);
 		return NULL;
 	}
-	for (size_t i = 0; i < ms->n; i++) {
-		unsigned mismatches = count_mismatches(ms->v[i], p->req, p->domain_text);
-
-		fewest = MIN(fewest, mismatches);
-		if (mismatches == 0 && (newest == NULL || ms->v[i]->incarnation >= newest->incarnation))
-			newest = ms->v[i];
-	}
 	if (newest != NULL) {
 		if (strcmp(newest->uuid.s, p->uuid.s) != 0)
 			return newest;
@@ -609,6 +648,8 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	(void)refuse_coded(out, SYS_JOIN_NOTHING_TO_REPLACE,
 			   FAULT_SYSTEM_JOIN_REPLACE_RANK_NOT_FOUND,
 			   "system member could not be found from join request fields");
+	for (size_t i = 0; i < ms->n; i++)
+		fewest = MIN(fewest, count_mismatches(ms->v[i], p->req, p->domain_text));
 	if (fewest > 1) {
 		fault_advise(&out->fault, ADVICE(INSPECT),
 			     "no member record resembles the engines of %s: compare its "

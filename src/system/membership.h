@@ -32,6 +32,8 @@ struct sys_join_req {
 	bool               check_mode;
 	bool               replace;
 	bool               had_rank; /* its storage got that rank in this system */
+	bool               is_preference;  /* its storage has no rank, so rank is only a wish */
+	bool               wants_new_rank; /* even if it looks like a member that was formatted */
 
 	enum sys_domain_source domain_source;
 	bool                   is_host_unused; /* no pool can have a rank of that address */
@@ -60,6 +62,7 @@ enum sys_join_reason {
 	SYS_JOIN_UUID_EXISTS,
 	SYS_JOIN_NOTHING_TO_REPLACE, /* fault 403 */
 	SYS_JOIN_NO_RANKS_LEFT,
+	SYS_JOIN_REFORMATTED, /* fault 404 */
 	_SYS_JOIN_REASON_MAX
 };
 

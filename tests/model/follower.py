@@ -282,6 +282,9 @@ class Follower:
     def plan_replace_ranks(self, step):
         return self.plan_format_hosts(step, "--replace")
 
+    def plan_renumber_ranks(self, step):
+        return self.plan_format_hosts(step, "--new-rank")
+
     def destroying(self, *args):
         def command():
             result = self.dmg(*args)()

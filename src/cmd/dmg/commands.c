@@ -129,6 +129,8 @@ static const struct cli_option format_options[] = {
     {0, "replace", CLI_BOOL, offsetof(struct dmg_format_args, replace),
      .help = "Let the engine take over the rank it had before its metadata was lost; needs one "
 	     "host in -l"},
+    {0, "new-rank", CLI_BOOL, offsetof(struct dmg_format_args, new_rank),
+     .help = "Give engines that have lost their storage new ranks, and exclude their old ones"},
     {0, "engine-idx", CLI_CUSTOM, offsetof(struct dmg_format_args, engine), .kind = "number",
      .parse = dmg_parse_u32,
      .help  = "With --replace, stop and empty only this engine, counted from 0, even if it has "

@@ -157,7 +157,7 @@ struct dmg_opt_u32 {
 
 struct dmg_format_args {
 	const char     *hosts;
-	bool            verbose, force, replace, dry_run, discard_database;
+	bool            verbose, force, replace, new_rank, dry_run, discard_database;
 	struct dmg_wait wait;
 
 	struct dmg_opt_u32 engine;

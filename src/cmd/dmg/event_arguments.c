@@ -168,6 +168,7 @@ static const struct row {
     {NULL, "force_destroy", "--force"},
     {NULL, "full", "--full"},
     {NULL, "ignore_admin_excluded", "--ignore-admin-excluded"},
+    {NULL, "new_rank", "--new-rank"},
     {NULL, "recursive", "--recursive"},
     {NULL, "reformat", "--force"},
     {NULL, "replace", "--replace"},

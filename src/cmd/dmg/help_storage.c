@@ -36,7 +36,7 @@ const struct cli_page dmg_storage_help[] = {
 	 "their devices is lost. Formatted engines are kept, unless you give --force. The "
 	 "command does not ask, so read the dry run first.\n"
 	 "If a host that had data asks for a format, first check that its file systems are "
-	 "mounted.\n"
+	 "mounted. An engine that has had a rank joins only with --replace or --new-rank.\n"
 	 "With --replace and --engine-idx, the command empties one engine and gives it its old "
 	 "rank, while the server and its other engines run. It is refused while a pool uses the "
 	 "rank, has its only service replica there or does not answer, and while the rank may have "

@@ -156,6 +156,8 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (a->replace && a->force)
 		return dmg_incompatible(e, "replace", "force");
+	if (a->replace && a->new_rank)
+		return dmg_incompatible(e, "replace", "new-rank");
 	if (a->replace && (!named || daosctl_host_count(dmg_control(call)) != 1))
 		return cli_error_set(
 		    e, -EINVAL, "command expects a single host in hostlist if replace option used");
@@ -167,6 +169,7 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	daosctl_set_discard_database(dmg_control(call), a->discard_database);
+	ctl_format_want_new_ranks(dmg_control(call), a->new_rank);
 	if (a->dry_run)
 		return preview_format(call, a, &req, e);
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);

@@ -314,6 +314,12 @@ daosctl_set_discard_database(struct daosctl *c, bool discard)
 	c->discards_database = discard;
 }
 
+void
+ctl_format_want_new_ranks(struct daosctl *c, bool is_wanted)
+{
+	c->wants_new_ranks = is_wanted;
+}
+
 int
 ctl_format_check(struct daosctl *c, const struct daosctl_storage_format_req *req,
 		 struct daosctl_error *e)
@@ -463,6 +469,7 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 
 	m.reformat = req->reformat;
 	m.replace  = req->replace;
+	m.new_rank = c->wants_new_ranks;
 	if (c->format_has_engine) {
 		m.selection_case = CTL__STORAGE_FORMAT_REQ__SELECTION_ENGINE_IDX;
 		m.engine_idx     = c->format_engine;

@@ -8,6 +8,8 @@
  * host confirms that it has the engine, and would heed the limit.
  */
 int ctl_format_select_engine(struct daosctl *c, uint32_t index, struct daosctl_error *e);
+/* Lets the engines of the context's formats get new ranks, even if members have their addresses. */
+void ctl_format_want_new_ranks(struct daosctl *c, bool is_wanted);
 /* What the format checks before it sends its request. A running system gives fault 509. */
 int ctl_format_check(struct daosctl *c, const struct daosctl_storage_format_req *req,
 		     struct daosctl_error *e);

@@ -35,6 +35,7 @@ struct format_op {
 	struct srv_ctl_waiter     waiter;
 	struct srv_format_report  report;
 	int                       err;         /* of the last job */
+	bool                      wants_new_ranks;
 	bool                      kept_engine; /* --auto-format has found one formatted */
 
 	/* What format_finish() must undo. */
@@ -377,6 +378,7 @@ format_start_engines(void *arg)
 
 		if (!op->report.resp.ready[k])
 			continue;
+		srv_engines_want_new_rank(op->s->engines, (unsigned)k, op->wants_new_ranks);
 		har_instance_storage_ready(i, op->req.replace);
 		if (format_restarts(op, i))
 			har_instance_request_start(i, false);
@@ -507,6 +509,7 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		return;
 	op->s        = s;
 	op->req      = wanted;
+	op->wants_new_ranks = req->new_rank;
 	op->emptying = (struct srv_emptying){.s = s, .req = &op->req};
 	srv_probe_find_owners(op->s, op->req.running);
 	srv_op_start(&op->base);

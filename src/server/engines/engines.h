@@ -44,6 +44,8 @@ void srv_engines_on_storage(struct srv_engines *s, srv_storage_cb cb, void *arg)
 /* Sets the one callback for answers to joins. info is NULL after a refusal, and from older leaders. */
 typedef void (*srv_join_cb)(const Admin__SystemInfo *info, void *arg);
 void srv_engines_on_join(struct srv_engines *s, srv_join_cb cb, void *arg);
+/* Whether the engine's latest format had --new-rank. A restart of the server forgets it. */
+void srv_engines_want_new_rank(struct srv_engines *s, unsigned idx, bool is_wanted);
 /* Whether the management service refused the engine's latest join. */
 bool srv_engines_is_refused(const struct srv_engines *s, unsigned idx);
 /* The latest failure of an engine; empty when there is none. */

@@ -95,6 +95,7 @@ struct srv_engines {
 	srv_storage_cb          on_storage;
 	void                   *storage_arg;
 	bool                    refused[HAR_INSTANCES_MAX];
+	bool                    wants_new_rank[HAR_INSTANCES_MAX];
 	srv_join_cb             on_join;
 	void                   *join_arg;
 

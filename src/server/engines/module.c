@@ -99,6 +99,12 @@ srv_engines_on_join(struct srv_engines *s, srv_join_cb cb, void *arg)
 	s->join_arg = arg;
 }
 
+void
+srv_engines_want_new_rank(struct srv_engines *s, unsigned idx, bool is_wanted)
+{
+	s->wants_new_rank[idx] = is_wanted;
+}
+
 bool
 srv_engines_is_refused(const struct srv_engines *s, unsigned idx)
 {

@@ -325,7 +325,8 @@ is_host_unused(const struct srv_join *j)
 static void
 fill_request(const struct srv_join *j, struct sys_join_req *ret)
 {
-	const Mgmt__JoinReq *q = j->req;
+	const Mgmt__JoinReq *q       = j->req;
+	enum no_rank         no_rank = no_rank_extract(&q->base);
 
 	*ret = (struct sys_join_req){
 	    .rank              = q->rank,
@@ -343,7 +344,9 @@ fill_request(const struct srv_join *j, struct sys_join_req *ret)
 	    .replace           = q->replace,
 	    .domain_source     = (enum sys_domain_source)domain_source_extract(&q->base),
 	    .is_host_unused    = is_host_unused(j),
-	    .had_rank = rpc_call_system_id(j->call).system_id != 0 && !no_rank_extract(&q->base),
+	    .had_rank = rpc_call_system_id(j->call).system_id != 0 && no_rank == NO_RANK_UNSAID,
+	    .is_preference  = no_rank != NO_RANK_UNSAID,
+	    .wants_new_rank = no_rank == NO_RANK_WANTS_NEW,
 	};
 }
 

@@ -93,6 +93,10 @@ MOCK(int, har_instance_stop, struct har_instance *i, int signum)
 	return step("kill");
 }
 
+MOCK(void, srv_engines_want_new_rank, struct srv_engines *s, unsigned idx, bool is_wanted)
+{
+}
+
 MOCK(void, srv_restart_forget, struct srv_engines *s, unsigned idx)
 {
 	f.has_pending_restart = false;
