@@ -17,6 +17,7 @@ room_sources = files(
   'launch_check.c',
   'nvme_conf.c',
   'process.c',
+  'release.c',
   'set_up.c',
   'settings.c',
   'starts.c',

@@ -75,19 +75,36 @@ has_room(struct screen *s, size_t i, size_t n, size_t lines)
 	return false;
 }
 
-/* `first` precedes the list, and `unit` follows the counts. */
 static void
-add_versions(struct screen *s, const struct ctl_versions *versions, const char *first,
-	     const char *product, const char *unit)
+add_count(struct screen *s, const struct ctl_versions *versions, const struct ctl_version_count *v,
+	  const char *unit)
 {
-	vec_foreach (&versions->list, v) {
-		strbuf_addf(&s->line, "%s%s%s%s%s%s", v == versions->list.v ? first : ", ",
-			    v->release, str_empty(v->release) ? "" : " for ", product,
+	if (versions->list.n > 1)
+		strbuf_addf(&s->line, " (%zu %s%s)", v->count, unit, v->count == 1 ? "" : "s");
+}
+
+/* Beside the release of upstream's engines, the version of the servers' protocols would mislead. */
+static void
+add_server_versions(struct screen *s, const struct ctl_overview *o)
+{
+	vec_foreach (&o->servers.list, v) {
+		strbuf_addf(&s->line, "%s%s", v == o->servers.list.v ? "" : ", ", v->release);
+		if (str_empty(v->release) || o->engines.list.n == 0)
+			strbuf_addf(&s->line, "%sDAOS %s", str_empty(v->release) ? "" : " for ",
+				    v->daos);
+		add_count(s, &o->servers, v, "host");
+	}
+	strbuf_add(&s->line, o->servers.list.n == 0 ? "unknown" : "");
+}
+
+static void
+add_engine_versions(struct screen *s, const struct ctl_overview *o)
+{
+	vec_foreach (&o->engines.list, v) {
+		strbuf_addf(&s->line, "%s%s%s", v == o->engines.list.v ? "; engine " : ", ",
 			    str_empty(v->daos) ? "unknown" : v->daos,
 			    v->is_unqualified ? " uncorrected" : "");
-		if (versions->list.n > 1)
-			strbuf_addf(&s->line, " (%zu %s%s)", v->count, unit,
-				    v->count == 1 ? "" : "s");
+		add_count(s, &o->engines, v, "rank");
 	}
 }
 
@@ -98,9 +115,8 @@ add_system(struct screen *s, const struct ctl_overview *o)
 	strbuf_add(&s->line, o->name);
 	end_line(s);
 	s->label = "Version:";
-	add_versions(s, &o->servers, "", "DAOS ", "host");
-	strbuf_add(&s->line, o->servers.list.n == 0 ? "unknown" : "");
-	add_versions(s, &o->engines, "; engine ", "", "rank");
+	add_server_versions(s, o);
+	add_engine_versions(s, o);
 	end_line(s);
 }
 

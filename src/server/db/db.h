@@ -167,6 +167,8 @@ void srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err,
 
 /* ---- settings; the database must be open ---- */
 
+/* The release of this host's engines, as clients are told it. DAOS_VERSION if they have none. Borrowed. */
+const char *srv_daos_version(const struct srv_db *s);
 /* The value of a property in force, borrowed. */
 const char *srv_system_property(const struct srv_db *s, const struct sysprop *p);
 /* The self_heal property in force, borrowed. */

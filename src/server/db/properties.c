@@ -3,6 +3,8 @@
 
 #include "common/str.h"
 #include "common/version.h"
+#include "harness/release.h"
+#include "security/security.h"
 #include "server/db/db_private.h"
 
 /* NULL when the property was never set. */
@@ -15,13 +17,26 @@ stored_property(const struct srv_db *s, const struct sysprop *p)
 	return sys_db_attr(s->db, key);
 }
 
+/* Clients compare the first two numbers with their own, so another series is never reported. */
+const char *
+srv_daos_version(const struct srv_db *s)
+{
+	const char        *release = har_harness_release(s->harness);
+	struct sec_version v;
+
+	return sec_version_parse(release, &v) == 0 && v.major == DAOS_VERSION_MAJOR &&
+		       v.minor == DAOS_VERSION_MINOR
+		   ? release
+		   : DAOS_VERSION;
+}
+
 const char *
 srv_system_property(const struct srv_db *s, const struct sysprop *p)
 {
 	const char *stored;
 
 	if (p->preset == NULL)
-		return str_eq(p->key, "daos_version") ? DAOS_VERSION : s->cfg->name;
+		return str_eq(p->key, "daos_version") ? srv_daos_version(s) : s->cfg->name;
 	stored = stored_property(s, p);
 	return stored == NULL ? p->preset : stored;
 }

@@ -235,6 +235,23 @@ fill_ranks(const struct srv_mgmt *s, bool all, const struct sys_members *ms, str
 	resp->ms_ranks  = a->ms_ranks;
 }
 
+#define TAG_SIZE 48
+
+/* An engine of another release joins anew, which also outdates the cached answer. */
+static void
+fill_build(const struct srv_mgmt *s, Mgmt__BuildInfo *build, char tag[TAG_SIZE])
+{
+	const char        *text    = srv_daos_version(s->database);
+	struct sec_version version = {0};
+
+	(void)sec_version_parse(text, &version); /* it is always valid */
+	(void)snprintf(tag, TAG_SIZE, "v%s", text);
+	build->major = version.major;
+	build->minor = version.minor;
+	build->patch = version.patch;
+	build->tag   = tag;
+}
+
 static void
 build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind kind,
 		  const struct srv_reply_version *version)
@@ -249,6 +266,7 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
 				.ms_ranks = calloc(ms.n + 1, sizeof(*a.ms_ranks)),
         };
 	struct fault f       = FAULT_INIT;
+	char         tag[TAG_SIZE];
 	bool         members = false;
 	int          r       = 0;
 
@@ -269,10 +287,7 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
 	if (r == 0) {
 		fill_ranks(s, kind == SRV_REPLY_ATTACH_ALL, &ms, &a, &resp);
 		fill_hint(s, &hint);
-		build.major          = DAOS_VERSION_MAJOR;
-		build.minor          = DAOS_VERSION_MINOR;
-		build.patch          = DAOS_VERSION_PATCH;
-		build.tag            = (char *)DAOS_VERSION_TAG;
+		fill_build(s, &build, tag);
 		resp.client_net_hint = &hint;
 		resp.build_info      = &build;
 		resp.data_version    = sys_db_data_version(srv_db_get(s->database));

@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# Clients are told the release of the engines.
+bats_require_minimum_version 1.5.0
+load lib
+
+setup() { new_host; }
+teardown() { end_host; }
+
+# engine_of VERSION FILE: the mock engine, with upstream's strings in place of the embedded engine's mark.
+engine_of() {
+	rm -f "$2"
+	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" >"$2"
+	chmod +x "$2"
+	printf '\0%s\0%s\0' "$1" 'DAOS I/O Engine (v%s)' >>"$2"
+}
+property_is() { [ "$(dmg_json system get-prop daos_version | jq -r '.response[0].value')" = "$1" ]; }
+reports() { property_is "$1" && [ "$(dmg server-version)" = "daos_server version $1" ]; }
+status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }
+
+@test "the version follows the engine's process, and without one its program" {
+	engine_of 2.8.1 "$H/engine"
+	config_line "engine_path: $H/engine"
+	start_server --auto-format
+	await_ranks 1
+	reports 2.8.1
+	wait_until 30 status_has 2.8.1
+
+	engine_of 2.8.2 "$H/engine"
+	reports 2.8.1
+	dmg system stop --force
+	property_is 2.8.2
+	dmg system start --wait
+	reports 2.8.2
+}
+
+@test "a host with two releases reports the older one" {
+	write_host 2 "'127.0.0.1:$PORT'"
+	engine_of 2.8.10 "$H/newer"
+	engine_of 2.8.2 "$H/older"
+	config_set "s|^  log_file: .*engine0.*|&\n  engine_path: $H/newer|; s|^  log_file: .*engine1.*|&\n  engine_path: $H/older|"
+	start_server --auto-format
+	await_ranks 2
+	reports 2.8.2
+}
+
+@test "the embedded engine has the version of the protocols" {
+	start_server --auto-format
+	await_ranks 1
+	reports 2.8.0
+}
