@@ -216,6 +216,9 @@ set_reply(void *arg)
 {
 	struct set_op *x = arg;
 
+	if (concerns_pools(x))
+		srv_pool_warn_of_scrubbing(x->s->pools, x->pool_req->properties,
+					   x->pool_req->n_properties, &x->resp.base);
 	return srv_op_reply(&x->op, &x->resp.base);
 }
 

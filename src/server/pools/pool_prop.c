@@ -6,13 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/engine_defects.h"
 #include "common/log.h"
 #include "common/names.h"
 #include "embedded/pool_ext.h"
+#include "harness/release.h"
 #include "rpc/message.h"
 #include "server/pools/pool_private.h"
 
 #define PROP_LABEL 1
+#define SCRUB_OFF  0
 
 /* ---- properties the system has for all pools ---- */
 
@@ -37,6 +40,29 @@ srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolPr
 	ret->value_case = MGMT__POOL_PROPERTY__VALUE_NUMVAL;
 	ret->numval     = v.number;
 	return 0;
+}
+
+void
+srv_pool_warn_of_scrubbing(const struct srv_pools *s, Mgmt__PoolProperty *const *props, size_t n,
+			   ProtobufCMessage *resp)
+{
+	char text[] = "the checksum scrubber can crash the engines of this release; turn scrubbing "
+		      "off again unless you accept that (docs/pools.md)";
+	char                   *warning = text;
+	Embedded__PoolExtension ext     = EMBEDDED__POOL_EXTENSION__INIT;
+	uint32_t                scrub   = pool_prop_find("scrub")->number;
+	bool                    is_on   = false;
+
+	for (size_t i = 0; i < n; i++)
+		if (props[i]->number == scrub)
+			is_on = props[i]->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL &&
+				props[i]->numval != SCRUB_OFF;
+	if (!is_on || !engine_release_has(har_harness_release(s->harness), DEFECT_SCRUBBER))
+		return;
+	log_notice("%s", warning);
+	ext.warnings   = &warning;
+	ext.n_warnings = 1;
+	(void)pool_ext_add(resp, &ext); /* the answer matters more */
 }
 
 /* ---- PoolSetProp ---- */
@@ -219,6 +245,7 @@ set_prop_reply(void *arg)
 {
 	struct set_prop *x = arg;
 
+	srv_pool_warn_of_scrubbing(x->s, x->req->properties, x->req->n_properties, &x->resp.base);
 	return srv_op_reply(&x->op, &x->resp.base);
 }
 

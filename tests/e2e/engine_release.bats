@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
-# Clients are told the release of the engines.
+# Clients are told the release of the engines, and the warnings follow it.
 bats_require_minimum_version 1.5.0
 load lib
+load pools
 
 setup() { new_host; }
 teardown() { end_host; }
@@ -47,4 +48,28 @@ status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }
 	start_server --auto-format
 	await_ranks 1
 	reports 2.8.0
+}
+
+# scrub_warnings ARGUMENT...: how many the command's JSON has.
+scrub_warnings() { dmg_json "$@" | jq '[(.response.warnings? // .warnings // [])[] | select(test("scrubber can crash"))] | length'; }
+
+@test "turning the scrubber on warns, unless the engine is embedded" {
+	script_engine
+	use_uncorrected_engine
+	start_server --auto-format
+	await_ranks 1
+	[ "$(scrub_warnings pool create --scm-size 64M plain)" = 0 ]
+	[ "$(scrub_warnings pool create --scm-size 64M -P scrub:lazy tank)" = 1 ]
+	[ "$(scrub_warnings pool set-prop tank scrub:off)" = 0 ]
+	[ "$(scrub_warnings pool set-prop tank scrub:timed)" = 1 ]
+	[[ $(dmg pool set-prop plain scrub:lazy 2>&1) == *'scrubber can crash'* ]]
+	[ "$(scrub_warnings system set-prop pool_scrub_thresh:3)" = 0 ]
+	[ "$(scrub_warnings system set-prop pool_scrub_mode:lazy)" = 1 ]
+	[ "$(scrub_warnings pool create --scm-size 64M inherits)" = 1 ]
+
+	end_host
+	new_host
+	start_server --auto-format
+	await_ranks 1
+	[ "$(scrub_warnings pool create --scm-size 64M -P scrub:lazy tank)" = 0 ]
 }
