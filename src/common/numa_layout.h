@@ -1,6 +1,6 @@
 /*
  * The NUMA nodes in hwloc's order. Upstream's engine takes pinned_numa_node as an index into this list
- * for its cores, but as the kernel's number for its memory.
+ * for its cores, but as the kernel's number for its memory. See DEFECT_NUMA_ORDER.
  */
 #pragma once
 

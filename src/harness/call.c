@@ -6,6 +6,7 @@
  * An engine gets one request about drives at a time. Upstream's engine yields while it holds SPDK's
  * PCI mutex, so a second request can deadlock it. The engine cannot cancel a request, so one that its
  * caller has given up keeps its turn until the engine answers or exits.
+ * See DEFECT_DRIVE_LIST_DEADLOCK.
  */
 #include <assert.h>
 #include <stdlib.h>

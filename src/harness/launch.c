@@ -245,7 +245,10 @@ add_derived(const struct cfg_engine *e, struct har_list *env)
 		r = env_set(env, "CRT_TIMEOUT", "%" PRIu32, fabric->crt_timeout);
 	if (r == 0)
 		r = env_set(env, "FI_OFI_RXM_USE_SRX", "%d", fabric->disable_srx ? 0 : 1);
-	/* With libfabric's 64, a few late replies block a connection: see engine-faults.md. */
+	/*
+	 * With libfabric's 64, a few late replies block a connection: see engine-faults.md
+	 * (DEFECT_LATE_REPLIES).
+	 */
 	if (r == 0 && env_get(env, "FI_TCP_MAX_SAVED") == NULL)
 		r = env_assign(env, "FI_TCP_MAX_SAVED=4096");
 	if (r == 0 && !str_empty(fabric->fabric_auth_key))

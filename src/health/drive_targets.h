@@ -1,6 +1,6 @@
 /*
  * Which targets of a rank can be reintegrated. Upstream's engine accepts any, and the whole pool
- * stops working if one of them has no working storage.
+ * stops working if one of them has no working storage. See DEFECT_FAULTY_TARGETS.
  */
 #pragma once
 

@@ -175,7 +175,10 @@ needs_vote(const struct emptying *x, const Health__Pool *pool)
 	return true;
 }
 
-/* Upstream's service would keep counting on a replica that the new storage does not have. */
+/*
+ * Upstream's service would keep counting on a replica that the new storage does not have
+ * (DEFECT_EMPTIED_REPLICA).
+ */
 static bool
 keeps_replica(const struct emptying *x, const Health__Pool *pool)
 {

@@ -124,7 +124,10 @@ health_check_data_movement(struct health_run *run, const char *id, const Health_
 		   stop->purpose != HEALTH_FOR_REMOVAL) {
 		finding.summary = "the pool property reintegration is incremental, so deleted keys "
 				  "would return with the ranks";
-		/* An engine that has seen this value aborts in a reintegration with data_sync. */
+		/*
+		 * An engine that has seen this value aborts in a reintegration with data_sync
+		 * (DEFECT_INCREMENTAL_ABORT).
+		 */
 		finding.fix =
 		    FIXES(STEP(ENTER_MAINTENANCE,
 			       "hold the hosts instead: enter maintenance without --drain "

@@ -327,6 +327,7 @@ report_service(struct health_run *run, const Health__Pool *pool,
  * A reintegration or an extension does not name its rank, which may be one of those that stop.
  * Upstream's engine does not finish the work then, so the pool would be more than unavailable.
  * The engine reports the same state for any queued task, such as the cleanup after a rebuild.
+ * See DEFECT_RESTARTED_ADDITION.
  */
 static void
 check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_pool_loss *loss,

@@ -6,6 +6,7 @@
 
 #define KIND(name)         HEALTH_KIND_##name
 #define FIX_FOLLOW_REBUILD FIX(WAIT, "wait; to follow the rebuild: " RUN_POOL_QUERY)
+/* The two lines of the log are those of DEFECT_UNCANCELLED_SENDS and DEFECT_LOST_FETCHES. */
 #define FIX_UNMOVED                                                                                \
 	FIX(INSPECT, "a large scan, or the rebuilds of other pools, can take that long. But if "   \
 		     "engines log \"ec aggregate still active\" or \"res watchdog\", the rebuild " \

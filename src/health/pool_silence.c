@@ -118,7 +118,7 @@ cannot_report_space(const struct answer_check *c)
  * Upstream's pool service sends its map to a restarted rank only after it has handled all queued
  * deaths, also those of ranks outside the pool. Without `exclude` it never does. Each connect and
  * each space query then fails with DER_GRPVER and is repeated. The way out is safe only while all
- * ranks of the pool run.
+ * ranks of the pool run. See DEFECT_QUEUED_DEATHS.
  */
 static bool
 may_withhold_map(const struct answer_check *c)

@@ -44,7 +44,10 @@ report(struct health_run *run, const Health__Pool *pool, const struct rank_set *
 			  "{rank_hosts} name it before \"failed to start pool\""),
 	    STEP(STOP_RANKS, RESTART_ALL));
 
-	/* Upstream's engine 2.8.0 misreads the checksum in the headers that DAOS 2.6 wrote. */
+	/*
+	 * Upstream's engine misreads the checksum in the headers that DAOS 2.6 wrote
+	 * (DEFECT_OLD_HEADERS).
+	 */
 	if (has_start_error(pool, -DER_CSUM))
 		fix.steps[0].text =
 		    "keep the storage as it is. If the pool comes from DAOS 2.6, the engines need "

@@ -1,6 +1,7 @@
 /*
  * Upstream's engine gives each rank of a pool as many targets as the engine that leads the pool's
  * service has, and an engine with another number aborts. The leader and dmg share this rule.
+ * See DEFECT_TARGET_COUNTS.
  */
 #pragma once
 

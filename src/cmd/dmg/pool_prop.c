@@ -62,6 +62,7 @@ check_settings(const char *list, struct cli_error *e)
 
 #define REINTEGRATION_INCREMENTAL 2
 
+/* No release has fixed DEFECT_INCREMENTAL_KEYS, so the engines are not asked. */
 void
 dmg_warn_of_settings(const char *list)
 {

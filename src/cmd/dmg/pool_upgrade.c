@@ -105,14 +105,17 @@ add_precautions(struct upgrade *u)
 		    u->pool);
 	if (add_lack_of_space(u, &u->warnings))
 		strbuf_add(&u->warnings, "\n");
-	if (u->plan.copies_data)
+	if (u->plan.copies_data) /* DEFECT_COPYING_UPGRADE and DEFECT_INTERRUPTED_COPY */
 		escape_addf(
 		    &u->warnings,
 		    "the upgrade copies the data of pool %s in the background; " DAMAGE "\n"
 		    "stop no rank of pool %s until a minute after the upgrade, or the engines "
 		    "can crash at each start; see " MANUAL "\n",
 		    u->pool, u->pool);
-	/* The engine then declares every container converted, and the servers cannot see which is not. */
+	/*
+	 * The engine then declares every container converted, and the servers cannot see which is
+	 * not (DEFECT_RELABELLED_CONTAINER).
+	 */
 	else if (u->is_examined)
 		escape_addf(
 		    &u->warnings,

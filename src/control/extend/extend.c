@@ -27,6 +27,7 @@ extension_fini(struct ctl_extension *x)
 	vec_fini(&x->pools);
 	vec_fini(&x->space);
 	vec_fini(&x->hosts);
+	vec_fini(&x->releases);
 	health_target_counts_fini(&x->targets);
 	vec_fini(&x->warnings);
 	rank_set_fini(&x->ranks);
@@ -134,7 +135,8 @@ run(struct ctl_extension *x, const struct daosctl_system_extend_req *req, struct
 	x->result.fitting_ranks = x->result.ranks;
 	if (r == 0 && has_planned_pool(x)) {
 		r = ctl_extend_check_space(x, e);
-		if (r == 0 && x->result.fits)
+		/* The clients' release is not known, so that of the engines stands in for it. */
+		if (r == 0 && x->result.fits && ctl_extend_engines_have(x, DEFECT_ENUMERATION_ABORT))
 			warn(ABORT_WARNING, x);
 	}
 	vec_foreach (&x->pools, p)

@@ -1,6 +1,7 @@
 /* The state of one extension of the system's pools. */
 #pragma once
 
+#include "common/engine_defects.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
 #include "control/extend/extend.h"
@@ -26,6 +27,7 @@ struct ctl_extension {
 	struct rank_set ranks;
 	VEC(const char *) hosts;             /* of those ranks */
 	struct health_target_counts targets; /* likewise */
+	VEC(const char *) releases;          /* of their hosts' engines; "" for an unknown one */
 	VEC(struct ctl_extend_pool) pools;
 	VEC(struct ctl_rank_space) space;
 	bool is_cut_off; /* the management service has stopped answering */
@@ -57,8 +59,10 @@ bool ctl_extend_begin_step(struct ctl_extension *x, struct ctl_extend_pool *p, c
 
 /* ---- extend_targets.c ---- */
 
-/* Asks the hosts for the numbers in x->targets. Those of other servers stay unknown. */
+/* Asks the hosts for x->releases and the numbers in x->targets. Those of other servers stay unknown. */
 int ctl_extend_read_targets(struct ctl_extension *x, struct daosctl_error *e);
+/* Whether an engine of the new ranks may have the defect. The leader extends no pool of another release. */
+bool ctl_extend_engines_have(const struct ctl_extension *x, enum engine_defect defect);
 /* Fails if a rank of `added` has another number than the pool. */
 int ctl_extend_check_targets(const struct ctl_extension *x, const struct ctl_extend_pool *p,
 			     const struct daosctl_pool *pool, struct daosctl_error *e);

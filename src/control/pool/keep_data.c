@@ -1,7 +1,7 @@
 /*
  * Upstream's engine erases a returning rank unless the pool has reintegration:no_data_sync, and in
  * that mode it never finishes a reintegration. So the ranks return in that mode, and the rebuild is
- * started after it has ended.
+ * started after it has ended. See DEFECT_NO_DATA_SYNC.
  *
  * Nothing is stored. A repetition learns from the pool how far an earlier run has come:
  *
@@ -31,7 +31,8 @@
 #include "health/rank_sets.h"
 
 #define POLL_MS     1000
-#define STEADY_MS   20000 /* a pool hears of a restart 10 s later, and then fails its rebuild */
+/* A pool hears of a restart 10 s later, and then fails its rebuild (DEFECT_ERASED_KEPT_DATA). */
+#define STEADY_MS 20000
 #define BEGIN_POLLS 15    /* the engine delays a rebuild by 5 s, and may not report it meanwhile */
 
 #define ERASED                                                                                     \

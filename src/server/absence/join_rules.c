@@ -22,6 +22,7 @@ others_run(const struct sys_members *ms, const struct sys_member *moved)
 /*
  * Upstream's engine reads the URI of a rank only when a group map adds that rank. Running engines
  * would probe a moved rank at its old URI and declare it dead, so they first get a map without it.
+ * See DEFECT_MOVED_URI.
  */
 enum avail_move_verdict
 avail_judge_move(const struct sys_members *ms, const struct sys_member *m, const char *uri)

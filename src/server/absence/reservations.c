@@ -261,7 +261,10 @@ check_takeover(const struct editor *e, const Admin__ReserveReq *req, const Admin
 		    "%s is already in maintenance by %s (%s); " MARK_FIX
 		    "see " CMD_NAME("dmg system maintenance list") "; " FIX_TAKE_OVER,
 		    old->name, old->owner, str_empty(old->reason) ? "no reason" : old->reason);
-	/* Upstream's engine does not finish a reintegration whose rank was restarted. */
+	/*
+	 * Upstream's engine does not finish a reintegration whose rank was restarted
+	 * (DEFECT_RESTARTED_ADDITION).
+	 */
 	if (reservation_is_reintegrating(old))
 		return fault_plain(
 		    e->fault, -EEXIST,

@@ -3,7 +3,7 @@
  *
  * A peer's late reply to an earlier engine on the same address matches no request of the new one.
  * libfabric then reads nothing more from that connection until the engine sends to that peer, which
- * it may never do. docs/engine-faults.md describes the defect.
+ * it may never do. docs/engine-faults.md describes the defect. See DEFECT_PAUSED_CONNECTIONS.
  *
  * An engine that is short of receive buffers pauses connections in the same way. So a paused
  * connection is a suspect only if it is nearly unused and comes from an engine's address. Any other

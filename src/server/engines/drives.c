@@ -268,7 +268,10 @@ srv_drives_list(struct srv_engines *s, unsigned idx)
 					LIST_MS, on_listed, &s->drives[idx], NULL);
 }
 
-/* After a replacement, the engine opens the listed pools in order, up to the first destroyed one. */
+/*
+ * After a replacement, the engine opens the listed pools in order, up to the first destroyed one
+ * (DEFECT_DESTROYED_POOL_RECORD).
+ */
 static bool
 would_skip_pools(const struct srv_drives *d, const Ctl__SmdPoolResp *pools)
 {

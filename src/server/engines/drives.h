@@ -26,7 +26,10 @@ int srv_drives_note_pools(struct srv_engines *s, unsigned idx, const Ctl__SmdDev
 void srv_drives_note_failure(struct srv_engines *s, unsigned idx, const char *uuid);
 /* Whether the drive holds the metadata of the engine itself, which dies with it. */
 bool srv_drive_is_system(const Ctl__SmdDevice *device);
-/* Whether upstream's engine aborts when another drive takes the place of this one. */
+/*
+ * Whether upstream's engine aborts when another drive takes the place of this one
+ * (DEFECT_HOTPLUG_ABORT).
+ */
 bool srv_drive_aborts_replacement(const struct srv_engines *s, unsigned idx,
 				  const Ctl__SmdDevice *device);
 
@@ -34,6 +37,7 @@ bool srv_drive_aborts_replacement(const struct srv_engines *s, unsigned idx,
  * Whether the engine would leave pools closed on the drive after its replacement: the drive was faulty
  * at the engine's start, or a pool was destroyed without it. The engine then creates no storage for
  * those pools on another drive that takes its place, not even at a later start.
+ * See DEFECT_FAULTY_TARGETS and DEFECT_DESTROYED_POOL_RECORD.
  */
 bool srv_drive_is_unopened(const struct srv_engines *s, unsigned idx, const Ctl__SmdDevice *device);
 

@@ -1,6 +1,7 @@
 /*
  * Pure: when the server asks upstream's engine for a list of drives by itself. The engine leaks memory
  * with each list, and reports a drive that fails, vanishes or appears in an event.
+ * See DEFECT_DRIVE_LIST_LEAK.
  */
 #pragma once
 

@@ -51,6 +51,7 @@ refuse_used_rank(struct replacement *x, const struct srv_found_ranks *found)
 /*
  * Upstream's pool service would keep counting on a replica that the new storage does not have. Only
  * the pool's eviction of the dead rank takes it out of the service; an exclusion by command does not.
+ * See DEFECT_EMPTIED_REPLICA.
  */
 static int
 check_no_service(const struct replacement *x, struct fault *f)

@@ -2,6 +2,7 @@
  * The reading calls that one pool has at the engine. Upstream's engine repeats a call for five
  * minutes, whether or not anybody waits, and each try can leave a late reply. So the number of
  * calls must not depend on the number of requests:
+ * See DEFECT_LATE_REPLIES.
  *
  * - One call of each kind runs at a time. Equal requests that have arrived meanwhile share the next
  *   one, so no answer is older than its request.

@@ -13,7 +13,10 @@
 #define QUERY_RANKS 0x0cU /* bits of query_mask: the enabled and the disabled ranks */
 #define QUERY_MS    10000ULL
 
-/* The engine's map never drops a domain, and refuses a new rank in one that is out or new. */
+/*
+ * The engine's map never drops a domain, and refuses a new rank in one that is out or new
+ * (DEFECT_UNUSED_DOMAIN).
+ */
 #define UNUSED_DOMAIN                                                                              \
 	"the pool may still have a rank's fault domain from a removed host or a failed "           \
 	"extension; name that extension's other ranks too, or give the host a new fault_path "     \

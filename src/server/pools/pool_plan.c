@@ -353,7 +353,7 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *r
 		?: health_targets_check_creation(&counts, f);
 	if (r < 0)
 		return r;
-	/* An engine aborts if its share for a target is too small. */
+	/* An engine aborts if its share for a target is too small (DEFECT_SMALL_SHARE). */
 	env.targets = health_targets_next(&counts, 0) ?: env.targets;
 	free(TAKE_PTR(req->fault_domains));
 	req->n_fault_domains = 0;

@@ -394,7 +394,7 @@ int srv_pool_note_answer(struct srv_pools *s, const Mgmt__PoolCreateReq *req, bo
 /*
  * Refuses a complete request that lacks the fault domains for its rd_fac. An engine chooses the default,
  * but counts the upper level of the paths too. Where there is one, this chooses it instead.
- * *failed is set unless it returns -ENOMEM.
+ * *failed is set unless it returns -ENOMEM. See DEFECT_UPPER_DOMAINS.
  */
 int srv_pool_settle_rd_fac(const struct srv_pools *s, Mgmt__PoolCreateReq *req,
 			   struct rpc_status *failed);

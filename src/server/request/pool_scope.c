@@ -78,7 +78,10 @@ check_pool(const struct sys_db *db, const char *prefix, const char *id, struct r
 	return -ENOENT;
 }
 
-/* Upstream's engine trusts the kind of a value, and would take a number for the address of a text. */
+/*
+ * Upstream's engine trusts the kind of a value, and would take a number for the address of a text
+ * (DEFECT_PROPERTY_KINDS).
+ */
 static bool
 is_well_formed(const Mgmt__PoolProperty *p)
 {

@@ -35,7 +35,10 @@ check_eviction(const Mgmt__PoolEvictReq *req, struct rpc_status *ret)
 		      "only the destruction of a pool closes it", ret);
 }
 
-/* Upstream's engine cannot return the ACL here, and frees properties that it has not allocated. */
+/*
+ * Upstream's engine cannot return the ACL here, and frees properties that it has not allocated
+ * (DEFECT_ACL_PROPERTY).
+ */
 static int
 check_properties(const Mgmt__PoolGetPropReq *req, struct rpc_status *ret)
 {
