@@ -110,10 +110,13 @@ mount_now(const struct stor_host *h, const struct stor_engine *e, struct fault *
 
 	if (r == -EINVAL) /* a kernel without NUMA does not know mpol */
 		r = mount_with(h, e, false);
-	if (r < 0)
-		return fault_plain(f, r, "cannot mount a tmpfs at %s: %s", e->scm_mount,
-				   strerror(-r));
-	return 0;
+	if (r >= 0)
+		return 0;
+	(void)fault_plain(f, r, "cannot mount a tmpfs at %s: %s", e->scm_mount, strerror(-r));
+	if (r == -EINVAL && e->scm_huge)
+		fault_resolve(f, "if the kernel has no transparent hugepages, set "
+				 "scm_hugepages_disabled: true for this tier");
+	return r;
 }
 
 /* Mounting needs a privilege, ours or the helper's; say so before anything is changed. */

@@ -46,7 +46,9 @@ found_fini(struct found *h)
 static int
 find(struct ds_generate_args *a, struct found *h, struct cli_error *e)
 {
-	struct pbin_scm_scan_req scm = {.forwarded = true, .pmem_in_config = true};
+	/* Upstream's helper fails without ipmctl, unless persistent memory is not needed. */
+	struct pbin_scm_scan_req scm = {.forwarded      = true,
+					.pmem_in_config = !a->generate.req.tmpfs_scm};
 	struct fault             f   = FAULT_INIT;
 	int                      r   = hw_fabric_read(NULL, &h->fabric, &f);
 

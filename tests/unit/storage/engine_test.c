@@ -127,6 +127,22 @@ a_mounted_ramdisk_needs_memory_only_as_a_cache(void **state)
 }
 
 static void
+a_kernel_that_refuses_hugepages_is_named(void **state)
+{
+	struct fix   x;
+	struct fault f = FAULT_INIT;
+
+	fix_init(&x);
+	fix_engine(&x, STOR_CLASS_RAM)->scm_huge = true;
+	assert_int_equal(mkdir(x.host.engines[0].scm_mount, 0700), 0);
+	x.fail_call  = "mount";
+	x.fail_errno = EINVAL;
+	assert_int_equal(stor_engine_mount(&x.host, 0, &f), -EINVAL);
+	assert_non_null(strstr(f.resolution, "scm_hugepages_disabled"));
+	fix_fini(&x);
+}
+
+static void
 mounting_and_unmounting_may_be_repeated(void **state)
 {
 	struct fix        x;
@@ -204,6 +220,7 @@ main(void)
 	    cmocka_unit_test(conf_is_regenerated_only_when_unparsable),
 	    cmocka_unit_test(memory_is_checked_before_a_start),
 	    cmocka_unit_test(a_mounted_ramdisk_needs_memory_only_as_a_cache),
+	    cmocka_unit_test(a_kernel_that_refuses_hugepages_is_named),
 	    cmocka_unit_test(mounting_and_unmounting_may_be_repeated),
 	    cmocka_unit_test(an_offline_command_mounts_formatted_persistent_memory),
 	    cmocka_unit_test(erase_removes_superblock_and_database_only),
