@@ -116,11 +116,13 @@ teardown() { end_hosts; }
 	grep -q 'the host list names two systems' "$H/destroy.out"
 }
 
-@test "a first replica with new storage gets a new rank, also if no format by dmg precedes its start" {
+@test "a first replica with new storage is refused and can get a new rank, also if no format by dmg precedes its start" {
 	new_hosts_system 3
 	on 1 stop_server
 	find "$H/1/scm0" -mindepth 1 -delete
 	on 1 start_server --auto-format
+	on 1 wait_until 30 logged 'already exists at this address'
+	dmg storage format --new-rank -l "$NET.1" --wait
 	on 1 wait_until 30 logged 'is ready: rank=3'
 }
 
@@ -190,8 +192,8 @@ teardown() { end_hosts; }
 	erase_engine
 	run -1 on 1 dmg storage format --replace -l "$NET.1" --wait
 	echo "$output"
-	[[ $output == *"repeat the format without --replace"* ]]
-	on 1 dmg storage format -l "$NET.1" --wait
+	[[ $output == *"dmg storage format --new-rank -l $NET.1"* ]]
+	on 1 dmg storage format --new-rank -l "$NET.1" --wait
 	on 1 dmg pool query tank
 }
 

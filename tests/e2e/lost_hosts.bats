@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Hosts that lost their storage, were formatted again, or are gone for good.
 # shellcheck disable=SC2030,SC2031 # each case has its own variables
+bats_require_minimum_version 1.5.0
 load lib
 
 setup_file() { export AGENT_KEY=rsa:2048; }
@@ -53,7 +54,7 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	new_hosts_system 2 1
 	run dmg system clear-exclude --ranks 1
 	[[ $status = 0 && $output == *"rank 1: unchanged"*"updated ranks: none" ]]
-	run dmg storage format --force -l "$NET.2" --wait --verbose
+	run dmg storage format --force --new-rank -l "$NET.2" --wait --verbose
 	[[ $status = 0 && $output == *"destroyed rank 1 "*CTL_SUCCESS* ]]
 	wait_until 10 rank_is 1 excluded
 	dmg system stop --force
@@ -61,6 +62,25 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	run dmg system start --ranks 1
 	[[ $status = 1 && $output == *"dmg system exclude"* ]]
 	dmg system erase
+}
+
+@test "a reformatted engine is refused, and both ways on work as printed" {
+	local way ranks=(1 2) i=0
+	new_hosts_system 2 1
+	for way in --replace --new-rank; do
+		on 2 wipe
+		on 2 start_server --auto-format
+		on 2 wait_until 30 logged 'code = 404'
+		run -1 dmg storage format -l "$NET.2" --wait
+		[[ $output == *'rank 1 already exists at this address'* ]]
+		[ "$(rank_of 2)" = 1 ]
+		advice=$(grep -o -m1 "dmg storage format $way -l [0-9.:]*" <<<"$output")
+		[[ $(dmg system health --refresh) == *'Replace a rank'*'format --replace'* ]]
+		$advice --wait
+		rank_is "${ranks[i++]}" joined
+	done
+	wait_until 10 rank_is 1 excluded
+	run -1 dmg storage format --replace --new-rank -l "$NET.2"
 }
 
 @test "a replacement that a lost pool service blocks says how to go on" {

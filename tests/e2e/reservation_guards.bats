@@ -148,7 +148,7 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 @test "a drained host takes no data on the ranks that a format gives it" {
 	new_hosts_system 2 1
 	dmg system maintenance enter "$NET.2" --drain
-	dmg storage format --force -l "$NET.2" --wait
+	dmg storage format --force --new-rank -l "$NET.2" --wait
 	refused drained pool create --scm-size 32M --ranks 2 tank
 }
 

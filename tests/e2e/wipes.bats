@@ -37,7 +37,7 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	run -1 compgen -G "$H/1/run/backups/*-final-*"
 
 	wait_until 20 converged 3
-	wipe 1 --discard-database
+	wipe 1 --discard-database --new-rank
 	wait_until 60 converged 3
 	on 1 wait_until 30 engines_ready 1
 	[ "$(on 1 attr v)" = prod ]

@@ -539,6 +539,45 @@ a_replacement_needs_the_same_secondary_fabric(void **state)
 	assert_non_null(strstr(f.resolution, "without --replace"));
 }
 
+static struct sys_join_outcome
+outcome_of(const struct sys_join_req *req)
+{
+	struct sys_join_env     env = env_of(&(struct given){3, 3, "ofi+tcp", NULL});
+	struct sys_join_outcome out;
+	struct sys_member       m      = SYS_MEMBER_INIT;
+	char                   *labels = NULL;
+	uint32_t                next;
+
+	assert_int_equal(sys_join_decide(&env, req, &out, &m, &next, &labels), 0);
+	sys_member_fini(&m);
+	free(labels);
+	return out;
+}
+
+static void
+new_storage_at_a_members_address_is_refused(void **state)
+{
+	struct sys_join_req req;
+
+	for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+		req = request(NIL, UUID9, table[i].addr, table[i].uri, table[i].fault_domain);
+		assert_int_equal(outcome_of(&req).fault.code, FAULT_SYSTEM_JOIN_MEMBER_EXISTS);
+	}
+	req.wants_new_rank = true;
+	assert_int_equal(outcome_of(&req).result, SYS_JOIN_ADDED);
+
+	/* A restored database has forgotten the rank that this storage got. A wish is no such rank. */
+	req = request(7, UUID9, ADDR1, URI(3), "/host2");
+	assert_int_equal(outcome_of(&req).result, SYS_JOIN_ADDED);
+	req.is_preference = true;
+	assert_int_equal(outcome_of(&req).reason, SYS_JOIN_REFORMATTED);
+
+	/* With other targets, --replace would not find the member. */
+	req       = request(NIL, UUID9, ADDR1, URI(3), "/host2");
+	req.nctxs = 3;
+	assert_int_equal(outcome_of(&req).result, SYS_JOIN_ADDED);
+}
+
 static void
 an_oversized_fault_domain_is_refused(void **state)
 {
@@ -748,6 +787,7 @@ main(void)
 	    cmocka_unit_test(replaced_member_keeps_its_rank_and_records_its_start),
 	    cmocka_unit_test(a_replacement_takes_the_rank_that_started_last),
 	    cmocka_unit_test(a_replacement_needs_the_same_secondary_fabric),
+	    cmocka_unit_test(new_storage_at_a_members_address_is_refused),
 	    cmocka_unit_test(an_oversized_fault_domain_is_refused),
 	    cmocka_unit_test(only_an_edit_changes_a_fault_domain),
 	    cmocka_unit_test(an_unused_host_takes_its_new_name),
