@@ -108,8 +108,9 @@ def scm_format(request):
     return {"Mountpoint": path, "Formatted": True, "Mounted": True, "Mountable": False}
 
 
-def scm_scan(_):
+def scm_scan(request):
     """scm/provider.go, Scan"""
+    lab.record("action", "scan-needed-pmem" if request.get("PMemInConfig") else "scan-pmem", [])
     sockets = hardware.SOCKETS if "pmem" in hardware.VARIANTS else ()
     return {"Modules": [{"SocketID": socket, "PhysicalID": socket, "Capacity": hardware.PMEM_BYTES,
                          "UID": f"8089-a2-0000-{socket:08}", "HealthState": "Healthy"} for socket in sockets],
