@@ -124,7 +124,7 @@ FAULT_CODE(SYSTEM_POOL_LOCKED, 402, "system", EBUSY,
 FAULT_CODE(SYSTEM_JOIN_REPLACE_RANK_NOT_FOUND, 403, "system", ENOENT,
 	   "compare this host's addresses, fault domain, targets and helpers with " CMD_NAME("dmg system query -v"))
 FAULT_CODE(SYSTEM_JOIN_MEMBER_EXISTS, 404, "system", EEXIST,
-	   "check that the rank's storage is mounted; " MARK_OR "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md")
+	   "check that the rank's storage is mounted; " MARK_OR "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, or give the engine a new rank with the format's option --new-rank")
 FAULT_CODE(CLIENT_UNKNOWN, 500, "client", EINVAL,
 	   "dmg --debug shows the requests that were sent")
 FAULT_CODE(CLIENT_CONFIG_BAD_CONTROL_PORT, 501, "client", EINVAL,

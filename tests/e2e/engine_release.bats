@@ -15,7 +15,7 @@ engine_of() {
 	printf '\0%s\0%s\0' "$1" 'DAOS I/O Engine (v%s)' >>"$2"
 }
 property_is() { [ "$(dmg_json system get-prop daos_version | jq -r '.response[0].value')" = "$1" ]; }
-reports() { property_is "$1" && [ "$(dmg server-version)" = "daos_server version $1" ]; }
+reports() { property_is "$1" && [ "$(dmg server-version)" = "DAOS Control Server version $1" ]; }
 status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }
 
 @test "the version follows the engine's process, and without one its program" {

@@ -14,7 +14,7 @@ check() { as_server daos_server config check --with-hardware; }
 	run -0 inside daos_server "${GENERATE[@]}"
 	[[ $output == *"provider: ofi+verbs;ofi_rxm"* ]]
 	# Upstream's helper would insist on ipmctl.
-	[[ $(count helper action scan-pmem) = 1 && $(count helper action scan-needed-pmem) = 0 ]]
+	[[ $(count helper pmem optional) = 1 && $(count helper pmem needed) = 0 ]]
 	start_server
 	run -0 dmg "${GENERATE[@]}"
 	[[ $output == *"provider: ofi+verbs;ofi_rxm"* && $output != *hwloc* ]]

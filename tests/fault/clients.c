@@ -63,6 +63,7 @@ struct client {
 	uint32_t done;  /* writes */
 	uint64_t start; /* of the write or join under way, 0: none */
 	uint64_t number;
+	uint32_t n_formats; /* since it took that number */
 	enum target target; /* of a changer */
 	/* an engine */
 	uint64_t    incarnation;
@@ -451,7 +452,8 @@ join_next(struct client *c)
 	if (c->start == 0) {
 		if (c->step == STEP_JOIN) {
 			uuid_new(&c->uuid);
-			if (below(c->all, REUSE_EACH) != 0)
+			c->n_formats = below(c->all, REUSE_EACH) != 0 ? 0 : c->n_formats + 1;
+			if (c->n_formats == 0)
 				c->number++;
 		}
 		clock_gettime(CLOCK_REALTIME, &ts);
@@ -468,7 +470,7 @@ join_next(struct client *c)
 	req.rank           = c->step == STEP_AGAIN ? c->rank : UINT32_MAX;
 	req.uri            = uri;
 	req.addr           = addr;
-	req.nctxs          = 1;
+	req.nctxs          = 1 + c->n_formats; /* with the same number it would be refused */
 	req.srvfaultdomain = domain;
 	req.incarnation    = c->incarnation;
 	call(c, c->server, "Join", &req.base, TRY_MS, has_joined);

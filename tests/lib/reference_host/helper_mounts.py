@@ -110,7 +110,7 @@ def scm_format(request):
 
 def scm_scan(request):
     """scm/provider.go, Scan"""
-    lab.record("action", "scan-needed-pmem" if request.get("PMemInConfig") else "scan-pmem", [])
+    lab.record("pmem", "needed" if request.get("PMemInConfig") else "optional")
     sockets = hardware.SOCKETS if "pmem" in hardware.VARIANTS else ()
     return {"Modules": [{"SocketID": socket, "PhysicalID": socket, "Capacity": hardware.PMEM_BYTES,
                          "UID": f"8089-a2-0000-{socket:08}", "HealthState": "Healthy"} for socket in sockets],

@@ -709,7 +709,9 @@ only_an_edit_changes_a_fault_domain(void **state)
 	assert_string_equal(domain_after(known, SYS_DOMAIN_UNKNOWN, &o), "/renamed");
 
 	/* A further engine of that host, a replacement, and another host. */
+	fresh.uri = URI(8);
 	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/host1");
+	fresh.uri     = URI(1);
 	fresh.replace = true;
 	assert_string_equal(domain_after(fresh, SYS_DOMAIN_HOST_NAME, &o), "/host1");
 	assert_int_equal(o.result, SYS_JOIN_REPLACED);

@@ -380,6 +380,7 @@ refusal_in_a_batch_harms_no_other(void **state)
 						.uri          = "ofi+tcp://10.0.0.1:31416",
 						.fault_domain = "/host"};
 	}
+	reqs[2].uri          = "ofi+tcp://10.0.0.1:32416";
 	reqs[1].fault_domain = "/rack/host"; /* of another depth than the request before it */
 	wait_answer(x, sys_db_join(x->db, reqs, 3, on_join, x));
 	assert_int_equal(x->err, 0);
@@ -426,6 +427,7 @@ large_batch_is_cut(void **state)
 						.uuid         = uuid[i],
 						.addr         = "10.0.0.1:10001",
 						.uri          = uri,
+						.nctxs        = i % 2, /* else it is its neighbour */
 						.fault_domain = domain[i]};
 	}
 	wait_answer(x, sys_db_join(x->db, reqs, SYS_JOIN_BATCH_MAX, on_big_join, x));
