@@ -26,6 +26,11 @@ is_back() {
 }
 damage() { for file in "$H"/scm0/control_raft/{metadata,0,open-,snapshot-}*; do [ ! -f "$file" ] || echo damaged >"$file"; done; }
 lose_storage() { rm -r "$H/scm0"; }
+# take_new_rank HOST: the restored database still has the rank that the host had before its format.
+take_new_rank() {
+	on "$1" wait_until 30 server_said 'code = 404'
+	dmg storage format --new-rank -l "$NET.$1" --wait
+}
 format_host() {
 	on "$1" wait_until 20 await_format
 	dmg storage format -l "$NET.$1"
@@ -215,11 +220,12 @@ format_host() {
 	each_host stop_server
 	on 1 ms restore -f -p "$H/trial"
 	each_host start_server
-	on 1 wait_until 30 engines_ready 1
+	take_new_rank 1
 	each_host stop_server
 	run -0 on 1 ms restore -f -p "$H/right"
 	[[ $output == *"none of its members has joined"* ]]
 	each_host start_server
+	take_new_rank 1
 	is_back tank
 	each_host stop_server
 	run -1 on 1 ms restore -f -p "$H/trial"

@@ -1,6 +1,7 @@
 /* The leader's operations, as scenarios for sweep.h. */
 #include "admin/address.pb-c.h"
 #include "admin/pools.pb-c.h"
+#include "harness/release.h"
 #include "server/mgmt/join_replace.h"
 
 #include "pool_mocks.h"
@@ -448,6 +449,11 @@ replace_rank_of_silent_pools(void)
 {
 	request_replacement(3);
 	cluster.engine_status = -DER_TIMEDOUT;
+}
+
+MOCK(const char *, har_harness_release, struct har_harness *h)
+{
+	return "";
 }
 
 MOCK(size_t, har_harness_count, const struct har_harness *h)
