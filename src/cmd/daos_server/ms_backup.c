@@ -153,7 +153,8 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 		    "This host's storage is blank, and the database opens only after a format. If "
 		    "it is merely not mounted, mount it and repeat the command. " MARK_OR
 		    "Otherwise start "
-		    "daos_server and run: " CMD("dmg storage format -l " HOST_ARG),
+		    "daos_server and run this, with --replace or --new-rank if the host had "
+		    "ranks: " CMD("dmg storage format -l " HOST_ARG),
 		    ms->local);
 	if (storage.n_engines == 0 && !storage.is_erased)
 		ds_ms_add_paragraph(
