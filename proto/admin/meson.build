@@ -9,6 +9,7 @@ proto_dir_files = [
   'pools',
   'reports',
   'revocation',
+  'upgrade',
 ]
 foreach f : proto_dir_files
   t = custom_target('proto-admin-' + f, input: f + '.proto', output: proto_outputs, command: protoc_command + [meson.current_source_dir() / f + '.proto'])

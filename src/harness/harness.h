@@ -261,6 +261,8 @@ void har_instance_joined(struct har_instance *i, const struct har_join_result *r
 void har_instance_join_retried(struct har_instance *i);
 /* The join failed for good: the engine is killed and f reported. */
 void har_instance_join_failed(struct har_instance *i, const struct fault *f);
+/* Stops the engine as a command would. Only whoever waits for this start gets f. */
+void har_instance_join_deferred(struct har_instance *i, const struct fault *f);
 
 /* f is NULL on success. */
 typedef void (*har_setup_cb)(const struct fault *f, void *arg);

@@ -625,6 +625,16 @@ har_instance_join_failed(struct har_instance *i, const struct fault *f)
 	start_failed(i, &copy);
 }
 
+void
+har_instance_join_deferred(struct har_instance *i, const struct fault *f)
+{
+	if (i->state != HAR_STATE_JOINING)
+		return;
+	log_notice("engine %u stays stopped: %s", i->idx,
+		   fault_format(f, i->last_error, sizeof(i->last_error)));
+	(void)har_instance_stop(i, SIGKILL); /* only fails when the process is gone already */
+}
+
 /* ---- requests ---- */
 
 void

@@ -197,6 +197,24 @@ fix_for_stopped_system(const struct health_run *run)
 	return FIX(START_RANKS, RUN_START_WAIT);
 }
 
+static void
+report_upgrade(struct health_run *run, bool ranks_run)
+{
+	struct health_finding finding = {
+	    .summary = "the system is stopped for an upgrade of the engines",
+	    .fix     = FIX(START_RANKS, "when all hosts have the same release: " RUN_START_WAIT)};
+
+	if (ranks_run) {
+		finding.summary = "the stop for an upgrade of the engines has not finished, and no "
+				  "rank can join";
+		finding.fix =
+		    FIXES(STEP(KILL_RANKS, "finish it, which stops all ranks: " CMD_HARM(
+					       KILL_RANKS, "dmg system stop --upgrade")),
+			  STEP(START_RANKS, "or cancel it: " RUN_START_WAIT));
+	}
+	health_add(run, HEALTH_SYSTEM_STOPPED, finding);
+}
+
 void
 health_check_ranks(struct health_run *run)
 {
@@ -227,6 +245,10 @@ health_check_ranks(struct health_run *run)
 		held += health_rank_is_held(run, rank->rank);
 		unreachable +=
 		    health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
+	}
+	if (facts->stopped_for_upgrade) {
+		report_upgrade(run, up > 0);
+		return;
 	}
 	if (held > 0 && held == facts->n_ranks)
 		return; /* HOST_MAINTENANCE says it */

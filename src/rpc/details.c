@@ -28,6 +28,7 @@ static const char *const cause_names[_RPC_CAUSE_MAX] = {
     [RPC_CAUSE_LEADER_LOST]  = "LeaderLost",
     [RPC_CAUSE_FOREIGN_RANK] = "ForeignRank",
     [RPC_CAUSE_HUNG_DISK]    = "HungDisk",
+    [RPC_CAUSE_UPGRADE]      = "EngineUpgrade",
 };
 
 /* ErrorInfo under construction. Values point to texts that live until it is packed. */

@@ -36,6 +36,7 @@
 #define RECORDS(...)  ROW("admin.PoolRecordSvc", __VA_ARGS__)
 #define RESERVE(...)  ROW("admin.MaintenanceSvc", __VA_ARGS__)
 #define REVOKED(...)  ROW("admin.RevocationSvc", __VA_ARGS__)
+#define UPGRADE(...)  ROW("admin.UpgradeSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
 #define HEALTH(...)   ROW("health.HealthSvc", __VA_ARGS__)
 #define MUTES(...)    ROW("health.MuteSvc", __VA_ARGS__)
@@ -163,6 +164,8 @@ const struct rpc_policy rpc_policies[] = {
 	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
 	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_stop_ranks")),
 
+	UPGRADE(StopForUpgrade,         ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_SERVERS | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_stop_upgrade")),
+
 	PLAN(GetPoolHandles,            SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(PoolCreatePlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
 	PLAN(PoolDestroyPlan,           OWNER,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_RANKS, NO_AUDIT),
@@ -171,6 +174,7 @@ const struct rpc_policy rpc_policies[] = {
 	PLAN(StopRanksPlan,             SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	PLAN(SystemStopPlan,            ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_CALLS_SERVERS, NO_AUDIT),
+	PLAN(UpgradeStopPlan,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_CALLS_SERVERS, NO_AUDIT),
 	/* Dry runs. Each is admitted like the method without "Plan". */
 	PLAN(EnterMaintenancePlan,      READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),
 	PLAN(PoolExtendPlan,            READER,         LEADER,  REFUSED, SERIAL,   0, NO_AUDIT),

@@ -59,6 +59,7 @@ enum rpc_cause {
 	RPC_CAUSE_LEADER_LOST,   /* NOT_LEADER from a server that had begun the change */
 	RPC_CAUSE_FOREIGN_RANK,  /* a join names the rank of another host */
 	RPC_CAUSE_HUNG_DISK,     /* see rpc/stall.h; the fault's reason names the paths */
+	RPC_CAUSE_UPGRADE,       /* a join must wait for the start after an upgrade */
 	_RPC_CAUSE_MAX
 };
 

@@ -15,6 +15,10 @@
 #define SYS_ATTR_POOL_EXCLUSION "mgmt.pool_exclusion"
 #define SYS_ATTR_REMOVED        "mgmt.removed." /* by UUID: the rank; by rank: the UUID */
 
+/* SYS_ENGINE_UPGRADE_STOPPED, and from the start on an admin.EngineUpgrade. */
+#define SYS_ATTR_ENGINE_UPGRADE    "mgmt.engine_upgrade"
+#define SYS_ENGINE_UPGRADE_STOPPED "stopped"
+
 #define SYS_RESERVATION_POWER_ON        "power_on"
 #define SYS_RESERVATION_ROLLING_RESTART "rolling_restart"
 

@@ -185,6 +185,10 @@ static const struct cli_option stop_options[] = {
      .help = "Let all engines of the system shut down by themselves", .hidden = true},
     {0, "dry-run", CLI_BOOL, offsetof(struct dmg_system_args, dry_run),
      .help = "Only show the ranks that would stop, and those that could not"},
+    {0, "upgrade", CLI_BOOL, offsetof(struct dmg_system_args, upgrade),
+     .help = "Keep all engines stopped until the next system start, also if servers restart"},
+    {0, "ignore-pools", CLI_BOOL, offsetof(struct dmg_system_args, ignore_pools),
+     .help = "With --upgrade: also if a pool moves data or does not answer (can lose data)"},
     CLI_OPTIONS_END,
 };
 

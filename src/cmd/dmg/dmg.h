@@ -172,6 +172,7 @@ struct dmg_system_args {
 	const char *ranks, *rank_hosts;
 	uint32_t    states;
 	bool        verbose, not_ok, force, full, ignore_admin_excluded, dry_run;
+	bool        upgrade, ignore_pools;
 
 	struct dmg_wait wait, rebuild; /* for ranks to join; for their data to move */
 };

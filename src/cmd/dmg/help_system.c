@@ -140,7 +140,9 @@ const struct cli_page dmg_system_help[] = {
 	 "containers without redundancy. Use `dmg system maintenance enter` to stop a part of "
 	 "the system.",
      .examples = "# Stop the whole system before you power it off\n"
-		 "dmg system stop"},
+		 "dmg system stop\n"
+		 "# Stop it before you install another release of the engine\n"
+		 "dmg system stop --upgrade"},
     {.path = "system start",
      .description =
 	 "Starts the selected engines, or all that are not in maintenance or AdminExcluded. "

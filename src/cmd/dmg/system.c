@@ -527,7 +527,28 @@ check_stop(const struct dmg_system_args *a, struct cli_error *e)
 		return dmg_incompatible(e, "full", "rank-hosts");
 	if (a->full && !str_empty(a->ranks))
 		return dmg_incompatible(e, "full", "ranks");
+	if (a->upgrade && a->full)
+		return dmg_incompatible(e, "upgrade", "full");
+	if (a->upgrade && (a->ranks != NULL || a->rank_hosts != NULL))
+		return dmg_incompatible(e, "upgrade", a->ranks != NULL ? "ranks" : "rank-hosts");
+	if (a->ignore_pools && !a->upgrade)
+		return cli_error_set(e, -EINVAL, "--ignore-pools needs --upgrade");
 	return dmg_check_filter(a, e);
+}
+
+static int
+request_stop(struct daosctl *c, const struct dmg_system_args *a, struct daosctl_rank_results *ret,
+	     struct daosctl_error *e)
+{
+	const struct daosctl_system_stop_req req = {
+	    .filter                = dmg_filter(a),
+	    .graceful              = a->full,
+	    .ignore_admin_excluded = a->ignore_admin_excluded};
+
+	if (a->upgrade)
+		return ctl_stop_for_upgrade(c, (struct ctl_upgrade_stop){a->ignore_pools, a->dry_run},
+					    ret, e);
+	return (a->dry_run ? ctl_system_stop_plan : daosctl_system_stop)(c, &req, ret, e);
 }
 
 int
@@ -540,12 +561,7 @@ dmg_system_stop(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r == 0) {
 		dmg_warn_of_stop(call, dmg_filter(a), a->dry_run);
-		r = (a->dry_run ? ctl_system_stop_plan : daosctl_system_stop)(dmg_control(call),
-					&(struct daosctl_system_stop_req){
-					    .filter                = dmg_filter(a),
-					    .graceful              = a->full,
-					    .ignore_admin_excluded = a->ignore_admin_excluded},
-					&resp, &error);
+		r = request_stop(dmg_control(call), a, &resp, &error);
 		if (r != 0) {
 			(void)dmg_error(e, r, &error);
 		} else {

@@ -18,5 +18,6 @@ room_sources = files(
   'states.c',
   'times.c',
   'treatment.c',
+  'upgrade_rules.c',
   'watched_pools.c',
 )

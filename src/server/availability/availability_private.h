@@ -73,6 +73,7 @@ struct srv_availability {
 	uint64_t                     term;    /* outcomes of earlier machines are dropped */
 	unsigned                     storing; /* changes that the next step must see */
 	bool                         ranks_ran;
+	bool                         adopts_release; /* see AVAIL_UPGRADE_ADOPT */
 	struct srv_poller            poller;
 	struct srv_exclusion         exclusion;
 	struct srv_map_check         map_check;
@@ -134,6 +135,7 @@ void srv_exclude_superseded(const struct sys_join_outcome *outcomes, size_t n, v
 void srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_start(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_stop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_stop_for_upgrade(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_stop_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* ---- driver.c ---- */

@@ -6,6 +6,7 @@
 #include "harness/embedded.h"
 #include "harness/harness.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/engine_upgrade.h"
 #include "server/absence/join_rules.h"
 #include "server/group/group.h"
 #include "server/request/join_refusal.h"
@@ -130,7 +131,10 @@ srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void
 	struct srv_availability *s  = arg;
 	const struct sys_db     *db = srv_db_get(s->deps.database);
 	const struct sys_member *m  = db != NULL ? sys_db_member(db, req->rank) : NULL;
+	int                      r  = db != NULL ? srv_upgrade_admit_join(s, req, m, f) : 0;
 
+	if (r < 0)
+		return r;
 	if (db != NULL && req->rank == DAOS_RANK_NIL && !req->replace)
 		return admit_new_storage(s, db, req, addr, f);
 	/* The join itself accepts or refuses these requests. */

@@ -2,6 +2,7 @@ room_sources = files(
   'driver.c',
   'emptying_check.c',
   'engine_times.c',
+  'engine_upgrade.c',
   'enter_exit.c',
   'exclusion.c',
   'fabric_probe.c',

@@ -1,5 +1,6 @@
 /* Creates the module, registers its handlers, and gives each term of leadership its machine. */
 #include "admin/address.pb-c.h"
+#include "admin/upgrade.pb-c.h"
 #include "common/log.h"
 #include "harness/harness.h"
 #include "mgmt/mgmt.pb-c.h"
@@ -32,11 +33,14 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemStop", srv_system_stop},
 };
 
+static const struct rpc_method_handler upgrade_handlers[] = {
+    {"StopForUpgrade", srv_stop_for_upgrade},
+};
+
 static const struct rpc_method_handler plan_handlers[] = {
-    {"EnterMaintenancePlan", srv_enter_maintenance},
-    {"ReservePlan", srv_reserve},
-    {"SystemExcludePlan", srv_system_exclude},
-    {"SystemStopPlan", srv_system_stop_plan},
+    {"EnterMaintenancePlan", srv_enter_maintenance}, {"ReservePlan", srv_reserve},
+    {"SystemExcludePlan", srv_system_exclude},       {"SystemStopPlan", srv_system_stop_plan},
+    {"UpgradeStopPlan", srv_stop_for_upgrade},
 };
 
 struct sys_db *
@@ -189,6 +193,8 @@ srv_availability_register(struct srv_availability *s, struct rpc_server *rpc)
 					      ARRAY_SIZE(address_handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
 					      ARRAY_SIZE(mgmt_handlers), s)
+		   ?: rpc_server_add_handlers(rpc, &admin__upgrade_svc__descriptor, upgrade_handlers,
+					      ARRAY_SIZE(upgrade_handlers), s)
 		   ?: rpc_server_add_handlers(rpc, &plan__plan_svc__descriptor, plan_handlers,
 					      ARRAY_SIZE(plan_handlers), s);
 }

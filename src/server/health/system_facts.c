@@ -188,6 +188,9 @@ with_attributes(const struct sys_db *db, Health__SystemFacts facts, srv_facts_fn
 		rows[facts.n_reservations++] = r->msg;
 	if (db != NULL && sys_db_attr(db, SYS_ATTR_REPLICAS_REMOVED) != NULL)
 		facts.removed_replicas = TEXT(sys_db_attr(db, SYS_ATTR_REPLICAS_REMOVED));
+	facts.stopped_for_upgrade =
+	    db != NULL &&
+	    str_eq(sys_db_attr(db, SYS_ATTR_ENGINE_UPGRADE) ?: "", SYS_ENGINE_UPGRADE_STOPPED);
 	facts.reservations        = rows;
 	facts.reservations_digest = sys_reservations_digest_text(&table, digest);
 	return fn(&facts, arg);

@@ -62,7 +62,10 @@ bool srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s);
 
 /* On the leader: the decisions about absent ranks, which server/availability makes. */
 struct srv_rank_policy {
-	/* 0: the join goes into a batch. -EBUSY: its server must repeat it. addr is its control address. */
+	/*
+	 * 0: the join goes into a batch. -EBUSY: its server must repeat it. -EHOSTDOWN: the engine must
+	 * wait for the start after an upgrade. addr is its control address.
+	 */
 	int (*admit)(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void *arg);
 	/* A batch of joins was stored. */
 	void (*joined)(const struct sys_join_outcome *outcomes, size_t n, void *arg);

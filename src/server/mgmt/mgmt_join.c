@@ -564,5 +564,5 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		return;
 	if (j != NULL)
 		join_free(j);
-	srv_call_fail(call, r, &f);
+	srv_call_fail_with(call, r, &f, r == -EHOSTDOWN ? RPC_CAUSE_UPGRADE : RPC_CAUSE_NONE);
 }
