@@ -20,6 +20,7 @@
 #include "harness/harness_private.h"
 #include "harness/launch.h"
 #include "harness/launch_check.h"
+#include "harness/write_times.h"
 #include "storage/storage.h"
 
 extern char **environ;
@@ -494,6 +495,11 @@ har_instance_notify_ready(struct har_instance *i, const struct har_notify *n, st
 	if (r < 0)
 		return r;
 	har_faults_examine(i);
+	r = har_write_times_admit(i, f);
+	if (r < 0) {
+		start_failed(i, f);
+		return r;
+	}
 	i->sb.incarnation = n->incarnation;
 	(void)snprintf(i->sb.fault_domain, sizeof(i->sb.fault_domain), "%s", i->h->fault_domain);
 	r = har_work_start(i, har_embedded_owns_storage(i) ? WORK_SUPERBLOCK : WORK_START, notified_done);

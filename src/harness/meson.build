@@ -23,5 +23,6 @@ room_sources = files(
   'starts.c',
   'state.c',
   'superblock.c',
+  'write_times.c',
 )
 room_args += '-DCORRECTIONS_DIR="' + corrections_dir + '"'

@@ -24,6 +24,7 @@
 #define SUPERBLOCK_MAX_BYTES 8192
 #define DATABASE_PREFIX      "# database: "
 #define SYSTEM_ID_PREFIX     "# system_id: "
+#define WRITE_TIMES_LINE     "# write_times: stored"
 #define SYSTEM_ID_DIGITS     16
 
 static const char *const checksum_attrs[] = {"user.daos.crc32", "trusted.daos.crc32"};
@@ -101,6 +102,8 @@ har_superblock_format(const struct har_superblock *sb, struct strbuf *b)
 		strbuf_addf(b, SYSTEM_ID_PREFIX "%016" PRIx64 "\n", sb->system_id);
 	if (sb->database.id != 0)
 		strbuf_addf(b, DATABASE_PREFIX "%s\n", db_ref_text(sb->database, database));
+	if (sb->has_write_times)
+		strbuf_add(b, WRITE_TIMES_LINE "\n");
 }
 
 /* ---- parsing ---- */
@@ -319,6 +322,13 @@ parse_database(struct parse *p, size_t line, const char *value, size_t len)
 	return 0;
 }
 
+static int
+parse_write_times(struct parse *p, size_t line, const char *value, size_t len)
+{
+	p->sb->has_write_times = true;
+	return 0;
+}
+
 /* libyaml skips comments, so the lines are looked for in the text, which ends in a newline. */
 static int
 parse_comments(struct parse *p, const char *text, size_t len)
@@ -326,7 +336,9 @@ parse_comments(struct parse *p, const char *text, size_t len)
 	static const struct {
 		const char *prefix;
 		int (*parse)(struct parse *p, size_t line, const char *value, size_t len);
-	} keys[] = {{SYSTEM_ID_PREFIX, parse_system_id}, {DATABASE_PREFIX, parse_database}};
+	} keys[] = {{SYSTEM_ID_PREFIX, parse_system_id},
+		    {DATABASE_PREFIX, parse_database},
+		    {WRITE_TIMES_LINE, parse_write_times}};
 	const char *end;
 	int         r = 0;
 

@@ -7,7 +7,8 @@
  * form alone. One written by DAOS 2.6 has no incarnation; it reads as 0.
  *
  * Two added lines name the system and the database that the host follows: `# system_id: HEX` and
- * `# database: HEX.NUMBER`. They are YAML comments because earlier releases refuse unknown keys. Those and
+ * `# database: HEX.NUMBER`. A third, `# write_times: stored`, says what the pools contain.
+ * They are YAML comments because earlier releases refuse unknown keys. Those and
  * upstream drop them when they rewrite the file.
  */
 #pragma once
@@ -31,6 +32,7 @@ struct har_superblock {
 	uint64_t    incarnation;
 	uint64_t    system_id; /* 0: none recorded */
 	struct db_ref database;
+	bool          has_write_times; /* an engine has run here that stores them in every pool */
 };
 
 /* A fresh one with a new random UUID and no rank. An empty system name becomes `daos_engine`. */

@@ -294,3 +294,34 @@ teardown() { end_host; }
 	[ -z "$(nm --dynamic --defined-only "$BIN/daos_server_corrections.so")" ]
 	[ "$(readelf -d "$BIN/daos_server_corrections.so" | grep -o '\[lib.*\]')" = '[libc.so.6]' ]
 }
+
+@test "after a release that stores the times of writes, an older one runs only with its corrections" {
+	newer=$("$TOP/scripts/engine-table" releases | xargs -n 1 | tail -n 1)
+	make_version "$newer" "$H/newer"
+	config_line 'disable_engine_corrections: true'
+	start
+	ln -sf "$H/newer" "$H/engine"
+	restart_engine
+
+	dmg system stop --upgrade
+	ln -sf "$STAND_IN/engine_lazy" "$H/engine"
+	stop_server
+	start_installed
+	wait_until 20 server_said 'would write wrong parity'
+	run -1 dmg system start
+	[[ $output == *'would write wrong parity'*'disable_engine_corrections is set'* ]]
+
+	config_set /disable_engine_corrections/d
+	reexec
+	dmg system start --wait
+	is_corrected
+
+	dmg system stop
+	use_script "LD_PRELOAD= exec $STAND_IN/engine_lazy"
+	run -1 dmg system start
+	[[ $output == *'would write wrong parity'*'must pass on LD_PRELOAD'* ]]
+
+	make_unknown_version
+	ln -sf "$H/unknown" "$H/engine"
+	dmg system start --wait
+}
