@@ -1,29 +1,73 @@
 #!/usr/bin/env bats
-# The steps of docs/upgrade.md for new servers and a new engine, under fio. It needs:
-#   PREVIOUS_BIN   the directory with daos_server, daos_hwprobe and daos_server_corrections.so of release 0.7.0
-#   NEW_ENGINE     a daos_engine of another version than 2.8.0
-#   QUALIFICATION  the result of this build's daos_qualify for that engine
+# The blocks of "Upgrade the engines" in docs/upgrade.md. RELEASES names a directory with an installation of DAOS for each
+# of 2.8.0, 2.8.1 and 2.8.2, as RELEASES/2.8.0/bin/daos_engine. The clients are those of UPSTREAM_BIN throughout.
 bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
 
-problems() { dmg_json system health | jq -r '[.response.problems[]?.id] | unique | join(" ")'; }
-has_problems() { [ "$(problems)" = "$1" ]; }
-install_release() { cp --remove-destination "$1"/{daos_server,daos_hwprobe,daos_server_corrections.so} "$PROGRAMS"; }
+setup() { [ -n "${RELEASES:-}" ] || skip 'needs RELEASES'; }
 
-runs_new_engine() { [ "/proc/$(engine_pids)/exe" -ef "$NEW_ENGINE" ]; }
+# ---- packages ----
 
-@test "a system of release 0.7.0 moves to this release and a qualified engine, and ends corrected" {
+link_release() { ln -sfn "$RELEASES/$1" "$H/daos"; }
+use_own_installation() {
+	link_release "$1"
+	config_line "engine_path: $H/daos/bin/daos_engine"
+	config_set "s|\[LD_LIBRARY_PATH, |[|; s|env_vars: \[|&'LD_LIBRARY_PATH=$H/daos/lib64:$H/daos/lib64/daos_srv:${LD_LIBRARY_PATH:-/usr/lib}', |"
+}
+
+# upgradable_site HOSTS RELEASE: logging_site calls start_site when it has written the configurations.
+upgradable_site() {
+	local first=$2
+	eval "plain_$(declare -f start_site)"
+	start_site() { each_host use_own_installation "$first" && plain_start_site "$@"; }
+	modelled_site "$1"
+}
+
+# Upstream's package replaces the files and stops the server, and our triggers start it again.
+dnf() {
+	on "$host" link_release "${3#daos-server-}" &&
+		on "$host" stop_server &&
+		start_host ours "$host"
+}
+systemctl() { on "$host" server_alive; }
+clush() {
+	local host status=0
+	for host in $3; do
+		[ -n "${HOSTS[host]:-}" ] && eval "$4" || status=1
+	done
+	return $status
+}
+
+step() { block upgrade "upgrade-the-engines.$1"; }
+# install_on HOSTS RELEASE
+install_on() { servers=$1 release=$2 step 2; }
+all_hosts() { seq -s ' ' "$N_HOSTS"; }
+
+runs_release() { [ "/proc/$(engine_pids)/exe" -ef "$RELEASES/$1/bin/daos_engine" ]; }
+has_no_engine() { [ -z "$(engine_pids)" ]; }
+stays_stopped() { wait_until 200 logged 'stays stopped' && wait_until 60 has_no_engine; }
+map_version() { pool_field .version; }
+is_calm() { ! says 'POWER_ON_WAIT\|^\[ERROR' health && [ -z "$(dmg_json system maintenance list | jq '.response.reservations[]?')" ]; }
+
+# move_to RELEASE
+move_to() {
+	local before
+	before=$(map_version)
+	step 1
+	install_on "$(all_hosts)" "$1"
+	each_host stays_stopped
+	step 3
+	each_host runs_release "$1"
+	wait_until 200 is_calm
+	[ "$(map_version)" = "$before" ]
+	echo "the engines run $1" | note
+}
+
+# ---- data ----
+
+start_fio() {
 	local box
-	[[ -n ${PREVIOUS_BIN:-} && -n ${NEW_ENGINE:-} && -n ${QUALIFICATION:-} ]] ||
-		skip 'needs PREVIOUS_BIN, NEW_ENGINE and QUALIFICATION'
-	export DAOS_DTX_BATCHED_ULT_MAX=0
-	new_site 3 upstream
-	install_release "$PREVIOUS_BIN"
-	each_host config_line 'crt_timeout: 15'
-	start_site ours
-	start_agent
-	create_pool -P rd_fac:1 tank
 	for box in RP_2G1 EC_2P1G1; do
 		new_box $box
 		mount_box $box
@@ -31,31 +75,144 @@ runs_new_engine() { [ "/proc/$(engine_pids)/exe" -ef "$NEW_ENGINE" ]; }
 	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
 	LOAD_PID=$!
 	wait_until 200 test -s "$H/round"
-
-	install_release "$BIN"
-	reexec_all
-	wait_until 60 has_problems ENGINE_UNCORRECTED
-	install -m 0644 "$QUALIFICATION" "$H/conf/engine_qualification.json"
-	each_host config_line "engine_qualification: $H/conf/engine_qualification.json"
-	reexec_all
-	wait_until 60 has_problems 'ENGINE_UNCORRECTED QUALIFICATION_IGNORED'
-	ln -sf "$NEW_ENGINE" "$PROGRAMS/daos_engine"
-	wait_until 60 has_problems ENGINE_UNCORRECTED
-	run -1 dmg system health
-	[[ $output == *'dmg system rolling-restart'* ]]
-	dmg system rolling-restart
-
-	wait_until 120 dmg system health
-	each_host runs_new_engine
-	[ "$(grep -h '^defect ' "$H"/*/run/.daos_engine0.corrections | grep -c ': active$')" = $((3 * 18)) ]
+}
+has_round() { [ "$(<"$H/round")" -ge "$1" ]; }
+# The round that was interrupted has ended, and so has a whole one.
+fio_goes_on() { wait_until 400 has_round $(($(<"$H/round") + 2)); }
+stop_fio() {
 	touch "$H/stop"
 	wait "$LOAD_PID"
+	LOAD_PID=
 	echo "fio has written and verified $(<"$H/round") rounds" | note
-	containers_are_consistent
-	lose_rank "$(rank_of 3)"
-	for box in "${BOXES[@]}"; do
+}
+
+# With the default properties of the running release.
+add_containers() {
+	local class
+	for class in RP_2G1 EC_2P1G1; do
+		fill tank "$class-$1" $class --dir-oclass RP_2G1
+		ADDED+=("$class-$1")
+		BOXES+=("$class-$1")
+	done
+}
+
+has_every_byte() {
+	local box
+	for box in RP_2G1 EC_2P1G1; do
 		umount "$H/$box"
-		mount_box "$box"
+		mount_box $box
 	done
 	run_fio "$(<"$H/round")" --verify_only
+	for box in "${ADDED[@]}"; do
+		is_intact "tank/$box"
+	done
+}
+
+# lose_host I: returns when the pool has rebuilt its data.
+lose_host() {
+	cut_power "$1"
+	wait_until 600 is_rebuilt tank "$N_TARGETS"
+}
+
+@test "a system goes from 2.8.0 to 2.8.1 to 2.8.2 and back one step under fio, and then survives the loss of a host" {
+	local stage=0 next
+	upgradable_site 4 2.8.0
+	start_fio
+	add_containers $stage
+	for next in 2.8.1 2.8.2 2.8.1; do
+		move_to $next
+		fio_goes_on
+		add_containers $((++stage))
+	done
+	stop_fio
+	await_pass vos "$(epoch)" # from here on, only the parity has the overwrites
+	containers_are_consistent
+	lose_host 4
+	has_every_byte
+	containers_are_consistent
+}
+
+@test "a host stays off and returns with the old release, and each step is interrupted or repeated" {
+	local before
+	upgradable_site 4 2.8.0
+	start_fio
+	add_containers old
+	before=$(map_version)
+
+	step 1
+	shut_down 4
+	run ! step 1
+	install_on '1 2' 2.8.1
+	reboot_host 3
+	on 3 stays_stopped
+	run ! step 3
+	[[ $output == *'different releases'* ]]
+	all_joined 0
+	install_on '1 2 3' 2.8.1
+	run ! step 3
+	wait_until 200 all_joined 3
+
+	start_host ours 4
+	on 4 wait_until 200 logged 'was started with 2.8.1'
+	expect 'was started with 2.8.1' health
+	run ! step 3
+	all_joined 3
+	install_on 4 2.8.1
+	step 3
+	step 3
+	each_host runs_release 2.8.1
+	fio_goes_on
+	wait_until 200 is_calm
+	[ "$(map_version)" = "$before" ]
+
+	add_containers new
+	stop_fio
+	lose_host 3
+	has_every_byte
+	containers_are_consistent
+}
+
+# overwrite CONTAINER...: a part of eight stripes in each. Returns when aggregation has passed.
+overwrite() {
+	local box stripe
+	for box; do
+		for stripe in {0..7}; do
+			dd if=/dev/urandom of="$H/$box/value" bs=4k count=1 seek=$((stripe * 256)) conv=notrunc status=none
+		done
+	done
+	await_pass vos "$(epoch)"
+}
+is_consistent() { daos container check tank "$1" | tee >(xargs echo "$1:" | note) | grep -x 'inconsistent: 0' >/dev/null; }
+# A new file has no checksum.
+forget_write_times() {
+	local file=$H/meta/daos_control/engine0/superblock
+	grep -v '^# write_times' "$file" >"$file.new" && mv "$file.new" "$file"
+}
+
+@test "after 2.8.2, an older engine keeps the parity with corrections, and is refused without, because it would not" {
+	local box
+	TARGETS=1 upgradable_site 3 2.8.2
+	BOXES=(corrected plain)
+	for box in "${BOXES[@]}"; do
+		fill tank "$box" EC_2P1G1 --dir-oclass RP_2G1
+		mount_box "$box"
+	done
+	overwrite corrected plain
+	move_to 2.8.1
+	overwrite corrected
+	is_consistent corrected
+	is_consistent plain
+
+	step 1
+	each_host config_line 'disable_engine_corrections: true'
+	install_on "$(all_hosts)" 2.8.1
+	run ! step 3
+	[[ $output == *'would write wrong parity'* ]]
+	all_joined 0
+
+	each_host stop_server
+	each_host forget_write_times
+	start_site ours
+	overwrite plain
+	daos container check tank plain | grep -x 'inconsistent: 1'
 }
