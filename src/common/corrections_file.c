@@ -1,6 +1,7 @@
 /* Reads and writes the lines. */
 #include "common/corrections_file.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/uio.h>
@@ -75,9 +76,56 @@ corrections_file_write(int fd, const struct corrections_build *build)
 	return dprintf(fd, "library: %s\n", identity->library) < 0 ? -errno : 0;
 }
 
+struct choice {
+	const char *version, *ids;
+};
+
+static void
+choose(const char *version, const char *ids, void *arg)
+{
+	struct choice *choice = arg;
+
+	if (strcmp(version, choice->version) == 0)
+		choice->ids = ids;
+}
+
+const char *
+corrections_file_answer(const char *version, int *ret_fd)
+{
+	static char                     text[CORRECTIONS_FILE_MAX];
+	static struct corrections_build tested, loaded;
+	struct choice                   choice = {version, ""};
+	const char                     *path   = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
+	_cleanup_(closep) int           fd     = open(path ?: "", O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0 || fcntl(fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 ||
+	    read(fd, text, sizeof(text) - 1) < 0 || ftruncate(fd, 0) != 0 ||
+	    lseek(fd, 0, SEEK_SET) != 0)
+		return NULL;
+	corrections_file_parse(text, &tested, CORRECTIONS_RELEASE, choose, &choice);
+	engine_identity_add_loaded(&loaded.identity);
+	if (engine_identity_equal(&tested.identity, &loaded.identity))
+		loaded = (struct corrections_build){tested.result, tested.corrected, tested.absent,
+						    loaded.identity};
+	if (corrections_file_write(fd, &loaded) != 0)
+		return NULL;
+	*ret_fd = TAKE_FD(fd);
+	return loaded.result ?: choice.ids;
+}
+
+bool
+corrections_list_has(const char *ids, const char *id)
+{
+	for (const char *at = ids; (at = strstr(at, id)) != NULL; at++)
+		if ((at == ids || at[-1] == ' ') &&
+		    (at[strlen(id)] == ',' || at[strlen(id)] == '\0'))
+			return true;
+	return false;
+}
+
 /* Without stdio, whose buffers can exceed the stack of a user-level thread. */
-void
-corrections_file_add(int fd, const char *prefix, const char *name, const char *value)
+static void
+add_line(int fd, const char *prefix, const char *name, const char *value)
 {
 	const char  *parts[] = {prefix, name, ": ", value, "\n"};
 	struct iovec line[ARRAY_SIZE(parts)];
@@ -85,4 +133,19 @@ corrections_file_add(int fd, const char *prefix, const char *name, const char *v
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		line[i] = (struct iovec){TEXT(parts[i]), strlen(parts[i])};
 	(void)!writev(fd, line, ARRAY_SIZE(line)); /* a defect without a line is uncorrected */
+}
+
+void
+corrections_file_add(int fd, const char *id, const char *reason)
+{
+	add_line(fd, CORRECTIONS_DEFECT, id, reason ?: CORRECTIONS_ACTIVE);
+}
+
+void
+corrections_file_revoke(int fd, const char *id)
+{
+	static const char reason[] = "a structure has an unknown layout";
+
+	corrections_file_add(fd, id, reason);
+	add_line(STDERR_FILENO, CORRECTIONS_CHANGED, id, reason);
 }

@@ -48,5 +48,14 @@ void corrections_file_parse(char *text, struct corrections_build *ret, const cha
 			    void *arg);
 /* Returns 0 or a negative errno. */
 int corrections_file_write(int fd, const struct corrections_build *build);
-/* Any thread may call it, and it uses little stack. */
-void corrections_file_add(int fd, const char *prefix, const char *name, const char *value);
+
+/*
+ * For the library: replaces the request by the head of the report, and returns the ids that the server
+ * wants for this process, or NULL with errno. *ret_fd stays open, for its lock.
+ */
+const char *corrections_file_answer(const char *version, int *ret_fd);
+bool        corrections_list_has(const char *ids, const char *id);
+/* `reason` is NULL for an active correction. */
+void corrections_file_add(int fd, const char *id, const char *reason);
+/* For a structure with an unknown layout. Any thread may call it, and it uses little stack. */
+void corrections_file_revoke(int fd, const char *id);

@@ -4,7 +4,6 @@
  * make it, such as the shell of a wrapper script, the library does nothing.
  */
 #include <dlfcn.h>
-#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,15 +19,13 @@ static const char *const ids[] = {ENGINE_WRAPPED_IDS};
 
 static const struct correction {
 	enum engine_defect defect;
-	struct import     *imports[6]; /* ends with NULL; all of them are installed, or none */
-	uint64_t           needs;      /* an earlier row, whose imports this row has too */
+	struct import     *imports[5]; /* ends with NULL; all of them are installed, or none */
+	uint64_t           needs;      /* an earlier row, whose imports it uses too */
 } corrections[] = {
     {DEFECT_SKIPPED_OBJECTS, {&boundary_import}},
     {DEFECT_PARITY_AFTER_RESTART, {&aggregation_import}},
     {DEFECT_PARITY_AFTER_SNAPSHOT, {&aggregation_import, &iterate_import}},
-    {DEFECT_GARBAGE_AFTER_SNAPSHOT,
-     {&aggregation_import, &iterate_import},
-     BIT(DEFECT_PARITY_AFTER_SNAPSHOT)},
+    {DEFECT_GARBAGE_AFTER_SNAPSHOT, {NULL}, BIT(DEFECT_PARITY_AFTER_SNAPSHOT)},
     {DEFECT_ZEROED_BYTE, {&fetch_import}},
     {DEFECT_FAILING_REBUILD, {&unpack_import}},
     {DEFECT_DROPPED_BATCH, {&unpack_import}},
@@ -42,7 +39,7 @@ static const struct correction {
     {DEFECT_SMALL_EXTENTS, {&size_import}},
     {DEFECT_HOLE_EPOCHS, {&unpack_import, &compare_import}},
     {DEFECT_OVERLOOKED_WRITES,
-     {&aggregation_import, &rebuild_import, &last_write_import},
+     {&rebuild_import, &last_write_import},
      BIT(DEFECT_PARITY_AFTER_RESTART)},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
@@ -50,18 +47,12 @@ static const struct correction {
     {DEFECT_COPYING_UPGRADE,
      {&pool_read_import, &pool_write_import, &entry_import, &container_write_import}},
     {DEFECT_STORED_TIMES,
-     {&aggregation_import, &transaction_import, &object_time_import, &key_time_import},
+     {&transaction_import, &object_time_import, &key_time_import},
      BIT(DEFECT_PARITY_AFTER_RESTART)},
     {DEFECT_OLD_VERSION, {&change_import, &start_import}},
-    {DEFECT_OUTDATED_REBUILD,
-     {&change_import, &start_import, &report_import, &discard_import},
-     BIT(DEFECT_OLD_VERSION)},
-    {DEFECT_FAILED_ADDITION,
-     {&change_import, &start_import, &report_import, &discard_import, &absent_import},
-     BIT(DEFECT_OUTDATED_REBUILD)},
-    {DEFECT_REVIVED_SHARDS,
-     {&change_import, &start_import, &report_import, &discard_import, &end_import},
-     BIT(DEFECT_OUTDATED_REBUILD)},
+    {DEFECT_OUTDATED_REBUILD, {&report_import, &discard_import}, BIT(DEFECT_OLD_VERSION)},
+    {DEFECT_FAILED_ADDITION, {&absent_import}, BIT(DEFECT_OUTDATED_REBUILD)},
+    {DEFECT_REVIVED_SHARDS, {&end_import}, BIT(DEFECT_OUTDATED_REBUILD)},
     {DEFECT_SECOND_EXTENSION, {&change_import, &store_import}},
     {DEFECT_UNPREPARED_TASK, {&job_import}},
 };
@@ -137,83 +128,38 @@ install(const struct correction *c)
 	return why;
 }
 
-struct choice {
-	const char *version, *ids;
-};
-
-static void
-choose(const char *version, const char *wanted, void *arg)
-{
-	struct choice *choice = arg;
-
-	if (strcmp(version, choice->version) == 0)
-		choice->ids = wanted;
-}
-
-/* Returns the ids that the server wants for this engine, or NULL. The file stays open, for its lock. */
-static const char *
-open_report(const char *version)
-{
-	static char                     text[CORRECTIONS_FILE_MAX];
-	static struct corrections_build tested, loaded;
-	struct choice                   choice = {version, ""};
-	const char                     *path   = secure_getenv(CORRECTIONS_REPORT_VARIABLE);
-
-	report = path != NULL ? open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;
-	if (report < 0 || fcntl(report, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0 ||
-	    read(report, text, sizeof(text) - 1) < 0 || ftruncate(report, 0) != 0 ||
-	    lseek(report, 0, SEEK_SET) != 0)
-		return NULL;
-	corrections_file_parse(text, &tested, CORRECTIONS_RELEASE, choose, &choice);
-	engine_identity_add_loaded(&loaded.identity);
-	if (engine_identity_equal(&tested.identity, &loaded.identity))
-		loaded = (struct corrections_build){tested.result, tested.corrected, tested.absent,
-						    loaded.identity};
-	return corrections_file_write(report, &loaded) == 0 ? loaded.result ?: choice.ids : NULL;
-}
-
-static bool
-is_listed(const char *list, const char *id)
-{
-	for (const char *at = list; (at = strstr(at, id)) != NULL; at++)
-		if ((at == list || at[-1] == ' ') && strchr(",", at[strlen(id)]) != NULL)
-			return true;
-	return false;
-}
-
 static void
 install_all(const char *version)
 {
-	const char *wanted = open_report(version);
+	const char *wanted = corrections_file_answer(version, &report);
 
 	if (wanted == NULL) {
 		perror(CORRECTIONS_LIBRARY
 		       " is off: it cannot write to $" CORRECTIONS_REPORT_VARIABLE);
-		closep(&report);
 		return;
 	}
 	for (const struct correction *c = corrections; c < corrections + ARRAY_SIZE(corrections);
 	     c++)
-		if (is_listed(wanted, ids[c->defect]))
-			corrections_file_add(report, CORRECTIONS_DEFECT, ids[c->defect],
-					     install(c) ?: CORRECTIONS_ACTIVE);
+		if (corrections_list_has(wanted, ids[c->defect]))
+			corrections_file_add(report, ids[c->defect], install(c));
 }
 
 void
 correction_revoke(const struct import *import)
 {
-	static atomic_bool is_revoked[ARRAY_SIZE(ids)];
-	const char        *why = "a structure has an unknown layout";
+	static _Atomic uint64_t revoked;
+	uint64_t                users = 0;
 
 	for (const struct correction *c = corrections; c < corrections + ARRAY_SIZE(corrections);
-	     c++)
-		for (struct import *const *i = c->imports; corrects(c->defect) && *i != NULL; i++)
-			if (*i == import && !atomic_exchange(&is_revoked[c->defect], true)) {
-				corrections_file_add(report, CORRECTIONS_DEFECT, ids[c->defect],
-						     why);
-				corrections_file_add(STDERR_FILENO, CORRECTIONS_CHANGED,
-						     ids[c->defect], why);
-			}
+	     c++) {
+		uint64_t bit = BIT(c->defect) & installed;
+
+		users |= (c->needs & users) != 0 ? bit : 0;
+		for (struct import *const *i = c->imports; *i != NULL; i++)
+			users |= *i == import ? bit : 0;
+		if ((users & bit) != 0 && (atomic_fetch_or(&revoked, bit) & bit) == 0)
+			corrections_file_revoke(report, ids[c->defect]);
+	}
 }
 
 static void *
