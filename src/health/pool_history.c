@@ -2,6 +2,7 @@
 #include "health/pool_history.h"
 
 #include "health/health_private.h"
+#include "health/releases.h"
 
 struct view {
 	struct rank_set excluded, unrebuilt;
@@ -137,6 +138,17 @@ parse_stored(const Health__PoolHistory *history, struct view *ret)
 		   ?: health_ranks_remove(&ret->returning, &ret->excluded);
 }
 
+/* An unrebuilt rank that the map does not exclude is being taken back. */
+static int
+note_move(Health__PoolHistory *history, const struct view *now, const Health__PoolStatus *status)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+	bool returns = !health_ranks_within(&now->unrebuilt, &now->excluded);
+	int  r = health_pool_has_move(status, returns) ? health_used_ranks(status, &used) : 0;
+
+	return r ?: store(&history->moving_ranks, &used);
+}
+
 int
 health_history_observe(Health__PoolHistory *history, const struct health_observation *o)
 {
@@ -158,7 +170,8 @@ health_history_observe(Health__PoolHistory *history, const struct health_observa
 	if (r < 0)
 		return r;
 	history->degraded = o->status->degraded;
-	return store(&history->excluded_ranks, &now.excluded)
+	return note_move(history, &now, o->status)
+		   ?: store(&history->excluded_ranks, &now.excluded)
 		   ?: store(&history->unrebuilt_ranks, &now.unrebuilt)
 		   ?: store(&history->drained_ranks, &drained);
 }

@@ -8,6 +8,7 @@
 #include "common/engine_defects.h"
 #include "common/error_cause.h"
 #include "health/fix_commands.h"
+#include "health/health.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 
@@ -22,8 +23,8 @@ health_engine_release_of(const Health__Engine *engine)
 	    str_eq(engine->version->text, ENGINE_VERSION_EMBEDDED) ||
 	    str_eq(engine->next_version->text, ENGINE_VERSION_EMBEDDED))
 		return release;
-	release.runs = engine->state == HEALTH__ENGINE__STATE__READY ||
-		       engine->state == HEALTH__ENGINE__STATE__JOINING;
+	release.is_joining = engine->state == HEALTH__ENGINE__STATE__JOINING;
+	release.runs       = engine->state == HEALTH__ENGINE__STATE__READY || release.is_joining;
 	(void)snprintf(release.running, sizeof(release.running), "%s", engine->version->text);
 	(void)snprintf(release.installed, sizeof(release.installed), "%s",
 		       engine->next_version->text);
@@ -56,6 +57,8 @@ health_releases_add(struct health_releases *releases, uint32_t rank,
 {
 	struct health_release *release;
 
+	if (engine->is_joining && rank_set_add(&releases->joining, rank) < 0)
+		return -ENOMEM;
 	if (engine->runs) {
 		release = find_or_add(releases, engine->running);
 		if (release == NULL || rank_set_add(&release->running, rank) < 0)
@@ -75,6 +78,7 @@ health_releases_fini(struct health_releases *releases)
 		rank_set_fini(&release->installed);
 	}
 	vec_fini(&releases->list);
+	rank_set_fini(&releases->joining);
 	rank_set_fini(&releases->silent);
 }
 
@@ -93,7 +97,8 @@ health_releases_among(const struct health_releases *all, const struct rank_set *
 		    rank_set_intersect(&from->installed, ranks, &to->installed) < 0)
 			return -ENOMEM;
 	}
-	return rank_set_intersect(&all->silent, ranks, &out->silent);
+	return rank_set_intersect(&all->joining, ranks, &out->joining)
+		   ?: rank_set_intersect(&all->silent, ranks, &out->silent);
 }
 
 bool
@@ -227,14 +232,14 @@ health_may_move(const struct health_releases *releases, const char *pool, struct
 }
 
 bool
-health_pool_has_move(const Health__PoolStatus *status)
+health_pool_has_move(const Health__PoolStatus *status, bool returns)
 {
 	if (status->rebuild == HEALTH__POOL_STATUS__REBUILD__IDLE)
 		return false;
 	if (status->rebuild == HEALTH__POOL_STATUS__REBUILD__FAILED &&
 	    !status->rebuild_keeps_failing)
 		return false;
-	return !status->degraded || status->fills_targets;
+	return !status->degraded || status->fills_targets || returns;
 }
 
 /* In a pool that is mixed already, a refusal would prevent nothing, and block the way out. */
@@ -247,16 +252,17 @@ health_may_join_move(const struct health_releases *others, uint32_t rank, const 
 	vec_foreach (&others->list, candidate) {
 		if (rank_set_empty(&candidate->running))
 			continue;
-		if (!health_releases_conflict(candidate->text, release))
+		if (health_releases_conflict(candidate->text, release))
+			other = candidate;
+		else if (!health_ranks_within(&candidate->running, &others->joining))
 			return 0;
-		other = candidate;
 	}
 	if (other == NULL)
 		return 0;
 	return fault_plain(f, -EXDEV,
 			   "pool %s" CAUSE_TEXT_MIXED ": rank %u has started with %s, while the "
 			   "pool moves data on %s; " MARK_FIX
-			   "install the pool's release on this host again; then: " CMD(
-			       "dmg system start --ranks %u"),
+			   "install the release with which the move began on all hosts of the pool "
+			   "again; then: " CMD("dmg system start --ranks %u"),
 			   pool, rank, name_of(release), name_of(other->text), rank);
 }

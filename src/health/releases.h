@@ -15,7 +15,7 @@
 
 /* What a host reports about one engine. Zeroes: nothing, as for the embedded engine. */
 struct health_engine_release {
-	bool runs;
+	bool runs, is_joining;
 	char running[ENGINE_VERSION_SIZE]; /* "" is a release too: one that cannot be determined */
 	char
 	    installed[ENGINE_VERSION_SIZE]; /* "": not known, as behind a script that has not run */
@@ -30,6 +30,7 @@ struct health_release {
 /* Ranks by release. Zeroes: none. */
 struct health_releases {
 	VEC(struct health_release) list; /* the oldest first; each has a rank */
+	struct rank_set joining;         /* they run, but the leader may yet refuse them */
 	struct rank_set silent;          /* they may run, and their hosts have not said what */
 };
 
@@ -60,8 +61,11 @@ int health_moving_ranks(const Health__PoolStatus *status, const uint32_t *servic
  */
 int health_may_move(const struct health_releases *releases, const char *pool, struct fault *f);
 
-/* Whether a move runs, is queued, or may be taken up again. The rebuild after a failure is none. */
-bool health_pool_has_move(const Health__PoolStatus *status);
+/*
+ * Whether a move runs, is queued, or may be taken up again. The rebuild after a failure is none.
+ * `returns`: the pool is known to take a rank back before its rebuild.
+ */
+bool health_pool_has_move(const Health__PoolStatus *status, bool returns);
 /* Whether the rank may join the others of such a move with this release. 0, or -EXDEV with f. */
 int health_may_join_move(const struct health_releases *others, uint32_t rank, const char *release,
 			 const char *pool, struct fault *f);

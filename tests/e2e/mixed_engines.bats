@@ -190,7 +190,7 @@ is_mixed() { [[ $(problem ENGINE_MIXED summary) == *"$1" ]]; }
 @test "no rank brings another release into a move that runs" {
 	new_system $OLD $OLD $OLD $OLD $OLD
 	pool_is 0-3 '' BUSY
-	[ "$(dmg_json system health --refresh | jq '[.response.problems[] | select(.id == "POOL_REBUILDING")] | length')" = 1 ]
+	wait_until 30 grep -rqs mgmt.pool_history "$H/1/scm0/control_raft"
 	restart_with 5 $NEW
 	dmg system stop --force --ranks 3
 	on 4 install_engine $NEW
@@ -199,6 +199,18 @@ is_mixed() { [[ $(problem ENGINE_MIXED summary) == *"$1" ]]; }
 	[[ $(problem ENGINE_REFUSED summary) == *"rank 3 has started with $NEW, while the pool moves data on $OLD"* ]]
 	on 4 install_engine $OLD
 	dmg system start --wait --ranks 3
+
+	# The only leader restarts, and has asked no pool yet.
+	kill_host 1
+	on 1 install_engine $NEW
+	on 1 start_server
+	wait_until 30 reports ENGINE_REFUSED "$NET.1:$PORT"
+	[[ $(problem ENGINE_REFUSED summary) == *"rank 0 has started with $NEW"* ]]
+	on 1 install_engine $OLD
+	dmg system start --wait --ranks 0
+
+	pool_is 0-3 ''
+	wait_until 60 restart_with 4 $NEW
 }
 
 @test "a new leader refuses a mix and a silent host, but not a dead one" {

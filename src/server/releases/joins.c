@@ -1,11 +1,14 @@
 /*
  * An engine that restarts during a move takes part in the rest of it, so it must not bring another
- * release. The poller's latest maps serve, and so a join waits only while some pool moves data.
+ * release. The pools' histories say which moves are unfinished, also to a new leader and after an
+ * outage, when no pool can be asked. No other join waits.
  */
 #include <stdio.h>
 
-#include "server/poolquery/poolquery.h"
+#include "health/pool_history.h"
+#include "loop/loop.h"
 #include "server/releases/releases_private.h"
+#include "system/attr_message.h"
 #include "transport/call.h"
 
 #define CHECK_MS 60000 /* each step has a limit of its own */
@@ -26,17 +29,23 @@ struct join {
 
 /* 1 if the rank takes part in a move of the pool, whose other ranks *others then gets; 0; an errno. */
 static int
-find_others(struct srv_releases *s, const struct sys_pool *pool, uint32_t rank,
+find_others(const struct sys_db *db, const struct sys_pool *pool, uint32_t rank,
 	    struct rank_set *others)
 {
-	uint64_t                  asked_ms;
-	const Health__PoolStatus *status =
-	    srv_poolquery_last_status(s->deps.poolquery, &pool->uuid, &asked_ms);
-	int r;
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	char key[sizeof(SYS_ATTR_POOL_HISTORY) + sizeof(pool->uuid.s)];
+	int  r;
 
-	if (pool->state != SYS_POOL_READY || status == NULL || !health_pool_has_move(status))
+	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_HISTORY "%s", pool->uuid.s);
+	if (pool->state != SYS_POOL_READY || sys_db_attr(db, key) == NULL)
 		return 0;
-	r = health_moving_ranks(status, pool->replicas, pool->n_replicas, others);
+	history = (Health__PoolHistory *)sys_attr_to_message(&health__pool_history__descriptor,
+							     sys_db_attr(db, key));
+	/* A damaged record must not keep every rank out. */
+	if (history == NULL || rank_set_parse(others, history->moving_ranks, NULL) < 0 ||
+	    rank_set_empty(others))
+		return 0;
+	r = rank_set_add_array(others, pool->replicas, pool->n_replicas);
 	if (r < 0 || !rank_set_has(others, rank))
 		return r;
 	return rank_set_del(others, rank) ?: 1;
@@ -88,7 +97,7 @@ join_judge(void *arg)
 		_cleanup_(health_releases_fini) struct health_releases own    = {0};
 		_cleanup_(rank_set_fini) struct rank_set               others = RANK_SET_INIT;
 
-		r = find_others(j->s, pools.v[i], j->rank, &others);
+		r = find_others(j->op.db, pools.v[i], j->rank, &others);
 		if (r > 0)
 			r = health_releases_among(&all, &others, &own)
 				?: health_may_join_move(&own, j->rank, j->engine.running,
@@ -123,7 +132,7 @@ static const struct srv_op_type join_type = {
 };
 
 static int
-is_in_move(struct srv_releases *s, const struct sys_db *db, uint32_t rank)
+is_in_move(const struct sys_db *db, uint32_t rank)
 {
 	struct sys_pools pools = sys_db_pools(db);
 	int              r     = 0;
@@ -131,7 +140,7 @@ is_in_move(struct srv_releases *s, const struct sys_db *db, uint32_t rank)
 	for (size_t i = 0; r == 0 && i < pools.n; i++) {
 		_cleanup_(rank_set_fini) struct rank_set others = RANK_SET_INIT;
 
-		r = find_others(s, pools.v[i], rank, &others);
+		r = find_others(db, pools.v[i], rank, &others);
 	}
 	return r;
 }
@@ -141,7 +150,7 @@ srv_releases_check_join(struct srv_releases *s, const struct sys_db *db, uint32_
 			const char *address, sys_done_cb cb, void *arg)
 {
 	struct join *j;
-	int          r = srv_releases_matter(s) ? is_in_move(s, db, rank) : 0;
+	int          r = srv_releases_matter(s) ? is_in_move(db, rank) : 0;
 
 	if (r <= 0)
 		return r;
@@ -150,7 +159,7 @@ srv_releases_check_join(struct srv_releases *s, const struct sys_db *db, uint32_
 		return -ENOMEM;
 	j->s        = s;
 	j->rank     = rank;
-	j->since_ms = srv_releases_routine_ms(s);
+	j->since_ms = loop_now_ms(s->deps.loop); /* of two that join at once, one sees the other */
 	j->cb       = cb;
 	j->arg      = arg;
 	(void)snprintf(j->address, sizeof(j->address), "%s", address);

@@ -198,6 +198,27 @@ ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy(void **state)
 	assert_string_equal(history->exceeded->ranks, "0-2");
 }
 
+static void
+an_unfinished_move_is_stored_with_its_ranks(void **state)
+{
+	static const char stored[] = "\xf2\x15\x03\x30\x2d\x33";
+
+	status.enabled_ranks = TEXT("0-2");
+	status.rebuild       = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	see("3", "3", true);
+	assert_string_equal(history->moving_ranks, "");
+	status.enabled_ranks = TEXT("0-3");
+	see("", "", true);
+	assert_string_equal(history->moving_ranks, "0-3");
+	status.rebuild = HEALTH__POOL_STATUS__REBUILD__IDLE;
+	see("", "", false);
+	assert_string_equal(history->moving_ranks, "");
+
+	health_history_freep(&history);
+	history = health__pool_history__unpack(NULL, sizeof(stored) - 1, (const uint8_t *)stored);
+	assert_string_equal(history->moving_ranks, "0-3");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -212,6 +233,7 @@ main(void)
 	    CASE(what_happened_between_two_views_is_not_forgotten),
 	    CASE(ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy),
 	    CASE(the_stored_form_is_read),
+	    CASE(an_unfinished_move_is_stored_with_its_ranks),
 	    CASE(the_stored_risks_are_read_and_acknowledged),
 	    CASE(a_new_rank_takes_no_data_with_it),
 	    CASE(the_stored_drains_of_a_maintenance_are_read),

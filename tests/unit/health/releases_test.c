@@ -135,18 +135,19 @@ the_rebuild_after_a_failure_is_no_move(void **state)
 {
 	Health__PoolStatus status = HEALTH__POOL_STATUS__INIT;
 
-	assert_false(health_pool_has_move(&status));
+	assert_false(health_pool_has_move(&status, false));
 	status.rebuild = HEALTH__POOL_STATUS__REBUILD__FAILED;
-	assert_false(health_pool_has_move(&status));
+	assert_false(health_pool_has_move(&status, false));
 	status.rebuild_keeps_failing = true;
-	assert_true(health_pool_has_move(&status));
+	assert_true(health_pool_has_move(&status, false));
 	status.rebuild = HEALTH__POOL_STATUS__REBUILD__STOPPED;
-	assert_true(health_pool_has_move(&status));
+	assert_true(health_pool_has_move(&status, false));
 	status.rebuild  = HEALTH__POOL_STATUS__REBUILD__BUSY;
 	status.degraded = true;
-	assert_false(health_pool_has_move(&status));
+	assert_false(health_pool_has_move(&status, false));
+	assert_true(health_pool_has_move(&status, true));
 	status.fills_targets = true;
-	assert_true(health_pool_has_move(&status));
+	assert_true(health_pool_has_move(&status, false));
 }
 
 static void
@@ -159,6 +160,8 @@ a_rank_joins_a_move_only_with_a_release_that_runs_there(void **state)
 	assert_int_equal(health_may_join_move(&others, 9, "2.8.1", "tank", &f), 0);
 	add(&others, 1, READY, "2.8.0", "2.8.1");
 	assert_int_equal(health_may_join_move(&others, 9, "2.8.0", "tank", &f), 0);
+	assert_int_equal(health_may_join_move(&others, 9, "2.8.1", "tank", &f), -EXDEV);
+	add(&others, 3, HEALTH__ENGINE__STATE__JOINING, "2.8.1", "2.8.1");
 	assert_int_equal(health_may_join_move(&others, 9, "2.8.1", "tank", &f), -EXDEV);
 	add(&others, 2, READY, "2.8.1", "2.8.1");
 	assert_int_equal(health_may_join_move(&others, 9, "2.8.1", "tank", &f), 0);
