@@ -63,6 +63,10 @@ finish_all(void *uuid, void *map, const struct domain *root)
 {
 	int rc = 0;
 
+	if (led_task(uuid)->version != pool_map.get_version(map)) { /* the caller has its lock */
+		led_task(uuid)->error = STALE;
+		return 0;
+	}
 	for (uint32_t i = 0; rc == 0 && i < root->n_targets; i++)
 		if ((root->targets[i].state & (UNSETTLED | OUT)) != 0) /* OUT, for its rank */
 			rc = change_target(uuid, map, &root->targets[i], FINISH, true);
@@ -92,7 +96,7 @@ change(void *uuid, void *map, const struct target_ids *list, int operation, word
 	if (!is_known)
 		return ORIGINAL(change_import, change)(uuid, map, list, operation, whole_rank,
 						       ret_rebuild_version, prints);
-	if (finishes && check_ended_rebuild(uuid, version))
+	if (finishes && led_task(uuid) != NULL) /* without one, the next leader repeats it */
 		rc = finish_all(uuid, map, root);
 	for (int i = 0; !finishes && rc == 0 && i < list->count; i++) {
 		uint8_t before = pool_map.find_target(map, list->ids[i], &t) == 1 ? t->state : 0;

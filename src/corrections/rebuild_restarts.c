@@ -47,16 +47,6 @@ led_task(void *uuid)
 	return running;
 }
 
-static bool
-is_outdated(struct report *r)
-{
-	void *map = r->version == local_version(r->uuid, REBUILD) ? map_of(r->uuid) : NULL;
-	const struct status *led = led_task(r->uuid);
-
-	return map != NULL && r->version < pool_map.get_version(map) &&
-	       (led == NULL || led->state != COMPLETED);
-}
-
 /* For an engine that has missed the end. */
 static void
 end_local_rebuild(struct report *r)
@@ -78,14 +68,17 @@ send_report(void *channel, struct report *r, word shortcut, word mode, word repe
 {
 	__typeof__(send_report) *send   = report_import.original;
 	bool                     is_end = (r->flags & HAS_ENDED) == HAS_ENDED;
+	void                    *map    = r->rank == r->leader ? map_of(r->uuid) : NULL;
 
 	for (const struct discard *d = waiting; d != NULL; d = d->next)
 		if (memcmp(d->uuid, r->uuid, UUID_SIZE) == 0)
 			r->error = r->error ?: STALE;
 	if (r->rank != r->leader && r->version < local_version(r->uuid, ANY)) /* the latest task */
 		end_local_rebuild(r);
-	if (r->rank != r->leader || !is_outdated(r))
-		return send(channel, r, shortcut, mode, repeats, r6);
+	if (map == NULL || r->version >= pool_map.get_version(map) ||
+	    r->version != local_version(r->uuid, REBUILD) ||
+	    (led_task(r->uuid) != NULL && led_task(r->uuid)->state == COMPLETED))
+		return send(channel, r, shortcut, mode, repeats, r6); /* no outdated rebuild */
 	r->flags = 0;
 	r->error = r->error ?: STALE;
 	(void)send(channel, r, 0, 0, false, r6); /* to itself; a stopped rebuild keeps its error */
@@ -109,17 +102,6 @@ find_prepared(void *uuid, uint32_t op, word version, uint32_t gen, word r5, word
 		(void)sleep_ms(100);
 	}
 	return NULL;
-}
-
-/* The caller has locked the map, so no change can follow this check. */
-bool
-check_ended_rebuild(void *uuid, uint32_t version)
-{
-	struct status *led = led_task(uuid); /* without one, the next leader repeats it */
-
-	if (led != NULL && led->version != version)
-		led->error = STALE;
-	return led != NULL && led->version == version;
 }
 
 /*

@@ -10,7 +10,6 @@
 
 /* In a byte of the first target that no engine uses. KEPT: a cleanup would erase returning data. */
 enum debt { CLEAN, LEFT_BEHIND, OWED, KEPT };
-
 static const struct target_ids no_targets = {1, (uint32_t[]){0}}; /* only its address counts */
 
 static int (*find_pool)(void *uuid, struct pool **ret);
