@@ -51,6 +51,7 @@ static const struct rule specific_rules[] = {
     {CAUSE_NOT_SAFE, .phrase = CAUSE_TEXT_MIXED},
     {UNAVAILABLE, .phrase = CAUSE_TEXT_RELEASE_UNKNOWN},
     {"label-in-use", .fault_code = FAULT_SERVER_POOL_DUPLICATE_LABEL},
+    {"engine-reformatted", .phrase = CAUSE_TEXT_REFORMATTED},
     {"pool-not-empty", .fault_code = FAULT_SERVER_POOL_HAS_CONTAINERS},
     {CAUSE_NO_SPACE, .daos_status = -DER_NOSPACE},
     {CAUSE_NO_SPACE, .phrase = CAUSE_TEXT_NO_SCM},

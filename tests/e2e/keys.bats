@@ -528,7 +528,7 @@ replicates() {
 
 @test "the history has a reformat as a success, and one event for each copy of data" {
 	new_hosts_system 2 1
-	dmg storage format --force --new-rank --wait -l "$NET.2"
+	dmg storage format --force -l "$NET.2"
 	wait_until 20 holds 'map(select(.message | test("^reformat: destroyed rank")).result) == ["ok"]' --id storage_format
 	dmg system backup "$H/backup"
 	dmg support collect-log -l "$NET.1" --target-folder "$H/support" || true # this machine may lack its tools

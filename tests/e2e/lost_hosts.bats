@@ -70,7 +70,8 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	for way in --replace --new-rank; do
 		on 2 wipe
 		on 2 start_server --auto-format
-		on 2 wait_until 30 server_said 'code = 404'
+		on 2 wait_until 30 server_said 'join failed'
+		[ "$(dmg_json storage format -l "$NET.2" --wait | jq -r .cause)" = engine-reformatted ]
 		run -1 dmg storage format -l "$NET.2" --wait
 		[[ $output == *'rank 1 already exists at this address'* ]]
 		[ "$(rank_of 2)" = 1 ]

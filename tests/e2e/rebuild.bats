@@ -28,7 +28,7 @@ damage() { for file in "$H"/scm0/control_raft/{metadata,0,open-,snapshot-}*; do 
 lose_storage() { rm -r "$H/scm0"; }
 # take_new_rank HOST: the restored database still has the rank that the host had before its format.
 take_new_rank() {
-	on "$1" wait_until 30 server_said 'code = 404'
+	on "$1" wait_until 30 server_said 'already exists at this address'
 	dmg storage format --new-rank -l "$NET.$1" --wait
 }
 format_host() {

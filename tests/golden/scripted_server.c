@@ -14,6 +14,7 @@
 #include "common/vec.h"
 #include "ctl/ctl.pb-c.h"
 #include "health/facts.pb-c.h"
+#include "health/health.pb-c.h"
 #include "json_message.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "plan/plan.pb-c.h"
@@ -347,6 +348,8 @@ start_host(struct script *s, const char *address)
 		r = add_service(h->server, &admin__backup_svc__descriptor);
 	if (r == 0)
 		r = add_service(h->server, &admin__event_svc__descriptor);
+	if (r == 0)
+		r = add_service(h->server, &health__health_svc__descriptor);
 	if (r == 0 && s->has_facts)
 		r = add_service(h->server, &health__facts_svc__descriptor);
 	if (r == 0)

@@ -1,6 +1,7 @@
 /*
  * PoolExtend. The ranks of a failed extension stay in the pool's map. Upstream's engine adds them
  * again, but refuses a request that also has ranks outside of the map. Those get a second request.
+ * See DEFECT_REPEATED_EXTENSION.
  */
 #include "common/der.h"
 #include "harness/embedded.h"
