@@ -557,8 +557,8 @@ check_not_reformatted(const struct sys_members *ms, const struct parsed *p,
 	fault_advise(&out->fault, ADVICE(MOUNT_STORAGE, .hosts = req->addr),
 		     "check that the rank's storage is mounted");
 	fault_advise(&out->fault, ADVICE(REPLACE_RANKS, .hosts = req->addr),
-		     "Only if it is lost for good, take the rank back: " CMD_HARM(
-			 REPLACE_RANKS, "dmg storage format --replace -l " HOST_ARG),
+		     "Only if it is lost for good, run " CMD_HARM(
+			 REPLACE_RANKS, "dmg storage format --replace -l " HOST_ARG) " to keep the rank",
 		     req->addr);
 	fault_advise(&out->fault, ADVICE(RENUMBER_RANKS, .hosts = req->addr),
 		     "Or give it up for a new one: " CMD_HARM(

@@ -65,7 +65,7 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 }
 
 @test "a reformatted engine is refused, and both ways on work as printed" {
-	local way ranks=(1 2) i=0
+	local way advice expected=1
 	new_hosts_system 2 1
 	for way in --replace --new-rank; do
 		on 2 wipe
@@ -78,7 +78,8 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 		advice=$(grep -o -m1 "dmg storage format $way -l [0-9.:]*" <<<"$output")
 		[[ $(dmg system health --refresh) == *'Replace a rank'*'format --replace'* ]]
 		$advice --wait
-		rank_is "${ranks[i++]}" joined
+		rank_is $expected joined
+		expected=2
 	done
 	wait_until 10 rank_is 1 excluded
 	run -1 dmg storage format --replace --new-rank -l "$NET.2"

@@ -475,6 +475,8 @@ start_servers(struct golden *g)
 	vec_foreach (&g->script_lines, line)
 		if (str_starts(*line, "reply GetSystemFacts "))
 			script_offer_facts(g->script);
+		else if (str_starts(*line, "reply HostStatus "))
+			script_offer_host_status(g->script);
 	return script_start(g->script, addresses, n);
 }
 

@@ -44,7 +44,7 @@ struct script {
 	struct sec_tls *tls;
 	uint16_t        port;
 	bool            broken; /* a request other than wanted */
-	bool            has_facts;
+	bool            has_facts, has_host_status;
 	char            pool_uuid[64];
 	VEC(struct line) lines;
 	VEC(struct host *) hosts;
@@ -321,6 +321,12 @@ script_offer_facts(struct script *s)
 	s->has_facts = true;
 }
 
+void
+script_offer_host_status(struct script *s)
+{
+	s->has_host_status = true;
+}
+
 static int
 start_host(struct script *s, const char *address)
 {
@@ -348,7 +354,7 @@ start_host(struct script *s, const char *address)
 		r = add_service(h->server, &admin__backup_svc__descriptor);
 	if (r == 0)
 		r = add_service(h->server, &admin__event_svc__descriptor);
-	if (r == 0)
+	if (r == 0 && s->has_host_status)
 		r = add_service(h->server, &health__health_svc__descriptor);
 	if (r == 0 && s->has_facts)
 		r = add_service(h->server, &health__facts_svc__descriptor);

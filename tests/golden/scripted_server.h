@@ -27,6 +27,8 @@ void script_free(struct script *s);
 int script_line(struct script *s, const char *line);
 /* Before the start: adds FactsSvc, without which the health commands see a server of DAOS 2.8. */
 void script_offer_facts(struct script *s);
+/* The same for HealthSvc. */
+void script_offer_host_status(struct script *s);
 /* Listens on the addresses, all on one free port. 0 or a negative errno. */
 int script_start(struct script *s, const char *const *addresses, size_t n);
 /* Stops listening; the port is remembered. */
