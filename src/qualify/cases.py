@@ -355,13 +355,14 @@ def old_version(pool: Pool) -> None:
 
 def failed_addition(pool: Pool) -> None:
     """The rebuild still moves shards between the other ranks, but clients write to both places only for a target
-    that is being added.
+    that is being added. From 2.8.1 on, the extension must have started.
     """
     container = pool.new_container("RP_2G1")
     write_files(container, 32, 0, KIB)
     numbers = itertools.count(32)
     rank, = pool.new_ranks
     pool.change("extend", rank)
+    pool.await_first_scan()
     pool.change("exclude", rank)
     with repeating([lambda: container.write(str(next(numbers)), 0, KIB)], pause_s=0.05):
         pool.await_rest(rank, "new", "down_out")

@@ -19,15 +19,14 @@ ends() {
 	has_ended_as "$1"
 }
 # look_up DEFECT: sets $cell. It fails for a release that the table lacks.
-look_up() {
-	local release
-	release=$("$UPSTREAM_BIN/daos" version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+' | head -n 1)
-	cell=$("$TOP/scripts/engine-table" cell "$1" "$release")
-	note <<<"$release: $cell"
-}
-# shows SYMPTOM DEFECT HOSTS [OPTION OF case.py...]
+look_up() { cell=$("$TOP/scripts/engine-table" cell "$1" "$(release_of)"); }
+# [NEEDS=ROW] shows SYMPTOM DEFECT HOSTS [OPTION OF case.py...]: the case reaches its defect only through that row.
 shows() {
+	local way
+	look_up "${NEEDS:-$2}"
+	way=$cell
 	look_up "$2"
+	[[ $cell = fixed || $way != fixed ]] || skip "this release has the defect, but the case needs $NEEDS to show it"
 	ends "$([ "$cell" = fixed ] && echo clean || echo "shown: .*$1")" "${@:2}" --until-shown
 }
 # The case should end clean, but has no correction.
@@ -53,7 +52,7 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 }
 
 @test "off: clients that race to open a container stop it on a returning target" {
-	UNCORRECTED=1 shows '(EEXIST|DER_SHUTDOWN)' racing-opens 3
+	UNCORRECTED=1 NEEDS=skipped-objects shows '(EEXIST|DER_SHUTDOWN)' racing-opens 3
 	was_caused_by 'ds_cont_tgt_open.*DER_EXIST'
 }
 
@@ -144,7 +143,7 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 }
 
 @test "off: two rebuilds in a row leave wrong blocks" {
-	UNCORRECTED=1 shows 'inconsistent shards' early-aggregation 5
+	UNCORRECTED=1 NEEDS=rebuilt-overwrite-epochs shows 'inconsistent shards' early-aggregation 5
 }
 
 @test "on: two rebuilds in a row leave right blocks" {
