@@ -43,7 +43,7 @@ has_cleanup_records() {
 	on 1 start_server
 	on 1 wait_until 20 await_format
 	run dmg storage format --wait
-	[[ $status = 0 && $output == *"kept the system database"* ]]
+	[[ $status = 1 && $output == *"kept the system database"*"rank 0 already exists"* ]]
 	dmg system stop
 	dmg system erase
 	run dmg storage format --wait

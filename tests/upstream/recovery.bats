@@ -90,7 +90,7 @@ lose_every_copy() {
 format_first_host() {
 	NO_FORMAT=1 start_host ours 1
 	on 1 wait_until 30 logged 'format required'
-	dmg storage format -l "$(address 1)"
+	dmg storage format -l "$(address 1)" "$@"
 	wait_until 240 all_joined 3
 }
 ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'; }
@@ -128,7 +128,7 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 	lose_every_copy
 	ms_on 1 restore --force -p "$H/backup"
 	for i in 2 3; do start_host ours $i; done
-	format_first_host
+	format_first_host --new-rank
 	dmg system exclude --ranks "$rank"
 	wait_until 300 is_rebuilt tank 2
 	start_agent
