@@ -126,7 +126,7 @@ retire() { dmg system exclude --ranks "$(member "$1" rank)"; }
 	rm -r "$H/4/scm0" && mkdir "$H/4/scm0"
 	on 4 start_server
 	on 4 wait_until 20 await_format
-	dmg storage format -l "$NET.4" --wait
+	dmg storage format --new-rank -l "$NET.4" --wait
 	dmg system exclude --ranks "$old"
 	wait_until 30 dmg system health
 	run -0 "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
