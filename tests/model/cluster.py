@@ -53,6 +53,7 @@ class Host:
         self.old_address = None
         self.lost = False  # dead for good
         self.wiped = False  # its storage is lost, and not yet formatted
+        self.reformatted = False  # after such a loss; the leader may refuse its join
         self.dir = cluster.dir / f"host{number}"
         self.scm = self.dir / "scm"
         self.database = self.scm / "control_raft"

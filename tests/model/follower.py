@@ -268,11 +268,12 @@ class Follower:
         return not self.opener and self.dmg("storage", "format")
 
     def plan_format_hosts(self, step, *options):
-        hosts = [host for host in self.hosts_of(step) if host.wiped]
+        hosts = [host for host in self.hosts_of(step) if host.wiped or (options and host.reformatted)]
 
         def command():
             result = self.dmg("storage", "format", *options, "-l", hosts[0].address)()
-            hosts[0].wiped = not result.ok
+            hosts[0].wiped &= not result.ok
+            hosts[0].reformatted |= result.ok
             return result
         return hosts and not self.opener and command
 
