@@ -84,10 +84,10 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 			     unformatted ? "is not formatted" : "has not joined",
 			     str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (engine->erased && lacks_rank)
-		fix =
-		    FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
-			  STEP(REPLACE_RANKS, "Only if their pool data is not needed, one host at a "
-					      "time: " HARM_STORAGE_FORMAT_REPLACE));
+		fix = FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
+			    STEP(REPLACE_RANKS,
+				 "Only if their pool data is not needed, one host at a "
+				 "time: " HARM_STORAGE_FORMAT_REPLACE));
 	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,

@@ -175,7 +175,8 @@ const struct cli_page dmg_system_help[] = {
 	 "others, and moves data there in the background. If the pools do not fit together, "
 	 "nothing is changed, and the command says which would. A pool gets only the ranks that "
 	 "it lacks, so repeat the command after an interruption, or to wait again.\n"
-	 "With libdaos 2.8.0, a client can abort if it uses erasure-coded files just as its pool is "
+	 "With libdaos 2.8.0, a client can abort if it uses erasure-coded files just as its pool "
+	 "is "
 	 "extended, so prefer a time with few jobs.",
      .examples = "dmg system extend --hosts 'node[9-12]' --dry-run\n"
 		 "dmg system extend --ranks 8-11 --pools tank,scratch --wait=2h"},

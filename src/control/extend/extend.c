@@ -136,7 +136,8 @@ run(struct ctl_extension *x, const struct daosctl_system_extend_req *req, struct
 	if (r == 0 && has_planned_pool(x)) {
 		r = ctl_extend_check_space(x, e);
 		/* The clients' release is not known, so that of the engines stands in for it. */
-		if (r == 0 && x->result.fits && ctl_extend_engines_have(x, DEFECT_ENUMERATION_ABORT))
+		if (r == 0 && x->result.fits &&
+		    ctl_extend_engines_have(x, DEFECT_ENUMERATION_ABORT))
 			warn(ABORT_WARNING, x);
 	}
 	vec_foreach (&x->pools, p)

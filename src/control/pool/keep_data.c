@@ -30,10 +30,10 @@
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 
-#define POLL_MS     1000
+#define POLL_MS 1000
 /* A pool hears of a restart 10 s later, and then fails its rebuild (DEFECT_ERASED_KEPT_DATA). */
-#define STEADY_MS 20000
-#define BEGIN_POLLS 15    /* the engine delays a rebuild by 5 s, and may not report it meanwhile */
+#define STEADY_MS   20000
+#define BEGIN_POLLS 15 /* the engine delays a rebuild by 5 s, and may not report it meanwhile */
 
 #define ERASED                                                                                     \
 	"an attempt of the rebuild has failed, after which the engine erases the returning "       \

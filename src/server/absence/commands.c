@@ -118,7 +118,8 @@ refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct
 			     "dmg system maintenance exit --force " HOST_ARG) "; then: ",
 		    m->addr);
 	(void)fault_set(f, FAULT_SYSTEM_JOIN_MEMBER_EXISTS,
-			"rank %u is in maintenance at this address" CAUSE_TEXT_REFORMATTED, m->rank);
+			"rank %u is in maintenance at this address" CAUSE_TEXT_REFORMATTED,
+			m->rank);
 	fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = m->addr),
 		     "check that the rank's storage is mounted");
 	fault_advise(f, ADVICE(REPLACE_RANKS, .hosts = m->addr),

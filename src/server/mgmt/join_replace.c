@@ -140,10 +140,11 @@ wait_for_engine(struct replacement *x)
 	fault_advise(f, ADVICE(START_RANKS),
 		     "start the engines of the replicas: " CMD(
 			 "dmg system start") "; then repeat the format");
-	fault_advise(f, ADVICE(RENUMBER_RANKS, .hosts = x->o.addr),
-		     "Only if all of them have lost their storage, give the engine a new "
-		     "rank: " CMD_HARM(RENUMBER_RANKS, "dmg storage format --new-rank -l " HOST_ARG),
-		     x->o.addr);
+	fault_advise(
+	    f, ADVICE(RENUMBER_RANKS, .hosts = x->o.addr),
+	    "Only if all of them have lost their storage, give the engine a new "
+	    "rank: " CMD_HARM(RENUMBER_RANKS, "dmg storage format --new-rank -l " HOST_ARG),
+	    x->o.addr);
 	return -EIO;
 }
 
@@ -273,11 +274,12 @@ replacement_relay_done(void *arg, const struct srv_outcome *outcome)
 	fault_advise(
 	    f, ADVICE(INSPECT),
 	    "remove that cause, as " CMD_NAME("dmg system health") " says, and repeat the format");
-	fault_advise(f, ADVICE(RENUMBER_RANKS, .hosts = x->o.addr),
-		     "The only replica has no other engine to change a pool. Only if that is "
-		     "needed, and its storage is lost for good, give the engine a new "
-		     "rank: " CMD_HARM(RENUMBER_RANKS, "dmg storage format --new-rank -l " HOST_ARG),
-		     x->o.addr);
+	fault_advise(
+	    f, ADVICE(RENUMBER_RANKS, .hosts = x->o.addr),
+	    "The only replica has no other engine to change a pool. Only if that is "
+	    "needed, and its storage is lost for good, give the engine a new "
+	    "rank: " CMD_HARM(RENUMBER_RANKS, "dmg storage format --new-rank -l " HOST_ARG),
+	    x->o.addr);
 	return -EPERM;
 }
 
