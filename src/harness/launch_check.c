@@ -11,6 +11,7 @@
 #include "harness/embedded.h"
 #include "harness/engine_version.h"
 #include "harness/launch.h"
+#include "harness/write_times.h"
 
 int
 har_launch_check_program(unsigned idx, const char *binary, bool is_embedded_storage,
@@ -64,6 +65,8 @@ har_launch_predict(const struct cfg_server *cfg, struct har_present_engine engin
 
 	if (r == 0 && !is_running(binary, engine.pid))
 		r = har_launch_check_program(engine.idx, binary, engine.is_embedded_storage, f);
+	if (r == 0 && engine.has_write_times)
+		r = har_write_times_predict(cfg, binary, f);
 	return r ?: check_environment(cfg, engine.idx, f) ?: check_log_file(e->log_file, f);
 }
 

@@ -17,6 +17,7 @@ struct har_present_engine {
 	unsigned idx;
 	pid_t    pid; /* 0: it is not ready */
 	bool     is_embedded_storage;
+	bool     has_write_times; /* see write_times.h */
 };
 
 /*

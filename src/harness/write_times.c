@@ -9,6 +9,14 @@
 #include "config/config.h"
 #include "harness/harness_private.h"
 
+#define DISABLED "disable_engine_corrections is set"
+
+static bool
+is_upstream(const char *version)
+{
+	return !str_empty(version) && !str_eq(version, ENGINE_VERSION_EMBEDDED);
+}
+
 static const char *
 first_release_with_times(void)
 {
@@ -18,13 +26,23 @@ first_release_with_times(void)
 	return "the later release";
 }
 
+static int
+refuse(const char *version, const char *why, struct fault *f)
+{
+	return fault_plain(f, -EPERM,
+			   "DAOS %s would write wrong parity into pools that %s or later has used, "
+			   "because it lacks the correction of stored-times%s%.300s; " MARK_FIX
+			   "let it have its corrections, or install the later release again, as "
+			   "docs/upgrade.md describes",
+			   version, first_release_with_times(), str_empty(why) ? "" : ": ", why);
+}
+
 int
 har_write_times_admit(struct har_instance *i, struct fault *f)
 {
 	const char *version = i->faults.version.text;
-	const char *why     = i->faults.failure;
 
-	if (str_empty(version) || str_eq(version, ENGINE_VERSION_EMBEDDED))
+	if (!is_upstream(version))
 		return 0;
 	if (!engine_release_has(version, DEFECT_UNTIMED_WRITES)) {
 		i->sb.has_write_times = true;
@@ -32,13 +50,28 @@ har_write_times_admit(struct har_instance *i, struct fault *f)
 	}
 	if (!i->sb.has_write_times || (i->faults.defects & DEFECT_BIT(DEFECT_STORED_TIMES)) == 0)
 		return 0;
-	if (i->h->opts.cfg->disable_engine_corrections)
-		why = "disable_engine_corrections is set";
-	return fault_plain(
-	    f, -EPERM,
-	    "engine %u: DAOS %s would write wrong parity into pools that %s or later has "
-	    "used, because it lacks the correction of stored-times%s%.300s; " MARK_FIX
-	    "let it have its corrections, or install the later release again, as "
-	    "docs/upgrade.md describes",
-	    i->idx, version, first_release_with_times(), str_empty(why) ? "" : ": ", why);
+	(void)refuse(version,
+		     i->h->opts.cfg->disable_engine_corrections ? DISABLED : i->faults.failure, f);
+	fault_wrap(f, "engine %u", i->idx);
+	return -EPERM;
+}
+
+bool
+har_instance_has_write_times(const struct har_instance *i)
+{
+	return i->sb.has_write_times;
+}
+
+int
+har_write_times_predict(const struct cfg_server *cfg, const char *binary, struct fault *f)
+{
+	struct engine_program program;
+
+	if (!cfg->disable_engine_corrections)
+		return 0;
+	program = engine_program_read(binary);
+	if (!is_upstream(program.version) ||
+	    !engine_release_has(program.version, DEFECT_UNTIMED_WRITES))
+		return 0;
+	return refuse(program.version, DISABLED, f);
 }

@@ -316,6 +316,14 @@ teardown() { end_host; }
 	dmg system start --wait
 	is_corrected
 
+	config_line 'disable_engine_corrections: true'
+	reexec
+	run -1 dmg system rolling-restart
+	[[ $output == *'could not start again'*'would write wrong parity'* ]]
+	all_joined 1
+	config_set /disable_engine_corrections/d
+	reexec
+
 	dmg system stop
 	use_script "LD_PRELOAD= exec $STAND_IN/engine_lazy"
 	run -1 dmg system start

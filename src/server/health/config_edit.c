@@ -5,6 +5,7 @@
 #include "config/changed_keys.h"
 #include "config/compare.h"
 #include "harness/embedded.h"
+#include "harness/write_times.h"
 #include "server/health/health_private.h"
 #include "server/host/failures.h"
 
@@ -80,7 +81,8 @@ describe_present(const struct srv_health *s, struct srv_start_question *ret)
 	for (unsigned i = 0; i < ret->n_engines; i++) {
 		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
 
-		ret->engines[i].idx = i;
+		ret->engines[i].idx             = i;
+		ret->engines[i].has_write_times = har_instance_has_write_times(engine);
 		if (har_instance_state(engine) != HAR_STATE_READY)
 			continue;
 		ret->engines[i].pid                 = har_instance_pid(engine);
