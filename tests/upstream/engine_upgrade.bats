@@ -50,12 +50,21 @@ stays_stopped() { wait_until 200 logged 'stays stopped' && wait_until 60 has_no_
 map_version() { pool_field .version; }
 is_calm() { ! says 'POWER_ON_WAIT\|^\[ERROR' health && [ -z "$(dmg_json system maintenance list | jq '.response.reservations[]?')" ]; }
 
+# The package of the clients does that where they share a host with a server.
+restart_agent() {
+	kill "$AGENT_PID"
+	wait "$AGENT_PID"
+	AGENT_PID=
+	AGENT=$BUILD_DIR/bin/daos_agent start_agent
+}
+
 # move_to RELEASE
 move_to() {
 	local before
 	before=$(map_version)
 	step 1
 	install_on "$(all_hosts)" "$1"
+	restart_agent
 	each_host stays_stopped
 	step 3
 	each_host runs_release "$1"
@@ -172,6 +181,38 @@ lose_host() {
 	containers_are_consistent
 }
 
+# 2.8.0 creates a container on a new target only when it has data for it, and later releases no longer do that in a rebuild.
+@test "the stop waits for an extension and passes a host in a hold, and closed containers then survive the loss of a host" {
+	local n before
+	TARGETS=1 POOL_HOSTS=3 upgradable_site 4 2.8.0
+	head -c 64k /dev/urandom >"$H/value"
+	for n in {1..16}; do
+		fill tank "box$n" RP_2G1 --dir-oclass RP_2G1
+		BOXES+=("box$n")
+	done
+	before=$(map_version)
+	dmg pool extend tank --ranks "$(rank_of 4)"
+	run ! step 1
+	[[ $output == *'is moving data'* ]]
+	wait_until 600 has_moved $((before + 1)) 0
+	wait_until 300 dmg system stop --upgrade --dry-run
+
+	dmg system maintenance enter "$(address 3)"
+	shut_down 3
+	step 1
+	install_on '1 2 4' 2.8.1
+	step 3
+	start_host ours 3
+	run ! dmg system maintenance exit "$(address 3)"
+	install_on 3 2.8.1
+	dmg system maintenance exit "$(address 3)"
+	wait_until 200 is_calm
+	[ "$(pool_field .disabled_targets)" = 0 ]
+
+	lose_host 2
+	containers_are_consistent
+}
+
 # overwrite CONTAINER...: a part of eight stripes in each. Returns when aggregation has passed.
 overwrite() {
 	local box stripe
@@ -182,7 +223,7 @@ overwrite() {
 	done
 	await_pass vos "$(epoch)"
 }
-is_consistent() { daos container check tank "$1" | tee >(xargs echo "$1:" | note) | grep -x 'inconsistent: 0' >/dev/null; }
+inconsistent_objects() { daos container check tank "$1" | sed -n 's/^inconsistent: //p'; }
 # A new file has no checksum.
 forget_write_times() {
 	local file=$H/meta/daos_control/engine0/superblock
@@ -190,7 +231,7 @@ forget_write_times() {
 }
 
 @test "after 2.8.2, an older engine keeps the parity with corrections, and is refused without, because it would not" {
-	local box
+	local box host
 	TARGETS=1 upgradable_site 3 2.8.2
 	BOXES=(corrected plain)
 	for box in "${BOXES[@]}"; do
@@ -200,8 +241,7 @@ forget_write_times() {
 	overwrite corrected plain
 	move_to 2.8.1
 	overwrite corrected
-	is_consistent corrected
-	is_consistent plain
+	containers_are_consistent
 
 	step 1
 	each_host config_line 'disable_engine_corrections: true'
@@ -212,7 +252,10 @@ forget_write_times() {
 
 	each_host stop_server
 	each_host forget_write_times
-	start_site ours
+	for host in 1 2 3; do
+		start_host ours $host
+	done
+	wait_until 240 all_joined 3
 	overwrite plain
-	daos container check tank plain | grep -x 'inconsistent: 1'
+	[ "$(inconsistent_objects plain)" = 1 ]
 }
