@@ -95,3 +95,20 @@ add_drive() {
 	echo "$output"
 	[[ $output == *"$cause"* ]]
 }
+
+@test "nvme_conf: a takeover keeps upstream's file, and its preview names a conversion for the other engine" {
+	local preview=(in_host 1 env PATH="$PROGRAMS:$PATH" daos_server config check --with-hardware -o "$H/1/conf/server.yml")
+
+	on 1 config_set 's/bdev_hotplug_range: [^,]*/bdev_busid_range: 0x80-0x8f/' # which every release knows
+	start_site upstream
+	stop_site
+	cp "$CONF" "$H/before"
+	run "${preview[@]}"
+	[[ $output == *'What will change'* && $output != *daos_nvme.conf* ]]
+	ln -sf "$OTHER_BIN/daos_engine" "$PROGRAMS"
+	run "${preview[@]}"
+	[[ $output == *'daos_nvme.conf keeps its drives, and changes hotplug_busid_range from the '*80-8f*80-8f* ]]
+	use_engine upstream
+	start_site ours
+	cmp "$H/before" "$CONF"
+}
