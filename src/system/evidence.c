@@ -267,6 +267,7 @@ is_dead(const struct sys_tally *r, const struct votes *v, enum presence presence
 	 * In a large system a death takes seconds to reach the majority, and upstream's engine never
 	 * reports a rank that it has not heard from since its own start. So a few hosts suffice for a
 	 * rank that is silent on both networks, unless they or the leader may be the ones cut off.
+	 * See DEFECT_UNHEARD_RANKS.
 	 */
 	return presence == PRESENCE_SILENT && v->undisputed >= (overdue ? 1 : 2) &&
 	       r->dead_votes + r->alive_votes > r->unknown;

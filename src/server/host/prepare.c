@@ -75,7 +75,7 @@ set_domains(struct cfg_server *cfg)
 	return 0;
 }
 
-/* Upstream's engine would read the colon of an alias as the start of a port, so it gets the address. */
+/* The engine would read an alias's colon as the start of a port (DEFECT_ALIAS_COLON), so it gets the address. */
 static int
 set_alias_addresses(struct cfg_server *cfg, const struct hw_netifs *ifs)
 {
