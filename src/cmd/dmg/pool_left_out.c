@@ -153,6 +153,7 @@ dmg_explain_left_out(struct cli_call *call, const struct daosctl_pool_create_req
 	_cleanup_(left_out_fini) struct left_out x = {0};
 	bool lacks_ranks = error->fault_code == FAULT_SERVER_POOL_INVALID_NUM_RANKS ||
 			   error->fault_code == FAULT_SERVER_POOL_INVALID_SERVICE_REPS ||
+			   error->fault_code == FAULT_SERVER_POOL_TOO_FEW_FAULT_DOMAINS ||
 			   (error->daos_status == -DER_NOSPACE && req->total_bytes > 0) ||
 			   (error->daos_status == -DER_INVAL && has_rd_fac);
 
@@ -214,6 +215,7 @@ dmg_creation_awaits_ranks(struct cli_call *call, const struct daosctl_pool_creat
 	if (error->fault_code != FAULT_SERVER_POOL_INVALID_RANKS &&
 	    error->fault_code != FAULT_SERVER_POOL_INVALID_NUM_RANKS &&
 	    error->fault_code != FAULT_SERVER_POOL_INVALID_SERVICE_REPS &&
+	    error->fault_code != FAULT_SERVER_POOL_TOO_FEW_FAULT_DOMAINS &&
 	    (error->daos_status != -DER_INVAL || rd_fac == 0))
 		return false;
 	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
