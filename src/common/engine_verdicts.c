@@ -35,12 +35,11 @@ engine_verdicts_of_result(const char *version, const struct engine_findings *fou
 	/* Without a case, a verdict has no evidence, and the wrappers are trusted. */
 	uint64_t tested = defects_with_a_case();
 	uint64_t shown  = (found->corrected | found->remains) & tested;
+	uint64_t absent = (found->not_found & tested) | (column.absent & ~shown);
+	uint64_t corrected =
+	    (found->corrected & tested) | (install & ~tested) | (column.corrected & ~shown);
 
-	return (struct engine_verdicts){
-	    .install = install,
-	    .corrected =
-		(found->corrected & tested) | (install & ~tested) | (column.corrected & ~shown),
-	    .absent = (found->not_found & tested) | (column.absent & ~shown)};
+	return (struct engine_verdicts){install, corrected & ~absent, absent};
 }
 
 uint64_t

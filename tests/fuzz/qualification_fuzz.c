@@ -15,7 +15,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	}
 	if (engine_identity_find(&q.identity, ENGINE_MODULE_PROGRAM) == NULL ||
-	    (q.verdicts.corrected & q.verdicts.not_found) != 0)
+	    (q.verdicts.corrected & q.verdicts.absent) != 0)
 		abort();
 	return 0;
 }

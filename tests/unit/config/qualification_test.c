@@ -74,7 +74,7 @@ result_of_the_real_engine_equals_its_column(void **state)
 	assert_int_equal(__builtin_popcountll(q.verdicts.install), 18);
 	assert_int_equal(q.verdicts.install, column.install & ~later);
 	assert_int_equal(engine_verdicts_left(&q.verdicts, q.verdicts.install),
-			 engine_verdicts_left(&column, column.install) | later);
+			 engine_verdicts_left(&column, column.install) | (later & column.install));
 }
 
 static void
