@@ -33,7 +33,7 @@ take_new_rank() {
 }
 format_host() {
 	on "$1" wait_until 20 await_format
-	dmg storage format -l "$NET.$1"
+	dmg storage format -l "$NET.$1" "${@:2}"
 }
 
 @test "the only replica rebuilds a missing database by ms recover, and a damaged one by ms rebuild" {
@@ -255,9 +255,9 @@ format_host() {
 	each_host stop_server
 	on 1 lose_storage
 	run -0 on 1 ms restore -f -p "$H/backup"
-	[[ $output == *"dmg storage format -l $NET.1"* ]]
+	[[ $output == *--new-rank*"dmg storage format -l $NET.1"* ]]
 	each_host start_server
-	format_host 1
+	format_host 1 --new-rank
 	is_back tank
 	[[ $(attr note) == kept && $(rank_of 1) -gt 255 ]]
 	wait_until 20 rank_is 0 excluded
@@ -270,6 +270,7 @@ format_host() {
 	on 1 stop_server
 	on 1 ms restore -f -p "$H/later"
 	each_host start_server
+	take_new_rank 1
 	is_back tank
 	[[ $(attr note) == kept && $(rank_of 1) -gt 255 ]]
 }

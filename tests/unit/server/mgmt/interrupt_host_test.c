@@ -355,7 +355,7 @@ static struct scenario scenarios[] = {
     {HOST(rebind_while_engine_starts), .effects = "rebind"},
     {HOST(query_firmware_while_engine_starts), .effects = "firmware"},
     {HOST(query_devices), .effects = "scan"},
-    {HOST(replace_drive), .effects = "replace"},
+    {HOST(replace_drive), .effects = "ask replace"},
     {HOST(erase_system),
      .effects    = "reset record reset record erase-peer signal save erase restart",
      .is_success = erase_succeeded},

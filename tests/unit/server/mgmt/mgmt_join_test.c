@@ -6,6 +6,7 @@
 #include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
+#include "server/releases/releases.h"
 #include "system/reservation.h"
 
 #include "../mocks.h"
@@ -121,6 +122,18 @@ MOCK(int, srv_pool_find_ranks, struct srv_pools *s, const uint32_t *ranks, size_
 	assert_true(enabled && n == 1 && ranks[0] == RANK);
 	f.queried = cb;
 	f.arg     = arg;
+	return 0;
+}
+
+MOCK(struct srv_releases *, srv_pools_releases, const struct srv_pools *s)
+{
+	return NULL;
+}
+
+/* No pool moves data. */
+MOCK(int, srv_releases_check_join, struct srv_releases *s, const struct sys_db *db, uint32_t rank,
+     const char *address, sys_done_cb cb, void *arg)
+{
 	return 0;
 }
 
