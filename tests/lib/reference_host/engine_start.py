@@ -55,6 +55,8 @@ def fabric_uri():
         try:
             address = socket.inet_ntoa(fcntl.ioctl(probe, SIOCGIFADDR, interface.encode().ljust(40, b"\0"))[20:24])
         except OSError:
+            with open(os.environ.get("D_LOG_FILE", os.devnull), "a") as log:
+                print("hg   ERR  src/cart/crt_hg.c:900 crt_hg_class_init() Could not initialize HG class.", file=log)
             raise lab.Refusal(f"No ifa_name match found for IP: {interface} has no address")
     domain = os.environ.get("D_DOMAIN", interface)
     if "verbs" in provider and not os.path.exists(f"/sys/class/net/{interface}/device/infiniband/{domain}"):
