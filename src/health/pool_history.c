@@ -144,7 +144,7 @@ note_move(Health__PoolHistory *history, const struct view *now, const Health__Po
 {
 	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
 	bool returns = !health_ranks_within(&now->unrebuilt, &now->excluded);
-	int  r = health_pool_has_move(status, returns) ? health_used_ranks(status, &used) : 0;
+	int  r       = health_pool_has_move(status, returns) ? health_used_ranks(status, &used) : 0;
 
 	return r ?: store(&history->moving_ranks, &used);
 }

@@ -207,10 +207,9 @@ report_upgrade(struct health_run *run, bool ranks_run)
 	if (ranks_run) {
 		finding.summary = "the stop for an upgrade of the engines has not finished, and no "
 				  "rank can join";
-		finding.fix =
-		    FIXES(STEP(KILL_RANKS, "finish it, which stops all ranks: " CMD_HARM(
-					       KILL_RANKS, "dmg system stop --upgrade")),
-			  STEP(START_RANKS, "or cancel it: " RUN_START_WAIT));
+		finding.fix = FIXES(STEP(KILL_RANKS, "finish it, which stops all ranks: " CMD_HARM(
+							 KILL_RANKS, "dmg system stop --upgrade")),
+				    STEP(START_RANKS, "or cancel it: " RUN_START_WAIT));
 	}
 	health_add(run, HEALTH_SYSTEM_STOPPED, finding);
 }

@@ -179,7 +179,7 @@ on_releases_checked(int err, const struct fault *f, void *arg)
 		srv_store_release(op->s, (const Admin__ReleaseReq *)op->req, op_finish, op);
 		return;
 	}
-	if (err == -EXDEV) {
+	if (err == -EXDEV && f != NULL) {
 		refusal = *f;
 		fault_wrap(&refusal, "the hosts stay in maintenance");
 	}
