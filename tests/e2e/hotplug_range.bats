@@ -21,6 +21,16 @@ change_engine() {
 	dmg system start --wait
 }
 
+# go_back: to 2.8.1. The mocked engine takes no corrections, without which the server refuses that.
+go_back() {
+	stop_server
+	find "$H" -name superblock -exec sed -i '/^# write_times/d' {} +
+	install_engine 2.8.1 object
+	step back
+	start_server
+	await_entries 2 engine request SetUp
+}
+
 # wrap_engine LINE...: engine_path names a script with these lines.
 wrap_engine() {
 	printf '%s\n' '#!/bin/sh' "$@" | inside install /dev/stdin /var/opt/bin/wrapper
@@ -53,7 +63,7 @@ config_check() { as_server daos_server config check -o /etc/daos/daos_server.yml
 	range | jq -e --argjson bus $((16#${DRIVES[7]:5:2})) 'any(.domain == 0 and .begin <= $bus and $bus <= .end)'
 	grep "${DRIVES[7]}" "$(conf)"
 
-	change_engine 2.8.1 object
+	go_back
 	[ "$(launches)" = 1 ]
 	has_logged 'from the list .* to the object'
 	cmp "$H/before" "$(conf)"
@@ -106,7 +116,7 @@ config_check() { as_server daos_server config check -o /etc/daos/daos_server.yml
 	start_server
 	await_entries 2 engine request SetUp
 	[ "$(launches)" = 1 ]
-	change_engine 2.8.1 object
+	go_back
 	[ "$(launches)" = 2 ]
 }
 

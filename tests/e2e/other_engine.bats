@@ -20,7 +20,7 @@ setup() { rm -f "$H"/scm0/answer.*; }
 @test "nothing about the embedded engine is shown" {
 	answer PoolQuery "{\"uuid\": \"$U1\", \"total_targets\": 1, \"rebuild\": {\"state\": \"IDLE\"}}"
 	{
-		dmg pool create --size 100M -P rd_fac:2,scrub:timed,space_rb:50 vat
+		dmg pool create --size 100M -P rd_fac:0,scrub:timed,space_rb:50 vat
 		dmg pool destroy vat
 		dmg_json pool set-prop tank rd_fac:1,reclaim:time
 		dmg system set-prop pool_scrub_mode:lazy
