@@ -21,6 +21,7 @@ struct aggregator {
 	pass_fn                 *pass;
 	uint64_t                 safe_epoch;
 	bool                     must_scan;
+	uint64_t                 sound_boundary; /* from before the last rebuilds */
 };
 
 static void (*record_write)(void *container);
@@ -31,14 +32,35 @@ static uint32_t (*lag_s)(void); /* of a pass behind the clock */
 static PER_TARGET struct aggregator *aggregators;
 static PER_TARGET uint64_t           rebuild_epoch; /* of any pool */
 
+/*
+ * A drained rank stops counting for the boundary, which can then pass the overwrites that it has
+ * handed on. Until the boundary has passed the rebuild too, this returns the earlier one, and else 0.
+ */
+uint64_t
+early_boundary_since(void *state)
+{
+	const struct container *c = epochs_of(state);
+
+	for (const struct aggregator *a = aggregators; a != NULL && c != NULL; a = a->next)
+		if (a->parameters->container == state && c->parity_complete > a->sound_boundary)
+			return c->parity_complete < a->safe_epoch ? a->sound_boundary : 0;
+	return 0;
+}
+
 /* After a short rebuild, a pass could end before the safe epoch and report the parity as complete. */
 static int
 run_pass(void *container, void *epochs, word flags, struct parameters *parameters, word r5, word r6)
 {
-	struct aggregator *a = aggregators;
+	struct aggregator *a     = aggregators;
+	struct container  *c     = epochs_of(container);
+	uint64_t           since = early_boundary_since(container);
 
 	while (a->parameters != parameters)
 		a = a->next;
+	if (since != 0 && c->scanned > since && c->scanned <= c->parity_complete) {
+		c->scanned = since; /* a new map has set it to the boundary */
+		return IN_PROGRESS;
+	}
 	if (corrects(DEFECT_EARLY_AGGREGATION) &&
 	    now() < a->safe_epoch + from_ns(lag_s() * UINT64_C(1000000000)))
 		return IN_PROGRESS;
@@ -69,25 +91,23 @@ aggregate(void *container, pass_fn *pass, struct parameters *p, word r4, word r5
 	return rc;
 }
 
-static bool
-may_be_in_pool(const struct aggregator *a, const unsigned char *pool)
-{
-	static const unsigned char unknown[UUID_SIZE];
-
-	return memcmp(a->parameters->state, pool, UUID_SIZE) == 0 ||
-	       memcmp(a->parameters->state, unknown, UUID_SIZE) == 0;
-}
-
 /* A rebuild of any kind looks its pool up on each target, when it begins and when it has ended. */
 static void *
 look_up_for_rebuild(const unsigned char *pool, word r2, word r3, word r4, word r5, word r6)
 {
 	rebuild_epoch = now();
 	for (struct aggregator *a = aggregators; a != NULL; a = a->next) {
-		if (may_be_in_pool(a, pool)) {
-			a->safe_epoch = rebuild_epoch;
-			a->must_scan |= corrects(DEFECT_OVERLOOKED_WRITES);
-		}
+		const struct container *c        = epochs_of(a->parameters->container);
+		uint64_t                boundary = c != NULL ? c->parity_complete : 0;
+
+		if (memcmp(a->parameters->state, pool, UUID_SIZE) != 0 &&
+		    memcmp(a->parameters->state, (char[UUID_SIZE]){0}, UUID_SIZE) != 0)
+			continue;
+		if (corrects(DEFECT_LAGGING_DRAIN) &&
+		    (a->sound_boundary == 0 || boundary >= a->safe_epoch))
+			a->sound_boundary = MAX(boundary, 1);
+		a->safe_epoch = rebuild_epoch;
+		a->must_scan |= corrects(DEFECT_OVERLOOKED_WRITES);
 	}
 	return ORIGINAL(rebuild_import, look_up_for_rebuild)(pool, r2, r3, r4, r5, r6);
 }

@@ -42,6 +42,7 @@ static const struct correction {
      {&rebuild_import, &last_write_import},
      BIT(DEFECT_PARITY_AFTER_RESTART)},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
+    {DEFECT_LAGGING_DRAIN, {&aggregation_import, &rebuild_import, &merge_versions_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
     {DEFECT_DRAINING_TARGETS, {&change_import}},
     {DEFECT_COPYING_UPGRADE,

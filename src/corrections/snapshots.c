@@ -8,18 +8,9 @@
 #define HANDLE_WORD 6   /* in the engine's state of a container on a target */
 #define STATE_WORDS 512 /* far more than that state takes */
 
-/* A part of that state. Its place differs among builds, so find_epochs() asks the engine. */
-struct container {
-	uint64_t snapshot_destroyed; /* when the latest was, or 0 */
-	uint64_t limit;              /* all ones, or the time while a snapshot is being taken */
-	uint64_t snapshots, unused_1[4];
-	uint64_t parity_complete; /* on all targets, up to this epoch */
-	uint64_t unused_2, reports[2];
-	uint64_t written;
-};
-
-static size_t   container_word; /* where that part begins */
-static uint64_t started;        /* an epoch; addresses and counts are far smaller */
+static _Atomic bool is_revoked;
+static size_t       container_word; /* where struct container begins */
+static uint64_t     started;        /* an epoch; addresses and counts are far smaller */
 
 /* Each user-level thread has its own value, which starts as 0. */
 static void *key;
@@ -55,20 +46,17 @@ list_object(uint64_t object, struct epochs *epochs, void *a, void *b, void *c, v
 	return ORIGINAL(list_import, list_object)(object, epochs, a, b, c, d, e, f, g, h, i, j);
 }
 
-/*
- * The last field is certain. Nowhere else do two times of this process precede an address, so the
- * first fields are too, and nothing was inserted between them. A destruction causes each full scan.
- */
-static bool
-is_known_layout(const struct container *c, const struct epochs *epochs, bool is_full_scan)
+/* The last field is probed. The others fit these kinds of values only in their known places. */
+struct container *
+epochs_of(void *state)
 {
-	bool has_destroyed =
-	    c->snapshot_destroyed >= started && c->snapshot_destroyed != UINT64_MAX;
+	struct container *c = (void *)((uint64_t *)state + container_word);
 
-	return (has_destroyed || (c->snapshot_destroyed == 0 && !is_full_scan)) &&
-	       c->limit >= started && c->snapshots < started &&
-	       epochs->last <= c->parity_complete && c->reports[0] < started &&
-	       c->reports[1] < started;
+	if (!merge_versions_import.is_installed || is_revoked || c->limit < started ||
+	    c->snapshots >= started || c->reports[0] >= started || c->reports[1] >= started ||
+	    c->snapshot_destroyed == UINT64_MAX)
+		return NULL;
+	return c->snapshot_destroyed == 0 || c->snapshot_destroyed >= started ? c : NULL;
 }
 
 /*
@@ -80,16 +68,18 @@ static int
 merge_versions(uint64_t handle, struct epochs *epochs, void *yield, struct parameters *parameters,
 	       word flags, word r6)
 {
-	static _Atomic bool     is_revoked;
-	const uint64_t         *state = parameters->container;
-	const struct container *c     = (const void *)&state[container_word];
+	uint64_t               *state = parameters->container;
+	const struct container *c     = epochs_of(state);
 	uint64_t                first = 0; /* of the destructions that it waits for */
 
-	if (is_revoked || state[HANDLE_WORD] != handle ||
-	    !is_known_layout(c, epochs, (flags & FULL_SCAN) != 0)) {
+	if (c == NULL || state[HANDLE_WORD] != handle || epochs->last > c->parity_complete ||
+	    ((flags & FULL_SCAN) != 0 && c->snapshot_destroyed == 0)) {
 		is_revoked = true;
 		correction_revoke(&merge_versions_import);
-	} else if ((flags & FULL_SCAN) != 0 && c->parity_complete <= c->snapshot_destroyed) {
+	} else if (early_boundary_since(state) != 0) {
+		return IN_PROGRESS;
+	} else if (corrects(DEFECT_DESTROYED_SNAPSHOT) && (flags & FULL_SCAN) != 0 &&
+		   c->parity_complete <= c->snapshot_destroyed) {
 		(void)get_value(key, &first);
 		first = first ?: c->snapshot_destroyed;
 		(void)set_value(key, first); /* without memory, the wait has no limit */
@@ -119,9 +109,9 @@ find_epochs(void)
 	record_write(state);
 	while (at < ARRAY_SIZE(state) - 1 && state[at] == 0)
 		at++;
-	container_word = at - last;
+	container_word = at > last ? at - last : 0;
 	started        = state[at];
-	return started != 0 && at > HANDLE_WORD + last && prepare();
+	return started != 0 && container_word > HANDLE_WORD && prepare();
 }
 
 struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object,     dependencies,

@@ -48,13 +48,6 @@ struct import iterate_import = {OBJECT_MODULE, "vos_iterate", find_parity};
 
 static _Atomic bool has_unknown_layout;
 
-/* Some builds also search a key, by its name, for extents that are newer than the pass. */
-static bool
-is_search_for_newer(const struct query *q, const void *arg)
-{
-	return earliest_safe_epoch(arg) == 0 && q->iterator == 0 && q->last_epoch == UINT64_MAX;
-}
-
 static bool
 is_known_layout(const struct query *q, const struct stripe *s)
 {
@@ -135,8 +128,10 @@ find_parity(struct query *q, int type, word recursive, void *anchors, void *ente
 	int rc = ORIGINAL(iterate_import, find_parity)(q, type, recursive, anchors, enter, leave,
 						       arg, dtx);
 
-	if (rc != 0 || type != EXTENTS || dtx != NULL || is_search_for_newer(q, arg))
+	if (rc != 0 || type != EXTENTS || dtx != NULL)
 		return rc; /* the module's other iterations have other arguments */
+	if (earliest_safe_epoch(s) == 0 && q->iterator == 0 && q->last_epoch == UINT64_MAX)
+		return rc; /* some builds search a key for extents that are newer than the pass */
 	if (has_unknown_layout || earliest_safe_epoch(s) == 0 || !is_known_layout(q, s)) {
 		correction_revoke(&iterate_import);
 		has_unknown_layout = true;

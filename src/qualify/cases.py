@@ -249,6 +249,23 @@ def early_aggregation(pool: Pool) -> None:
     pool.compare()
 
 
+def lagging_drain(pool: Pool) -> None:
+    """Each container has one file, so that only the rank with its parity has work. The others pass the overwrites."""
+    pool.allow_restarts()
+    containers = [pool.new_container("EC_2P1G1", checksums=False) for _ in range(10)]
+    for_each(containers, lambda container: container.write("file", 0, 4 * STRIPE))
+    for_each(containers, lambda container: container.scatter("file", range(100, 4 * STRIPE, 3 * CELL), 3000))
+    with pool.last_rank_stopped():
+        time.sleep(2 * AGGREGATION_GAP_S + 5)
+        pool.set("reclaim:disabled")
+    pool.rebuild("drain", pool.ranks[-1])
+    pool.set("reclaim:time")
+    pool.await_aggregation()
+    pool.compare_shards()
+    pool.lose(pool.ranks[0])
+    pool.compare()
+
+
 # ---- truncations ----
 
 def zeroed_byte(pool: Pool) -> None:

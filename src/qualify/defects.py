@@ -50,6 +50,7 @@ CASES = {
     "hole-epochs": Case(cases.hole_epochs, 4, 90),
     "overlooked-writes": Case(cases.overlooked_writes, 4, 160, is_race=True),
     "early-aggregation": Case(cases.early_aggregation, 5, 150, is_race=True),
+    "lagging-drain": Case(cases.lagging_drain, 4, 200, is_race=True, restarts=True),
     "stale-reads": Case(cases.stale_reads, 3, 40, is_race=True, restarts=True),
     "moved-shards": Case(cases.moved_shards, 3, 80, is_race=True),
     "old-headers": Case(cases.old_headers, 2, 90, restarts=True, has_drives=True),

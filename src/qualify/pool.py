@@ -135,7 +135,7 @@ class Pool:
         self.set("self_heal:rebuild")  # excludes no rank, however long its restart takes
 
     @contextlib.contextmanager
-    def _last_rank_stopped(self) -> Iterator[None]:
+    def last_rank_stopped(self) -> Iterator[None]:
         rank = self.ranks[-1]
         self._access.dmg("system", "stop", "--force", f"--ranks={rank}")
         try:
@@ -146,12 +146,12 @@ class Pool:
                      lambda: any(member["rank"] == rank for member in self._access.joined()))
 
     def restart_last_rank(self) -> None:
-        with self._last_rank_stopped():
+        with self.last_rank_stopped():
             pass
 
     def let_last_rank_die(self) -> None:
         """Its engine returns once the pool has excluded it."""
-        with self._last_rank_stopped():
+        with self.last_rank_stopped():
             wait_for("the exclusion of a dead rank", REBUILD_LIMIT_S,
                      lambda: int(self._query()["disabled_targets"]) > 0)
 

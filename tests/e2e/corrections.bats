@@ -218,7 +218,7 @@ teardown() { end_host; }
 	shows 'holes failing undone'
 	echo errors >"$H/part"
 	restart_engine
-	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged discard times version outdated added'
+	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged lagging discard times version outdated added'
 }
 
 @test "an engine that has started with fewer corrections is reported, and a restart is advised only if it helps" {
@@ -252,24 +252,24 @@ teardown() { end_host; }
 	is_corrected
 }
 
-@test "an unknown layout of those epochs turns their correction off, and no other" {
+@test "an unknown layout of those epochs turns their corrections off, and no other" {
 	use_script "STAND_IN_CONTAINER=\$(cat $H/layout) exec $STAND_IN/engine_lazy"
 	echo reordered >"$H/layout"
 	start
-	shows merged
+	shows 'merged lagging'
 	fails_for 'vos_aggregate() in libcont.so: it does not behave as in the known release'
 	for layout in longer-start longer-middle longer-end shorter; do
 		echo $layout >"$H/layout"
 		restart_engine
-		shows merged
-		[ "$(grep '^defect .*: a structure has an unknown layout' "$H/run/.daos_engine0.corrections" | cut -d: -f1)" = 'defect destroyed-snapshot' ]
+		shows 'merged lagging'
+		[ "$(grep '^defect .*: a structure has an unknown layout' "$H/run/.daos_engine0.corrections" | cut -d: -f1 | xargs)" = 'defect destroyed-snapshot defect lagging-drain' ]
 	done
 }
 
 @test "a correction stays off unless every call reaches it" {
 	use_stand_in now changed
 	start
-	shows 'objects rebuild keys encoding early'
+	shows 'objects rebuild keys encoding early lagging'
 	fails_for 'ds_pool_child_lookup() in librebuild.so: it is not imported'
 	fails_for 'ds_cont_fetch_ec_agg_boundary() in libobj.so: some calls could bypass the wrapper'
 }

@@ -24,6 +24,7 @@ small-extents small
 hole-epochs holes
 overlooked-writes rebuild keys
 early-aggregation encoding early
+lagging-drain lagging
 old-headers headers
 draining-targets drains
 copying-upgrade copies

@@ -150,6 +150,14 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 	ends clean early-aggregation 5
 }
 
+@test "off: the drain of a rank whose aggregation is behind leaves wrong parity" {
+	UNCORRECTED=1 shows '(inconsistent shards|live files wrong)' lagging-drain 4
+}
+
+@test "on: the drain of a rank whose aggregation is behind leaves right parity" {
+	ends clean lagging-drain 4
+}
+
 @test "off: a truncation while a rank is out zeroes the last byte" {
 	UNCORRECTED=1 shows 'differs in 1 of' zeroed-byte 3 --dfuse
 }

@@ -97,6 +97,39 @@ merges_stale_parity(void)
 	return is_early || merges(40, 39, true);
 }
 
+static bool
+merges_to(struct container *c, uint64_t boundary)
+{
+	c->words[container_layout()->parity_complete] = boundary;
+	return vos_aggregate(7, (uint64_t[2]){0, boundary}, NULL, (void *[2]){NULL, c}, 0) == 0;
+}
+
+/* The end of a drain moves the boundary on, and a further map makes the next scan begin there. */
+bool
+trusts_old_reports(struct aggregation *a)
+{
+	const struct container_layout *l       = container_layout();
+	struct container              *c       = a->container;
+	uint64_t                      *scanned = &c->words[l->parity_complete + 1];
+	uint64_t                       before = d_hlc_get(), early = d_hlc_get();
+	bool                           drops, skips;
+
+	c->words[HANDLE]       = 7;
+	c->words[l->limit]     = UINT64_MAX;
+	c->words[l->limit + 1] = (uintptr_t)c;
+	assert(merges_to(c, before));
+	start_rebuild(0);
+	assert(merges_to(c, before));
+	drops    = merges_to(c, early);
+	*scanned = early;
+	start_rebuild(0);
+	advance_clock(LAG_S);
+	(void)a->pass(c, NULL, 0, a);
+	skips = *scanned != before;
+	assert(drops == skips && a->pass(c, NULL, 0, a) == 0 && merges_to(c, d_hlc_get()));
+	return drops;
+}
+
 bool
 waits_for_new_ranks(void)
 {

@@ -328,8 +328,8 @@ bool meets_unprepared_task(void);
 
 /* aggregation.c: each returns whether the fault shows. */
 bool        shows_in_aggregation(scenario_fn *scenario);
-scenario_fn skips_after_restart, skips_after_rebuild, aggregates_early, stops_at_snapshot,
-    encodes_before_rebuild, removes_needed_parity;
+scenario_fn trusts_old_reports, skips_after_restart, skips_after_rebuild, aggregates_early,
+    stops_at_snapshot, encodes_before_rebuild, removes_needed_parity;
 
 /* batches.c: the same */
 bool changes_holes(void);
