@@ -79,17 +79,16 @@ shows() {
 
 @test "without the way back, data is lost" {
 	shows LOST failed-addition extend:7 start die:7
-	shows LOST failed-addition extend:7 end exclude:7
+	# The layouts that have fixed moved-shards keep the data of a finished copy.
+	[ "$(cell moved-shards)" = fixed ] || shows LOST failed-addition extend:7 end exclude:7
 	shows LOST failed-addition die:1 settle die:6 settle back:1 start die:1
 }
 
-DELAYED=(drain:6 degrade:4 start wait:5 die:5 resume)
-
-@test "known: a delayed task ends with its rebuild" {
-	known_defect 'a delayed task outlasts its rebuild' '^STUCK:' is_right hosts "${DELAYED[@]}"
+@test "a delayed task ends with its rebuild, or without the cleanup under another leader" {
+	local steps=(drain:6 degrade:4 start wait:5 die:5 resume)
+	shows STUCK revived-shards "${steps[@]}"
+	WITHOUT+=' revived-shards' is_right hosts "${steps[@]}" wait:60 leader
 }
-
-@test "another leader of the pool ends a delayed task" { holds hosts "${DELAYED[@]}" wait:60 leader; }
 
 @test "a pool is extended to a second engine on an old host, and to a new host while targets are out" {
 	holds second extend:5
@@ -107,7 +106,8 @@ DELAYED=(drain:6 degrade:4 start wait:5 die:5 resume)
 @test "an extension after a failed one reads right, with its correction where the release needs it" {
 	local steps=(extend:7 die:7 settle extend:8)
 	is_right hosts "${steps[@]}"
-	is_right pairs extend:12 die:12 settle extend:13 settle extend:12
+	is_right hosts "${steps[@]}" settle extend:7
+	is_right pairs extend:12 extend:13 die:12 settle extend:13 settle extend:12
 	[ "$(cell second-extension)" = fixed ] || shows STALE second-extension "${steps[@]}"
 }
 
@@ -118,9 +118,10 @@ DELAYED=(drain:6 degrade:4 start wait:5 die:5 resume)
 }
 
 # cleanups COUNT STEP...: so many of the kind that also empties returning targets have run.
+# A target that keeps its data has missed the model's truncations while it was out.
 cleanups() {
-	is_right hosts "${@:2}"
-	[ "$(VERBOSE=1 "$MODEL" hosts "${@:2}" | grep -c 'Fail_reclaim \[started')" = "$1" ]
+	if [[ $* = *keep:* ]]; then "$MODEL" hosts "${@:2}" | grep '^REVIVED:'; else is_right hosts "${@:2}"; fi
+	[ "$(VERBOSE=1 "$MODEL" hosts "${@:2}" | grep -c 'Reclaim fail \[started')" = "$1" ]
 }
 
 @test "a rebuild waits for a reclaim only if one is owed, also under a new leader" {
