@@ -18,6 +18,7 @@ from pool import AGGREGATION_GAP_S, JOIN_LIMIT_S, Pool, RebuildFailed
 from writers import overwriters, repeat, repeating
 
 CHUNK = 4 * STRIPE  # as with the default sizes
+RETURN_NOTICE_S = 20  # a pool's leader hears of a restart after 10 s, and then fails a running rebuild
 DER_INVAL = -1003
 DER_IO = -2001
 DER_SHUTDOWN = -2017
@@ -258,6 +259,7 @@ def lagging_drain(pool: Pool) -> None:
     with pool.last_rank_stopped():
         time.sleep(2 * AGGREGATION_GAP_S + 5)
         pool.set("reclaim:disabled")
+    time.sleep(RETURN_NOTICE_S)
     pool.rebuild("drain", pool.ranks[-1])
     pool.set("reclaim:time")
     pool.await_aggregation()
