@@ -199,6 +199,8 @@ enum har_state      har_instance_state(const struct har_instance *i);
 bool har_instance_is_unformatted(const struct har_instance *i);
 /* From the superblock; DAOS_RANK_NIL when there is none or it holds no rank. */
 uint32_t har_instance_rank(const struct har_instance *i);
+/* Whether a script has started its latest process. */
+bool har_instance_was_wrapped(const struct har_instance *i);
 /* From the superblock; 0 when there is none or it records no identity. */
 uint64_t har_instance_system_id(const struct har_instance *i);
 /*

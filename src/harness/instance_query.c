@@ -84,3 +84,9 @@ har_instance_was_replaced(const struct har_instance *i)
 {
 	return i->was_replaced;
 }
+
+bool
+har_instance_was_wrapped(const struct har_instance *i)
+{
+	return i->sources.program != NULL;
+}

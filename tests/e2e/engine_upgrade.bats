@@ -129,6 +129,21 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 	grep 'has engine 2.8.0, but the system was started with 2.8.1' "$H/start.out"
 }
 
+@test "a script may run another path after the stop, under the same server" {
+	new_site 2
+	use_path() {
+		install_engine "$1"
+		mv "$H/engine" "$H/engine-$1"
+		printf '#!/bin/sh\nexec %s "$@"\n' "$H/engine-$1" | install /dev/stdin "$H/engine"
+	}
+	for version in 2.8.0 2.8.1; do
+		dmg system stop --upgrade
+		each_host use_path $version
+		dmg system start --wait
+		[ "$(dmg_json system status | jq -r '.response.engine_versions | map("\(.version) \(.ranks)")[]')" = "$version 2" ]
+	done
+}
+
 @test "a dry run and wrong options stop nothing" {
 	new_site 1
 	run -0 dmg system stop --upgrade --dry-run

@@ -63,6 +63,9 @@ describe_faults(struct har_instance *instance, Health__Engine *engine,
 	engine->version               = describe_version(&faults->version, &versions[0]);
 	engine->next_version          = describe_version(&next->version, &versions[1]);
 	engine->qualification_ignored = TEXT(next->ignored);
+	/* The script may run another path by now. Only a start shows that, so no guess may refuse one. */
+	if (har_instance_was_wrapped(instance) && engine->state != HEALTH__ENGINE__STATE__READY)
+		engine->next_version->text = TEXT("");
 }
 
 static bool
