@@ -151,6 +151,8 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 }
 
 @test "off: the drain of a rank whose aggregation is behind leaves wrong parity" {
+	look_up rebuilt-overwrite-epochs
+	[ "$cell" = fixed ] || skip 'the case needs copies that keep their epochs'
 	UNCORRECTED=1 shows '(inconsistent shards|live files wrong)' lagging-drain 4
 }
 
