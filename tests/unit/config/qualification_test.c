@@ -46,7 +46,8 @@ stored_result_is_read(void **state)
 {
 	const uint32_t left = ENGINE_FAULT_STALE_READS | ENGINE_FAULT_FAULTY_TARGETS |
 			      ENGINE_FAULT_RACING_OPENS | ENGINE_FAULT_STUCK_DRAINS |
-			      ENGINE_FAULT_OVERLAPS | ENGINE_FAULT_UPGRADES;
+			      ENGINE_FAULT_OVERLAPS | ENGINE_FAULT_UPGRADES |
+			      ENGINE_FAULT_WRONG_BLOCKS; /* it is older than lagging-drain */
 	struct cfg_qualification q;
 
 	assert_int_equal(parse_edited("{\n", "\xef\xbb\xbf{\r\n\t", &q, NULL), 0);
