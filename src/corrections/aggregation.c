@@ -1,8 +1,7 @@
 /*
- * Erasure-code aggregation after a rebuild or a start. It skips a container that had no write of a
- * client since its last pass, so it must be told of what a rebuild has written and of what a restart
- * has made it forget. And a rebuilt shard is right only from the rebuild's end on: it lacks
- * overwritten versions, and its extents can have later epochs than on the other shards.
+ * Erasure-code aggregation skips a container without a client's write since its last pass, so it must
+ * be told what a rebuild has written and a restart has made it forget. And a rebuilt shard is right only
+ * from the rebuild's end on: it lacks overwritten versions, and its extents can have later epochs.
  */
 #include <string.h>
 
@@ -11,7 +10,7 @@
 
 #define STATE_SIZE 1024 /* more than the engine's state of a pass, which contains the stripe */
 
-typedef int pass_fn(void *container, void *epochs, word flags, struct parameters *parameters,
+typedef int pass_fn(void *container, uint64_t *range, word flags, struct parameters *parameters,
 		    word r5, word r6);
 
 /* One for each container of the target, on the stack of the thread that aggregates it. */
@@ -21,7 +20,7 @@ struct aggregator {
 	pass_fn                 *pass;
 	uint64_t                 safe_epoch;
 	bool                     must_scan;
-	uint64_t                 sound_boundary; /* from before the last rebuilds */
+	uint64_t sound_boundary, reached; /* before the last rebuilds; by the passes since */
 };
 
 static void (*record_write)(void *container);
@@ -49,16 +48,18 @@ early_boundary_since(void *state)
 
 /* After a short rebuild, a pass could end before the safe epoch and report the parity as complete. */
 static int
-run_pass(void *container, void *epochs, word flags, struct parameters *parameters, word r5, word r6)
+run_pass(void *container, uint64_t *range, word flags, struct parameters *parameters, word r5,
+	 word r6)
 {
 	struct aggregator *a     = aggregators;
 	struct container  *c     = epochs_of(container);
 	uint64_t           since = early_boundary_since(container);
+	int                rc;
 
 	while (a->parameters != parameters)
 		a = a->next;
-	if (since != 0 && c->scanned > since && c->scanned <= c->parity_complete) {
-		c->scanned = since; /* a new map has set it to the boundary */
+	if (since != 0 && c->scanned > MAX(since, a->reached) && c->scanned <= c->parity_complete) {
+		c->scanned = MAX(since, a->reached); /* a new map has set it to the boundary */
 		return IN_PROGRESS;
 	}
 	if (corrects(DEFECT_EARLY_AGGREGATION) &&
@@ -67,7 +68,9 @@ run_pass(void *container, void *epochs, word flags, struct parameters *parameter
 	if (a->must_scan)
 		record_write(container);
 	a->must_scan = false;
-	return a->pass(container, epochs, flags, parameters, r5, r6);
+	rc         = a->pass(container, range, flags, parameters, r5, r6); /* up to one snapshot */
+	a->reached = rc == 0 && c != NULL ? MIN(c->scanned, range[1]) : a->reached;
+	return rc;
 }
 
 /* Runs until the container stops on this target. A rebuild may have ended just before its start. */
@@ -107,6 +110,7 @@ look_up_for_rebuild(const unsigned char *pool, word r2, word r3, word r4, word r
 		    (a->sound_boundary == 0 || boundary >= a->safe_epoch))
 			a->sound_boundary = MAX(boundary, 1);
 		a->safe_epoch = rebuild_epoch;
+		a->reached    = 0;
 		a->must_scan |= corrects(DEFECT_OVERLOOKED_WRITES);
 	}
 	return ORIGINAL(rebuild_import, look_up_for_rebuild)(pool, r2, r3, r4, r5, r6);
@@ -114,10 +118,9 @@ look_up_for_rebuild(const unsigned char *pool, word r2, word r3, word r4, word r
 
 /* A pass also skips each key without a recent write. */
 static word
-last_write_to_key(void *key, word type, uint64_t *ret, word standalone, word r5, word r6)
+last_write(void *key, word type, uint64_t *ret, word standalone, word r5, word r6)
 {
-	word rc =
-	    ORIGINAL(last_write_import, last_write_to_key)(key, type, ret, standalone, r5, r6);
+	word rc = ORIGINAL(last_write_import, last_write)(key, type, ret, standalone, r5, r6);
 
 	*ret = MAX(*ret, rebuild_epoch);
 	return rc;
@@ -137,10 +140,9 @@ static const struct dependency dependencies[] = {
     {"d_hlc_get", (void *)&now},
     {"d_nsec2hlc", (void *)&from_ns},
     {"vos_get_agg_gap", (void *)&lag_s},
-    {0},
-};
+    {0}};
 
 struct import aggregation_import = {OBJECT_MODULE, "cont_aggregate_interval", aggregate,
 				    dependencies,  .error = IN_PROGRESS,      "DER_INPROGRESS"};
 struct import rebuild_import     = {"librebuild.so", "ds_pool_child_lookup", look_up_for_rebuild};
-struct import last_write_import  = {"libvos_srv.so", "vos_ilog_last_update", last_write_to_key};
+struct import last_write_import  = {"libvos_srv.so", "vos_ilog_last_update", last_write};

@@ -79,8 +79,7 @@ static const struct dependency dependencies[] = {
     {"rdb_tx_lookup", (void *)&look_up},
     {"ds_pool_prop_obj_version", (void *)&pool_key},
     {"ds_cont_prop_cont_obj_version", (void *)&container_key},
-    {0},
-};
+    {0}};
 
 struct import pool_read_import       = {"libpool.so", "rdb_tx_lookup", read_pool, dependencies};
 struct import pool_write_import      = {"libpool.so", "rdb_tx_update", write_pool};

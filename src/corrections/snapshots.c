@@ -26,8 +26,7 @@ static const struct dependency dependencies[] = {
     {"ABT_key_set", (void *)&set_value},
     {"d_nsec2hlc", (void *)&from_ns},
     {"ds_cont_ec_timestamp_update", (void *)&record_write},
-    {0},
-};
+    {0}};
 
 /*
  * A rebuild lists the epochs up to each snapshot, beginning with that of the one before. An extent of

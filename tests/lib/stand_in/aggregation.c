@@ -13,6 +13,10 @@ enum { OWN_POOL = 1, OTHER_POOL };
 static int
 run_pass(struct container *c, void *epochs, uint32_t flags, struct aggregation *a)
 {
+	const uint64_t *range = epochs;
+
+	if (range[1] != 0)
+		c->words[container_layout()->parity_complete + 1] = range[1]; /* scanned */
 	a->state[0]   = OWN_POOL;
 	c->aggregated = c->written;
 	c->written    = false;
@@ -39,7 +43,7 @@ aggregates_after(struct aggregation *a, unsigned seconds)
 
 	advance_clock(seconds);
 	a->container->aggregated = false;
-	rc                       = a->pass(a->container, NULL, 0, a);
+	rc                       = a->pass(a->container, (uint64_t[2]){0}, 0, a);
 	/* Success would count as a complete pass. */
 	assert(!was_written || (rc == 0) == a->container->aggregated);
 	return a->container->aggregated;

@@ -111,8 +111,8 @@ trusts_old_reports(struct aggregation *a)
 	const struct container_layout *l       = container_layout();
 	struct container              *c       = a->container;
 	uint64_t                      *scanned = &c->words[l->parity_complete + 1];
-	uint64_t                       before = d_hlc_get(), early = d_hlc_get();
-	bool                           drops, skips;
+	uint64_t before = d_hlc_get(), snapshot = d_hlc_get(), early = d_hlc_get();
+	bool     drops, skips;
 
 	c->words[HANDLE]       = 7;
 	c->words[l->limit]     = UINT64_MAX;
@@ -124,9 +124,12 @@ trusts_old_reports(struct aggregation *a)
 	*scanned = early;
 	start_rebuild(0);
 	advance_clock(LAG_S);
-	(void)a->pass(c, NULL, 0, a);
+	(void)a->pass(c, (uint64_t[2]){0}, 0, a);
 	skips = *scanned != before;
-	assert(drops == skips && a->pass(c, NULL, 0, a) == 0 && merges_to(c, d_hlc_get()));
+	/* The engine scans up to each snapshot in a pass of its own, which must not start over. */
+	assert(drops == skips && a->pass(c, (uint64_t[2]){0, snapshot}, 0, a) == 0);
+	assert(a->pass(c, (uint64_t[2]){snapshot + 1, d_hlc_get()}, 0, a) == 0);
+	assert(merges_to(c, d_hlc_get()));
 	return drops;
 }
 
