@@ -54,7 +54,7 @@ fails() {
 	[[ $output == *'would fit together: --pools=a,b'$'\n'*"space for all the pools: --ranks=$second"* ]]
 	extends 1 "(.fits | not) and .fitting_ranks == [$second] and [.pools[].status] == [\"planned\", \"planned\", \"no_space\", \"no_space\"]" \
 		--rank-hosts "$new" --dry-run
-	extends 0 '.dry_run and .fits and .space[0].needed_bytes == 200 * 1048576 and (.warnings[0] | contains("dfuse"))' \
+	extends 0 '.dry_run and .fits and .space[0].needed_bytes == 200 * 1048576 and ((.warnings // []) | all(contains("dfuse") | not))' \
 		--rank-hosts "$new" --pools b,a,a --dry-run
 	[ "$(n_ranks a)" = 1 ]
 
