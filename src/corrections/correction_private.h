@@ -50,6 +50,19 @@ struct value { /* daos_iod_t */
 	struct range *ranges;
 };
 
+struct claim { /* of a UUID, on the stack of its user-level thread */
+	const void *uuid;
+	LIST_ENTRY(claim) link;
+};
+
+static inline bool
+is_claimed(const struct claim *first, const void *uuid)
+{
+	while (first != NULL && memcmp(first->uuid, uuid, UUID_SIZE) != 0)
+		first = LIST_NEXT(first, link);
+	return first != NULL;
+}
+
 /* A wrapper that several defects share asks before it applies the change of one. */
 bool corrects(enum engine_defect defect);
 /* For a wrapper that changes nothing because a structure is not as expected. Revokes all its users. */

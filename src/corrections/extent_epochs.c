@@ -18,11 +18,7 @@ struct extent {
 	struct link link;
 };
 
-static struct extent *
-extent_of(struct link *link)
-{
-	return container_of(link, struct extent, link);
-}
+#define EXTENT_OF(at) container_of(at, struct extent, link)
 
 static void
 join(struct link *first, struct link *second)
@@ -41,10 +37,10 @@ merge_extent(struct link *list, uint64_t start, uint64_t length, uint64_t epoch,
 	int          rc;
 
 	/* The list can be unsorted. The engine inserts before the first that reaches `start`. */
-	while (rest != list && extent_of(rest)->start + extent_of(rest)->length < start)
+	while (rest != list && EXTENT_OF(rest)->start + EXTENT_OF(rest)->length < start)
 		rest = rest->next;
 	before = rest->prev;
-	if (stripe == 0 || before == list || extent_of(before)->epoch <= epoch)
+	if (stripe == 0 || before == list || EXTENT_OF(before)->epoch <= epoch)
 		return ORIGINAL(merge_import, merge_extent)(list, start, length, epoch, stripe, r6);
 
 	join(list, rest);
@@ -57,7 +53,7 @@ merge_extent(struct link *list, uint64_t start, uint64_t length, uint64_t epoch,
 static bool
 is_extent(struct link *link, uint64_t start, uint64_t length, uint64_t epoch)
 {
-	const struct extent *e = extent_of(link);
+	const struct extent *e = EXTENT_OF(link);
 
 	return e->epoch == epoch && e->length == length && e->start == start;
 }
@@ -76,8 +72,8 @@ merges_to(__typeof__(merge_extent) *function, uint64_t other)
 	    list.next->next != list.prev || !is_extent(list.next, 10, 20, LATE) ||
 	    (!is_extent(list.prev, 230, 40, EARLY) && !is_extent(list.prev, 230, 40, other)))
 		return false;
-	free(extent_of(list.next));
-	free(extent_of(list.prev));
+	free(EXTENT_OF(list.next));
+	free(EXTENT_OF(list.prev));
 	return true;
 }
 

@@ -129,8 +129,7 @@ import_find(struct import *import)
 	if (import->original == NULL)
 		return "the engine does not export it";
 	why = add_slots(import, &search.object, DT_JMPREL, DT_PLTRELSZ);
-	if (why == NULL)
-		why = add_slots(import, &search.object, DT_RELA, DT_RELASZ);
+	why = why ?: add_slots(import, &search.object, DT_RELA, DT_RELASZ);
 	return why == NULL && import->n_slots == 0 ? "it is not imported" : why;
 }
 

@@ -12,7 +12,8 @@
 #include "common/util.h"
 #include "corrections/correction_private.h"
 
-#define BIT(defect) (UINT64_C(1) << (defect))
+#define BIT(defect)  (UINT64_C(1) << (defect))
+#define BECAUSE(...) ((void)snprintf(reason, sizeof(reason), __VA_ARGS__), reason)
 
 static const char *const ids[] = {ENGINE_WRAPPED_IDS};
 
@@ -89,22 +90,15 @@ wrap(struct import *import)
 	for (const struct dependency *d = import->dependencies; d != NULL && d->function; d++) {
 		void *address = dlsym(RTLD_DEFAULT, d->function);
 
-		if (address == NULL) {
-			(void)snprintf(reason, sizeof(reason), "the engine lacks %s()",
-				       d->function);
-			return reason;
-		}
+		if (address == NULL)
+			return BECAUSE("the engine lacks %s()", d->function);
 		memcpy(d->pointer, (const void *)&address, sizeof(address));
 	}
 	why = import_find(import);
 	if (why == NULL && !is_as_known(import))
 		why = "it does not behave as in the known release";
 	why = why ?: import_redirect(import, import->wrapper);
-	if (why == NULL)
-		return NULL;
-	(void)snprintf(reason, sizeof(reason), "%s() in %s: %s", import->function, import->caller,
-		       why);
-	return reason;
+	return why != NULL ? BECAUSE("%s() in %s: %s", import->function, import->caller, why) : why;
 }
 
 /* Returns NULL, or why the engine runs without this correction. */
@@ -113,11 +107,8 @@ install(const struct correction *c)
 {
 	const char *why = NULL;
 
-	if ((c->needs & ~installed) != 0) {
-		(void)snprintf(reason, sizeof(reason), "it needs the correction of %s",
-			       ids[__builtin_ctzll(c->needs)]);
-		return reason;
-	}
+	if ((c->needs & ~installed) != 0)
+		return BECAUSE("it needs the correction of %s", ids[__builtin_ctzll(c->needs)]);
 	for (struct import *const *i = c->imports; why == NULL && *i != NULL; i++)
 		why = (*i)->is_installed ? NULL : wrap(*i);
 	for (struct import *const *i = c->imports; *i != NULL; i++) {

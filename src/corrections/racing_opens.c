@@ -8,34 +8,19 @@
 #define LOOKUP_RETRIES  3
 #define LOOKUP_PAUSE_MS 20
 
-/* On the stack of its user-level thread. All opens run on the engine's first thread. */
-struct opening {
-	const unsigned char *handle;
-	LIST_ENTRY(opening) link;
-};
-
 static int (*sleep_ms)(uint64_t ms);
 
-static PER_TARGET       LIST_HEAD(, opening) openings;
+static PER_TARGET       LIST_HEAD(, claim) openings; /* all run on the first thread */
 static _Atomic unsigned n_opened;
-
-static bool
-is_being_opened(const unsigned char *handle)
-{
-	for (const struct opening *o = LIST_FIRST(&openings); o != NULL; o = LIST_NEXT(o, link))
-		if (memcmp(o->handle, handle, UUID_SIZE) == 0)
-			return true;
-	return false;
-}
 
 static int
 open_in_turn(void *pool, const unsigned char *handle, void *container, uint64_t flags,
 	     uint64_t capabilities, word map_version)
 {
-	struct opening self = {handle};
-	int            rc;
+	struct claim self = {handle};
+	int          rc;
 
-	while (is_being_opened(handle))
+	while (is_claimed(LIST_FIRST(&openings), handle))
 		(void)sleep_ms(1); /* without memory for its timer, it only yields */
 	LIST_INSERT_HEAD(&openings, &self, link);
 	rc = ORIGINAL(open_import, open_in_turn)(pool, handle, container, flags, capabilities,

@@ -12,11 +12,7 @@
 #define TO_ALL  2    /* CRT_IV_SYNC_LAZY */
 #define WAIT_MS 6000 /* the engines and the leader each look every two seconds */
 
-struct discard { /* on the stack of its user-level thread */
-	const void *uuid;
-	LIST_ENTRY(discard) link;
-};
-static PER_TARGET LIST_HEAD(, discard) waiting;
+static PER_TARGET LIST_HEAD(, claim) waiting; /* the pools of discards */
 
 static struct status *(*find_running)(void *uuid, uint32_t version, uint32_t generation);
 static struct job *(*find_job)(void *uuid, uint32_t operation, uint32_t version, uint32_t gen);
@@ -70,9 +66,8 @@ send_report(void *channel, struct report *r, word shortcut, word mode, word repe
 	bool                     is_end = (r->flags & HAS_ENDED) == HAS_ENDED;
 	void                    *map    = r->rank == r->leader ? map_of(r->uuid) : NULL;
 
-	for (const struct discard *d = LIST_FIRST(&waiting); d != NULL; d = LIST_NEXT(d, link))
-		if (memcmp(d->uuid, r->uuid, UUID_SIZE) == 0)
-			r->error = r->error ?: STALE;
+	if (is_claimed(LIST_FIRST(&waiting), r->uuid))
+		r->error = r->error ?: STALE;
 	if (r->rank != r->leader && r->version < local_version(r->uuid, ANY)) /* the latest task */
 		end_local_rebuild(r);
 	if (map == NULL || r->version >= pool_map.get_version(map) ||
@@ -111,7 +106,7 @@ find_prepared(void *uuid, uint32_t op, word version, uint32_t gen, word r5, word
 static int
 find_pool(void *uuid, void *ret, word r3, word r4, word r5, word r6)
 {
-	struct discard self = {uuid};
+	struct claim self = {uuid};
 
 	if ((size_t)((char *)__builtin_return_address(0) - discard_handler) <
 	    discard_symbol->st_size) {

@@ -43,8 +43,6 @@ struct stripe {
 static int find_parity(struct query *q, int type, word recursive, void *anchors, void *enter,
 		       void *leave, void *arg, void *dtx);
 
-struct import iterate_import = {OBJECT_MODULE, "vos_iterate", find_parity};
-
 static _Atomic bool has_unknown_layout;
 
 static bool
@@ -174,4 +172,5 @@ remove_range(uint64_t container, struct name object, void *epochs, struct name *
 						     r6);
 }
 
-struct import remove_import = {OBJECT_MODULE, "vos_obj_array_remove", remove_range};
+struct import iterate_import = {OBJECT_MODULE, "vos_iterate", find_parity};
+struct import remove_import  = {OBJECT_MODULE, "vos_obj_array_remove", remove_range};
