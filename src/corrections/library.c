@@ -31,6 +31,7 @@ static const struct correction {
     {DEFECT_DROPPED_BATCH, {&unpack_import}},
     {DEFECT_OVERWRITTEN_SNAPSHOT, {&list_import}},
     {DEFECT_DESTROYED_SNAPSHOT, {&merge_versions_import}},
+    {DEFECT_LATE_SNAPSHOT, {&late_import}},
     {DEFECT_REMOVED_PARITY, {&aggregation_import, &iterate_import, &remove_import}},
     {DEFECT_FAILED_DISCARD, {&returning_import}},
     {DEFECT_WRITES_DURING_MOVE, {&moved_import, &layout_import}},

@@ -5,9 +5,7 @@
  */
 #include "corrections/batch_private.h"
 
-#define BATCH_CAPACITY    16
-#define FIRST_CODED_CLASS 32
-
+enum { BATCH_CAPACITY = 16, FIRST_CODED_CLASS = 32 };
 enum { CODED, REPLICATED };
 enum { DKEY = 2, AKEY = 3, DKEY_PUNCH = 6, AKEY_PUNCH = 7, OBJECT_PUNCH = 8 }; /* in a listing */
 

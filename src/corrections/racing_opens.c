@@ -5,8 +5,7 @@
  */
 #include "corrections/correction_private.h"
 
-#define LOOKUP_RETRIES  3
-#define LOOKUP_PAUSE_MS 20
+enum { LOOKUP_RETRIES = 3, LOOKUP_PAUSE_MS = 20 };
 
 static int (*sleep_ms)(uint64_t ms);
 

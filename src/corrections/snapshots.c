@@ -1,7 +1,8 @@
-/* Two ways in which the engine mixes the versions of a stripe from before and after a snapshot. */
+/* What rebuilds and aggregation do wrong at the epochs of snapshots. */
+#include <stdlib.h>
+
 #include "common/util.h"
 #include "corrections/aggregation_private.h"
-#include "corrections/batch_private.h"
 
 #define FULL_SCAN   1U
 #define PATIENCE_NS (UINT64_C(600) * 1000000000)
@@ -19,6 +20,8 @@ static int (*get_value)(void *key, uint64_t *ret);
 static int (*set_value)(void *key, uint64_t value);
 static uint64_t (*from_ns)(uint64_t ns);
 static void (*record_write)(void *container);
+static void (*query_task)(void *pool, int operation, uint32_t *version, uint64_t *epoch, void *);
+static int (*sleep_ms)(uint64_t ms);
 
 static const struct dependency dependencies[] = {
     {"ABT_key_create", (void *)&create_key},
@@ -26,6 +29,8 @@ static const struct dependency dependencies[] = {
     {"ABT_key_set", (void *)&set_value},
     {"d_nsec2hlc", (void *)&from_ns},
     {"ds_cont_ec_timestamp_update", (void *)&record_write},
+    {"ds_rebuild_running_query", (void *)&query_task},
+    {"dss_sleep", (void *)&sleep_ms},
     {0}};
 
 /*
@@ -43,6 +48,27 @@ list_object(uint64_t object, struct epochs *epochs, void *a, void *b, void *c, v
 		epochs->first++;
 	(void)set_value(key, epochs->last); /* without memory, the next range stays as it is */
 	return ORIGINAL(list_import, list_object)(object, epochs, a, b, c, d, e, f, g, h, i, j);
+}
+
+/* The sources refuse to read beyond a rebuild's epoch. Clients send later writes to the new place. */
+static int
+fetch_snapshots(char *cache, char *container, uint64_t **list, int *n, word r5, word r6)
+{
+	int      rc = ORIGINAL(late_import, fetch_snapshots)(cache, container, list, n, r5, r6);
+	uint32_t version = 0;
+	uint64_t last    = 0;
+	char    *pool    = container - UUID_SIZE; /* in the caller's record; the cache has it too */
+
+	if (memcmp(cache + 56, pool, UUID_SIZE) != 0)
+		correction_revoke(&late_import);
+	else /* the sender can know the epoch before this engine */
+		for (int ms = 0; rc == 0 && *n > 0 && ms < 60000; ms += 100, (void)sleep_ms(100))
+			if (query_task(pool, -1, &version, &last, NULL), version == 0 || last != 0)
+				break;
+	while (last != 0 && *n > 0 && (*list)[*n - 1] > last)
+		if (--*n == 0)
+			free(TAKE_PTR(*list)); /* the caller tests the pointer */
+	return rc;
 }
 
 /* The last field is probed. The others fit these kinds of values only in their known places. */
@@ -115,5 +141,6 @@ find_epochs(void)
 
 struct import list_import = {OBJECT_MODULE, "dsc_obj_list_obj", list_object,     dependencies,
 			     prepare,       IN_PROGRESS,        "DER_INPROGRESS"};
+struct import late_import = {OBJECT_MODULE, "ds_cont_fetch_snaps", fetch_snapshots, dependencies};
 struct import merge_versions_import = {"libcont.so", "vos_aggregate", merge_versions,  dependencies,
 				       find_epochs,  IN_PROGRESS,     "DER_INPROGRESS"};

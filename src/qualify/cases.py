@@ -14,7 +14,7 @@ from container import CELL, KIB, STRIPE, Container, for_each
 from engine_log import present_epoch
 from libdfs import CallFailed
 from outcome import End, Shown, Unfinished, outcome_of, wait_for
-from pool import AGGREGATION_GAP_S, JOIN_LIMIT_S, Pool, RebuildFailed
+from pool import AGGREGATION_GAP_S, JOIN_LIMIT_S, REBUILD_LIMIT_S, Pool, RebuildFailed
 from writers import overwriters, repeat, repeating
 
 CHUNK = 4 * STRIPE  # as with the default sizes
@@ -337,6 +337,28 @@ def destroyed_snapshot(pool: Pool) -> None:
         container.destroy_snapshots()
     pool.await_aggregation()
     pool.compare()
+    pool.lose(pool.ranks[1])
+    pool.compare()
+
+
+def late_snapshot(pool: Pool) -> None:
+    """Snapshots follow each other throughout a rebuild. Only one of the containers has an earlier one."""
+    containers = [pool.new_container("RP_2G1") for _ in range(2)]
+    for container in containers:
+        write_files(container, 12, 0, STRIPE)
+    containers[0].take_snapshot()
+    epochs = []
+
+    def is_rebuilt() -> bool:
+        for container in containers:
+            write_files(container, 12, random.randrange(STRIPE), KIB)
+            epochs.append(container.take_snapshot())
+        if pool.has_refused_to_read(epochs):
+            raise Shown("a rebuild waits to read at a snapshot that is newer than itself")
+        return pool.states(pool.ranks[2]) == {"down_out"}
+
+    pool.change("exclude", pool.ranks[2])
+    wait_for("the end of the rebuild", REBUILD_LIMIT_S, is_rebuilt, pause_s=8)
     pool.lose(pool.ranks[1])
     pool.compare()
 

@@ -39,6 +39,7 @@ CASES = {
     "failing-rebuild": Case(cases.failing_rebuild, 3, 50),
     "dropped-batch": Case(cases.dropped_batch, 4, 120),
     "destroyed-snapshot": Case(cases.destroyed_snapshot, 3, 130, is_race=True),
+    "late-snapshot": Case(cases.late_snapshot, 3, 80),
     "racing-reads": Case(cases.racing_reads, 3, 45, is_race=True),
     "failed-discard": Case(cases.failed_discard, 3, 100, is_race=True),
     "writes-during-move": Case(cases.writes_during_move, 3, 110),

@@ -10,11 +10,13 @@ LOG_MASK = "INFO,container=DEBUG"
 LOG_VARIABLES = ["DD_MASK=epc", "D_LOG_FLUSH=DEBUG", "D_LOG_FILE_APPEND_PID=1"]
 
 SET_UP = b"Service fully up"
+REFUSAL = b" because of old rebuild epoch"  # in 2.8.1, without the pool
 EPOCH_START_S = 1609459200
 EPOCHS_PER_S = 16 * 10**9
 BOUNDARY = re.compile(r": refresh ec_agg_eph ([0-9a-f]+)")
 SCANNED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild scan leader done")
 COMPLETED = re.compile(r"rb=\w+/(\d+)/\d+/Rebuild \[completed\]")
+REFUSED = re.compile(r"with epoch ([0-9a-f]+)" + REFUSAL.decode())
 # The thread, the container with its target, and the end of the range or the status of the finished pass.
 PASS = re.compile(r"(\[\d+/\d+/\d+\]).* (\S+): Aggregating (?:\{\S+ -> ([0-9a-f]+)\}|finished\. (-?\d+))")
 
@@ -37,13 +39,14 @@ class EngineLog:
         self._scanned_version = 0
         self._completed_versions: Set[int] = set()
         self._failed_starts = 0
+        self._refused_epochs: Set[int] = set()
 
     def _new_lines(self, path: str) -> Iterator[str]:
         with open(path, "rb") as file:
             file.seek(self._offsets.get(path, 0))
             *lines, incomplete = file.read().split(b"\n")
             self._offsets[path] = file.tell() - len(incomplete)
-        return (line.decode(errors="replace") for line in lines if self._pool in line)
+        return (line.decode(errors="replace") for line in lines if self._pool in line or REFUSAL in line)
 
     def _read(self) -> None:
         for path in glob.glob(self._pattern):
@@ -53,6 +56,7 @@ class EngineLog:
                 for version in SCANNED.findall(line):
                     self._scanned_version = int(version)
                 self._completed_versions.update(map(int, COMPLETED.findall(line)))
+                self._refused_epochs.update(int(epoch, 16) for epoch in REFUSED.findall(line))
                 for boundary in BOUNDARY.findall(line):
                     self._latest[path] = int(boundary, 16)
                     self._boundaries.add(self._latest[path])
@@ -74,6 +78,11 @@ class EngineLog:
     def has_completed_rebuild(self, version: int) -> bool:
         self._read()
         return version in self._completed_versions
+
+    def refused_epochs(self) -> Set[int]:
+        """At which a source has not let a rebuild read, in any pool."""
+        self._read()
+        return self._refused_epochs
 
     def count_set_ups(self) -> int:
         """How often an engine has been through the start of all its pools."""

@@ -120,6 +120,9 @@ class Pool:
     def has_completed_rebuild(self, version: int) -> bool:
         return self._log.has_completed_rebuild(version)
 
+    def has_refused_to_read(self, epochs: List[int]) -> bool:
+        return not self._log.refused_epochs().isdisjoint(epochs)
+
     def await_first_scan(self) -> None:
         wait_for("the start of a rebuild", REBUILD_LIMIT_S, self._log.rebuild_has_begun, pause_s=0.2)
 

@@ -15,6 +15,7 @@ failing-rebuild failing
 dropped-batch undone
 overwritten-snapshot twice
 destroyed-snapshot merged
+late-snapshot
 removed-parity parity
 failed-discard discard
 writes-during-move moved
@@ -136,13 +137,16 @@ is_ignored_because() {
 	done 4<<<"$DEFECTS"
 }
 
-@test "the end of a rebuild waits until the engine has prepared it" {
+@test "the end of a rebuild waits until the engine has prepared it, and a rebuild leaves out later snapshots" {
 	use_result
-	start STAND_IN_PREPARES=1
+	start STAND_IN_2_8_1=1
 	shows ''
 	qualify 'defect("unprepared-task").install = false'
 	restart_engine
 	shows unprepared
+	qualify 'defect("late-snapshot").install = false'
+	restart_engine
+	shows late
 }
 
 @test "defects that share a wrapper can be installed without the others" {

@@ -94,6 +94,14 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 	ends clean parity-after-restart 3
 }
 
+@test "off: a snapshot during a rebuild stalls it" {
+	UNCORRECTED=1 shows 'newer than itself' late-snapshot 3
+}
+
+@test "on: snapshots during a rebuild do not stall it, and read right from the new shards" {
+	ends clean late-snapshot 3
+}
+
 @test "off: overwrites after a snapshot leave wrong blocks" {
 	UNCORRECTED=1 shows 'live files wrong' parity-after-snapshot 3
 }

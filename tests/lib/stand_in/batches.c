@@ -1,5 +1,6 @@
 /* How the rebuild in the stand-in's libobj.so takes the batches of a listing. */
 #include <assert.h>
+#include <stdlib.h>
 #include <stddef.h>
 
 #include "stand_in.h"
@@ -109,4 +110,43 @@ lists_an_epoch_twice(void)
 	}
 	assert(first[0] == 0 && first[3] == 22);
 	return first[1] != 11 || first[2] != 21;
+}
+
+static int      n_snapshots;
+static uint64_t announced_epoch;
+
+static void
+fetch_snapshots(void)
+{
+	uint64_t  cache[9] = {[7] = 7}, uuids[4] = {7, 0, 8, 0};
+	uint64_t *epochs;
+
+	assert(ds_cont_fetch_snaps(cache, &uuids[2], &epochs, &n_snapshots) == 0);
+	assert((epochs == NULL) == (n_snapshots == 0));
+	free(epochs);
+}
+
+static void
+announce_epoch(void)
+{
+	rebuilding_pool.local_epoch = announced_epoch;
+}
+
+/* The engine learns the rebuild's epoch only after it has asked. */
+static int
+count_snapshots(uint32_t version, uint64_t epoch)
+{
+	rebuilding_pool.local_version = version;
+	announced_epoch               = epoch;
+	run_threads(fetch_snapshots, announce_epoch);
+	rebuilding_pool.local_version = 0;
+	rebuilding_pool.local_epoch   = 0;
+	return n_snapshots;
+}
+
+bool
+reads_at_late_snapshots(void)
+{
+	assert(count_snapshots(0, 0) == 3 && count_snapshots(1, 30) == 3);
+	return count_snapshots(1, 29) != 2 || count_snapshots(1, 9) != 0;
 }

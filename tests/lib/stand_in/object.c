@@ -170,8 +170,10 @@ print_faults(void)
 	(void)printf("%s", continues_outdated_rebuild() || finishes_outdated_rebuild() ? " outdated"
 										       : "");
 	(void)printf("%s", excludes_added_targets() || waits_for_new_ranks() ? " added" : "");
-	if (getenv("STAND_IN_PREPARES") != NULL) /* as 2.8.1 does */
+	if (getenv("STAND_IN_2_8_1") != NULL) { /* what 2.8.0 lacks */
 		(void)printf("%s", meets_unprepared_task() ? " unprepared" : "");
+		(void)printf("%s", reads_at_late_snapshots() ? " late" : "");
+	}
 	(void)printf(".\n");
 	(void)fflush(stdout);
 }

@@ -37,9 +37,11 @@ ds_rebuild_query(void *uuid, struct rebuild_status *ret)
 }
 
 void
-ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, void *epoch,
+ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, uint64_t *ret_epoch,
 			 void *generation)
 {
+	if (ret_epoch != NULL)
+		*ret_epoch = rebuilding_pool.local_epoch;
 	*ret_version = rebuilding_pool.local_version;
 	if (operation != REBUILD && rebuilding_pool.later_version != 0)
 		*ret_version = rebuilding_pool.later_version;

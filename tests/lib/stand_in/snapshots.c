@@ -1,5 +1,6 @@
 /* Listings, merges and thread-local values, in the stand-in's library. */
 #include <assert.h>
+#include <stdlib.h>
 
 #include "stand_in.h"
 
@@ -30,6 +31,18 @@ void
 next_thread(void)
 {
 	thread_value = 0;
+}
+
+/* The snapshots have the epochs 10, 20 and 30. */
+int
+ds_cont_fetch_snaps(void *cache, void *container, uint64_t **ret, int *ret_count)
+{
+	*ret_count = 3;
+	*ret       = calloc(3, sizeof(**ret));
+	assert(*ret != NULL);
+	for (uint64_t i = 0; i < 3; i++)
+		(*ret)[i] = 10 * (i + 1);
+	return 0;
 }
 
 /* Returns the first epoch. */

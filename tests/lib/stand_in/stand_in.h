@@ -198,6 +198,7 @@ int  ABT_key_create(void *destructor, uint64_t **ret);
 int  ABT_key_get(const uint64_t *key, uint64_t *ret);
 int  ABT_key_set(uint64_t *key, uint64_t value);
 void next_thread(void); /* forgets the value */
+int  ds_cont_fetch_snaps(void *cache, void *container, uint64_t **ret, int *ret_count);
 int  dsc_obj_list_obj(uint64_t object, const uint64_t epochs[2], void *dkey, void *akey, void *size,
 		      void *count, void *keys, void *data, void *anchor, void *dkey_anchor,
 		      void *akey_anchor, const uint64_t *checksums);
@@ -271,6 +272,7 @@ extern struct rebuilding_pool {
 	struct rebuild_status led;           /* version 0 if this engine leads no task */
 	uint32_t              local_version; /* 0 if it works on none */
 	uint32_t              local_job[76]; /* the record of that task */
+	uint64_t              local_epoch;   /* of that task, or 0 until the leader has sent it */
 	uint32_t              later_version; /* of a cleanup beside it, or 0 */
 	bool                  sends_map, all_have_ended;
 } rebuilding_pool;
@@ -279,8 +281,8 @@ int   ds_pool_lookup(void *uuid, struct rebuilding_pool **ret);
 void  ds_pool_put(void *pool);
 int   ds_pool_svc_query_map_dist(void *uuid, uint32_t *ret_version, bool *ret_is_idle);
 int   ds_rebuild_query(void *uuid, struct rebuild_status *ret);
-void  ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, void *epoch,
-			       void *generation);
+void  ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version,
+			       uint64_t *ret_epoch, void *generation);
 void  ds_rebuild_abort(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
 int   rebuild_iv_update(void *channel, struct rebuild_report *report, unsigned shortcut,
 			unsigned mode, bool repeats);
@@ -344,6 +346,7 @@ bool changes_holes(void);
 bool fails_at_punch(void);
 bool drops_punch(void);
 bool lists_an_epoch_twice(void);
+bool reads_at_late_snapshots(void);
 
 /* object.c */
 void print_faults(void);
