@@ -192,3 +192,17 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 	rm "$H/1/scm0/fake_engine.script"
 	dmg system start --wait
 }
+
+@test "after a release that does not start, the refusal of the former one does not insist on it" {
+	new_site 1
+	dmg system stop --upgrade
+	on 1 install_engine 2.8.1
+	echo 'exit 1' >"$H/1/scm0/fake_engine.script"
+	run -1 dmg system start --wait
+	rm "$H/1/scm0/fake_engine.script"
+	on 1 stop_server
+	on 1 install_engine 2.8.0
+	on 1 start_server
+	on 1 wait_until 20 server_said 'unless you have given all hosts 2.8.0; then: dmg system start --ranks 0'
+	dmg system start --ranks 0 --wait
+}

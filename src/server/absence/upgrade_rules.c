@@ -7,6 +7,7 @@
 #include "admin/reservation.h"
 #include "common/advice.h"
 #include "common/str.h"
+#include "health/releases.h"
 #include "system/reservation.h"
 
 bool
@@ -40,6 +41,18 @@ refuse_pool(const Health__Pool *pool, const char *state, const char *remedy, str
 	return -EPERM;
 }
 
+/* A delayed rebuild shows as running, as throughout a degrade, but has copied nothing. */
+static bool
+is_at_rest(const Health__Pool *pool)
+{
+	const Health__PoolStatus *status = pool->status;
+
+	if (status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY && status->delays_rebuild)
+		return !health_pool_has_move(status, pool->history != NULL &&
+							 !str_empty(pool->history->moving_ranks));
+	return status->rebuild == HEALTH__POOL_STATUS__REBUILD__IDLE;
+}
+
 static int
 check_pool(const Health__Pool *pool, bool must_answer, struct fault *f)
 {
@@ -49,7 +62,7 @@ check_pool(const Health__Pool *pool, bool must_answer, struct fault *f)
 		return must_answer ? refuse_pool(pool, "does not answer, so it may be moving data",
 						 "start its ranks", f)
 				   : 0;
-	if (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE || pool->is_locked)
+	if (!is_at_rest(pool) || pool->is_locked)
 		return refuse_pool(pool, "is moving data, which another release must not finish",
 				   "let the rebuild end", f);
 	return 0;
@@ -110,7 +123,8 @@ avail_upgrade_judge_join(const Admin__EngineUpgrade *u, const struct sys_member 
 			  "upgrade",
 			  m->rank, release, u->release);
 	fault_advise(f, ADVICE(START_RANKS),
-		     "install %s on this host; then: " CMD("dmg system start --ranks %u"),
-		     u->release, m->rank);
+		     "install %s on this host, unless you have given all hosts %s; "
+		     "then: " CMD("dmg system start --ranks %u"),
+		     u->release, release, m->rank);
 	return AVAIL_UPGRADE_REFUSE;
 }

@@ -1,4 +1,4 @@
-/* Which engines join after an upgrade, by the record as it is stored. */
+/* When the engines may stop for an upgrade, and which join afterwards, by the stored record. */
 #include "server/absence/upgrade_rules.h"
 
 #include <setjmp.h>
@@ -38,11 +38,38 @@ stored_record_admits_a_late_rank_only_with_its_release(void **state)
 	assert_int_equal(judge(301, "2.8.0"), AVAIL_UPGRADE_ADMIT);
 }
 
+static int
+check_stop(Health__PoolStatus status, Health__PoolHistory *history)
+{
+	Health__Pool pool = {
+	    .label = "tank", .state = "Ready", .status = &status, .history = history};
+	struct fault f = FAULT_INIT;
+
+	status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	return avail_upgrade_check_pools(
+	    &(Health__SystemFacts){.n_pools = 1, .pools = (Health__Pool *[]){&pool}}, true, &f);
+}
+
+static void
+only_a_delayed_rebuild_lets_the_engines_stop(void **state)
+{
+	Health__PoolStatus delayed = {.degraded = true, .delays_rebuild = true}, other = delayed;
+
+	assert_int_equal(check_stop(delayed, NULL), 0);
+	assert_int_equal(check_stop(delayed, &(Health__PoolHistory){.moving_ranks = "0-2"}),
+			 -EPERM);
+	other.fills_targets = true;
+	assert_int_equal(check_stop(other, NULL), -EPERM);
+	assert_int_equal(check_stop((Health__PoolStatus){.degraded = true}, NULL), -EPERM);
+	assert_int_equal(check_stop((Health__PoolStatus){.delays_rebuild = true}, NULL), -EPERM);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(stored_record_admits_a_late_rank_only_with_its_release),
+	    cmocka_unit_test(only_a_delayed_rebuild_lets_the_engines_stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
