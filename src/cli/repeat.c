@@ -109,14 +109,15 @@ has_option(const char *command, const char *name)
 	return false;
 }
 
-/* Another command repairs a cause, which it could not do as a dry run. */
+/* Another command, or one for another host, repairs a cause, which it could not do as a dry run. */
 static void
 add_kept_options(const char *command, struct strbuf *out)
 {
 	size_t len = strlen(running->app->name);
 
 	if (!starts_with_words(command, running->app->name) ||
-	    !starts_with_words(command + len + 1, running->command->path))
+	    !starts_with_words(command + len + 1, running->command->path) ||
+	    starts_with_words(command + len + 1 + strlen(running->command->path), " HOST"))
 		return;
 	vec_foreach (&running->kept, given) {
 		const struct cli_option *o = given->option;

@@ -131,6 +131,8 @@ is_mixed() { [[ $(problem ENGINE_MIXED summary) == *"$1" ]]; }
 @test "a hold gives a late host the release of the others" {
 	new_system $NEW $NEW $NEW $OLD
 	refuses STOP_ENGINES_MIXED system maintenance enter "$NET.4" --drain
+	run -1 dmg system maintenance enter "$NET.2" --drain --dry-run
+	[[ $output == *'maintenance enter HOST; install'* ]]
 	on 4 install_engine $NEW
 	dmg system maintenance enter "$NET.4" --dry-run
 	dmg system maintenance enter "$NET.4" --degrade --dry-run
