@@ -86,6 +86,11 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 	[[ $output == *'different releases'* ]]
 	all_joined 2
 
+	dmg system stop
+	run -1 dmg system start --wait --ranks "$late"
+	[[ $output == *'was started with 2.8.1'* ]]
+	dmg system start --wait --ranks "$(seq 0 2 | grep -vx "$late" | paste -sd,)"
+
 	on 3 install_package 2.8.1
 	wait_until 30 all_joined 3
 }

@@ -125,6 +125,7 @@ struct release {
 struct start {
 	struct srv_availability *s;
 	bool                    *starts; /* by host: any of its ranks */
+	bool only_late; /* neither a running engine nor a started one has joined since the stop */
 	VEC(struct release) releases;
 	int         error;
 	sys_done_cb cb;
@@ -174,6 +175,7 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 		bool                         runs = e->state == HEALTH__ENGINE__STATE__READY;
 		const Health__EngineVersion *v    = runs ? e->version : e->next_version;
 
+		x->only_late = x->only_late && !runs;
 		if ((runs || x->starts[index]) && v != NULL && !str_empty(v->text))
 			x->error = x->error ?: add_release(x, v->text, index, host);
 	}
@@ -205,12 +207,16 @@ admit_release(struct start *x)
 {
 	_cleanup_(upgrade_freep) Admin__EngineUpgrade *u = NULL;
 	struct sys_members                             ms;
+	bool                                           stays;
 	int                                            r = load(srv_availability_db(x->s), &u);
 
 	if (r < 0 || u == NULL)
 		return r ?: -ECANCELED;
 	ms = sys_db_members(srv_availability_db(x->s));
-	return store_start(x->s, x->releases.n > 0 ? x->releases.v[0].text : u->release,
+	/* Late hosts alone cannot change the release with which the others have joined. */
+	stays = x->releases.n == 0 ||
+		(x->only_late && !str_empty(u->release) && !avail_upgrade_is_untouched(u, &ms));
+	return store_start(x->s, stays ? u->release : x->releases.v[0].text,
 			   u->started ? u->incarnation : sys_members_last_incarnation(&ms), x->cb,
 			   x->arg);
 }
@@ -269,18 +275,18 @@ srv_upgrade_before_start(struct srv_availability *s, const struct ctl_rank_targe
 {
 	_cleanup_(upgrade_freep) Admin__EngineUpgrade *u          = NULL;
 	const struct sys_db                           *db         = srv_availability_db(s);
-	bool                                           is_awaited = false;
+	size_t                                         n_awaited  = 0;
 	struct start                                  *x;
 	int                                            r = load(db, &u);
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		is_awaited |= avail_upgrade_awaits(u, sys_db_member(db, targets[i].rank));
-	if (!is_awaited)
+		n_awaited += avail_upgrade_awaits(u, sys_db_member(db, targets[i].rank));
+	if (n_awaited == 0)
 		return r;
 	x = malloc(sizeof(*x));
 	if (x == NULL)
 		return -ENOMEM;
-	*x = (struct start){.s = s, .cb = cb, .arg = arg};
+	*x = (struct start){.s = s, .only_late = n_awaited == n, .cb = cb, .arg = arg};
 	r  = ask_hosts(x, targets, n);
 	if (r < 0)
 		start_free(x);
