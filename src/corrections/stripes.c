@@ -10,8 +10,7 @@
 #define ANCHOR_WORDS 128 /* more than its anchors take */
 #define PARITY_BIT   (UINT64_C(1) << 63)
 #define NO_PARITY    UINT64_MAX
-#define VISIBLE      1U /* flags of an iteration */
-#define SKIP_HOLES   4U
+enum { VISIBLE = 1, SKIP_HOLES = 4 }; /* flags of an iteration */
 
 /* The beginnings of three structures of the engine. find_parity() confirms query and stripe. */
 struct query {
@@ -36,7 +35,8 @@ struct stripe {
 	uint64_t    dkey_hash;
 	struct name akey;
 	uint64_t    record_size, number, last_write, first_write, unused_3[5];
-	uint64_t    parity_start, parity_length, parity_epoch, unused_4[11];
+	uint64_t    parity_start, parity_length, parity_epoch, unused_4[10];
+	uint32_t    group, is_leader : 1;              /* of the stripe's parity shards */
 	uint64_t    pass_first_epoch, pass_last_epoch; /* a pass does not cross a snapshot */
 };
 
@@ -135,7 +135,7 @@ find_parity(struct query *q, int type, word recursive, void *anchors, void *ente
 		return 0;
 	}
 	if (corrects(DEFECT_PARITY_AFTER_SNAPSHOT) && s->parity_epoch == NO_PARITY &&
-	    s->pass_first_epoch != 0)
+	    s->pass_first_epoch != 0 && s->is_leader) /* others would wait for its removal */
 		rc = find_before_snapshot(q, enter, s);
 	/* The stripe stays the same from its last write to the end of the pass; see aggregation.c. */
 	if (corrects(DEFECT_EARLY_AGGREGATION) &&

@@ -58,6 +58,17 @@ def slow_start(pool: Pool) -> None:
     pool.compare()
 
 
+def two_parities(pool: Pool) -> None:
+    """Parity from before a snapshot stays beside a truncation. The second parity shard must not wait for its removal."""
+    container = pool.new_container("EC_2P2G1", CHUNK)
+    write_files(container, 12, 0, CHUNK)
+    container.take_snapshot()
+    for_each(names(12), lambda name: container.truncate(name, 37 * KIB))
+    pool.await_aggregation()
+    pool.lose(pool.ranks[2])
+    pool.compare()
+
+
 # ---- a returning target ----
 
 def skipped_objects(pool: Pool) -> None:

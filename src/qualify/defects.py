@@ -27,10 +27,12 @@ class Defect(NamedTuple):
 
 ORDINARY_WORK = "ordinary-work"
 SLOW_START = "slow-start"
-CHECKS = (ORDINARY_WORK, SLOW_START)  # they show no defect, only harm by wrappers
+TWO_PARITIES = "two-parities"
+CHECKS = (ORDINARY_WORK, SLOW_START, TWO_PARITIES)  # they show no defect, only harm by wrappers
 CASES = {
     ORDINARY_WORK: Case(cases.ordinary_work, 4, 80),
     SLOW_START: Case(cases.slow_start, 4, 80),
+    TWO_PARITIES: Case(cases.two_parities, 4, 70),
     "skipped-objects": Case(cases.skipped_objects, 3, 90, is_race=True),
     "parity-after-restart": Case(cases.parity_after_restart, 3, 130, restarts=True),
     "parity-after-snapshot": Case(cases.parity_after_snapshot, 3, 70),

@@ -110,6 +110,10 @@ was_caused_by() { [ "$cell" = fixed ] || engines_logged "$1"; }
 	ends clean parity-after-snapshot 3
 }
 
+@test "on: a truncation after a snapshot does not stop the aggregation of a class with two parity cells" {
+	ends clean two-parities 4
+}
+
 @test "off: an overwrite after two snapshots and two rebuilds leaves garbage" {
 	UNCORRECTED=1 shows 'live files wrong' garbage-after-snapshot 4 --dfuse
 }

@@ -7,6 +7,7 @@
 
 #define STRIPE     UINT64_C(100)
 #define UUID_WORDS 2
+#define LEADER     (UINT64_C(1) << 32) /* of a stripe's parity shards */
 
 enum { OWN_POOL = 1, OTHER_POOL };
 
@@ -126,11 +127,15 @@ look_up(struct aggregation *a, const uint64_t words[STRIPE_WORDS], void *dtx)
 }
 
 static bool
-finds_old_parity(struct aggregation *a, uint64_t object, uint64_t pass_start)
+finds_old_parity(struct aggregation *a, uint64_t object, uint64_t pass_start, uint64_t role)
 {
-	uint64_t s[] = {[OBJECT] = object,         [NUMBER] = 3,
-			[LAST_WRITE] = 20,         [PARITY_EPOCH] = UINT64_MAX,
-			[PASS_START] = pass_start, [PASS_END] = 30};
+	uint64_t s[] = {[OBJECT]       = object,
+			[NUMBER]       = 3,
+			[LAST_WRITE]   = 20,
+			[PARITY_EPOCH] = UINT64_MAX,
+			[PASS_START]   = pass_start,
+			[PASS_END]     = 30,
+			[ROLE]         = role};
 
 	return look_up(a, s, NULL)[PARITY_EPOCH] != UINT64_MAX;
 }
@@ -138,8 +143,9 @@ finds_old_parity(struct aggregation *a, uint64_t object, uint64_t pass_start)
 bool
 stops_at_snapshot(struct aggregation *a)
 {
-	assert(!finds_old_parity(a, HOLED, 10) && !finds_old_parity(a, 1, 0));
-	return !finds_old_parity(a, 1, 10) || !finds_old_parity(a, REBUILT, 10);
+	assert(!finds_old_parity(a, HOLED, 10, LEADER) && !finds_old_parity(a, 1, 0, LEADER));
+	assert(!finds_old_parity(a, 1, 10, ~LEADER));
+	return !finds_old_parity(a, 1, 10, LEADER) || !finds_old_parity(a, REBUILT, 10, LEADER);
 }
 
 /* The epoch at which a pass up to `end` encodes the stripe. */

@@ -78,6 +78,7 @@ enum {
 	FIRST_WRITE  = 20,
 	PARITY_START = 26,
 	PARITY_EPOCH = 28,
+	ROLE         = 39,
 	PASS_START   = 40,
 	PASS_END     = 41,
 	STRIPE_WORDS = 42,
