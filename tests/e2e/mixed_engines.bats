@@ -132,7 +132,7 @@ is_mixed() { [[ $(problem ENGINE_MIXED summary) == *"$1" ]]; }
 	new_system $NEW $NEW $NEW $OLD
 	refuses STOP_ENGINES_MIXED system maintenance enter "$NET.4" --drain
 	run -1 dmg system maintenance enter "$NET.2" --drain --dry-run
-	[[ $output == *'maintenance enter HOST; install'* ]]
+	[[ $output == *$'maintenance enter HOST\n'* ]]
 	on 4 install_engine $NEW
 	dmg system maintenance enter "$NET.4" --dry-run
 	dmg system maintenance enter "$NET.4" --degrade --dry-run
