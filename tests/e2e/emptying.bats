@@ -4,7 +4,7 @@
 bats_require_minimum_version 1.5.0
 load lib
 
-teardown() { end_hosts; }
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 
 empty() { dmg storage format --replace -l "${HOST:-127.0.0.1}" --engine-idx "$@"; }
 rank_in() { sed -n 's/^rank: //p' "$H/scm$1/superblock"; }
