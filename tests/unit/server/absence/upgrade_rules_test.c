@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "common/util.h"
 #include "system/attr_message.h"
 #include "system/reservation.h"
 
@@ -42,7 +43,7 @@ static int
 check_stop(Health__PoolStatus status, Health__PoolHistory *history)
 {
 	Health__Pool pool = {
-	    .label = "tank", .state = "Ready", .status = &status, .history = history};
+	    .label = TEXT("tank"), .state = TEXT("Ready"), .status = &status, .history = history};
 	struct fault f = FAULT_INIT;
 
 	status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
@@ -56,7 +57,7 @@ only_a_delayed_rebuild_lets_the_engines_stop(void **state)
 	Health__PoolStatus delayed = {.degraded = true, .delays_rebuild = true}, other = delayed;
 
 	assert_int_equal(check_stop(delayed, NULL), 0);
-	assert_int_equal(check_stop(delayed, &(Health__PoolHistory){.moving_ranks = "0-2"}),
+	assert_int_equal(check_stop(delayed, &(Health__PoolHistory){.moving_ranks = TEXT("0-2")}),
 			 -EPERM);
 	other.fills_targets = true;
 	assert_int_equal(check_stop(other, NULL), -EPERM);
