@@ -17,7 +17,6 @@ struct extent {
 	uint64_t    start, length, epoch;
 	struct link link;
 };
-
 #define EXTENT_OF(at) container_of(at, struct extent, link)
 
 static void

@@ -22,17 +22,9 @@ struct search {
 	unsigned            matches;
 };
 
-static void *
-to_pointer(uintptr_t address)
-{
-	return (void *)address; /* NOLINT(performance-no-int-to-ptr): ELF has only numbers */
-}
-
-static uintptr_t
-page_of(uintptr_t address)
-{
-	return address & ~((uintptr_t)getpagesize() - 1);
-}
+#define POINTER(address)                                                                           \
+	((void *)(address)) /* NOLINT(performance-no-int-to-ptr): ELF has numbers */
+#define PAGE_OF(address) ((uintptr_t)(address) & ~((uintptr_t)getpagesize() - 1))
 
 static int
 match_object(struct dl_phdr_info *object, size_t size, void *arg)
@@ -62,7 +54,7 @@ is_read_only(const struct dl_phdr_info *object, uintptr_t address)
 {
 	const ElfW(Phdr) *s = segment_with(object, PT_GNU_RELRO, address);
 
-	return s != NULL && address < page_of(object->dlpi_addr + s->p_vaddr + s->p_memsz);
+	return s != NULL && address < PAGE_OF(object->dlpi_addr + s->p_vaddr + s->p_memsz);
 }
 
 /* 0 if the dynamic section has no such entry. */
@@ -70,7 +62,7 @@ static uintptr_t
 dynamic_value(const struct dl_phdr_info *object, int tag)
 {
 	for (size_t i = 0; i < object->dlpi_phnum; i++) {
-		const ElfW(Dyn) *d = to_pointer(object->dlpi_addr + object->dlpi_phdr[i].p_vaddr);
+		const ElfW(Dyn) *d = POINTER(object->dlpi_addr + object->dlpi_phdr[i].p_vaddr);
 
 		for (; object->dlpi_phdr[i].p_type == PT_DYNAMIC && d->d_tag != DT_NULL; d++)
 			if (d->d_tag == tag)
@@ -85,7 +77,7 @@ dynamic_table(const struct dl_phdr_info *object, int tag)
 {
 	uintptr_t value = dynamic_value(object, tag);
 
-	return to_pointer(value < object->dlpi_addr ? object->dlpi_addr + value : value);
+	return POINTER(value < object->dlpi_addr ? object->dlpi_addr + value : value);
 }
 
 static const char *
@@ -99,7 +91,7 @@ add_slots(struct import *import, const struct dl_phdr_info *object, int table_ta
 	for (size_t i = 0; i < n; i++) {
 		const Elf64_Sym *symbol = &symbols[ELF64_R_SYM(table[i].r_info)];
 		uintptr_t        place  = object->dlpi_addr + table[i].r_offset;
-		void           **slot   = to_pointer(place);
+		void           **slot   = POINTER(place);
 
 		if (strcmp(names + symbol->st_name, import->function) != 0)
 			continue;
@@ -138,7 +130,7 @@ import_redirect(const struct import *import, void *target)
 {
 	for (size_t i = 0; i < import->n_slots; i++) {
 		const struct import_slot *slot = &import->slots[i];
-		void                     *page = to_pointer(page_of((uintptr_t)slot->address));
+		void                     *page = POINTER(PAGE_OF(slot->address));
 
 		if (slot->read_only && mprotect(page, 1, PROT_READ | PROT_WRITE) != 0)
 			return "its binding cannot be changed";

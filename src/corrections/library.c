@@ -13,6 +13,7 @@
 #include "corrections/correction_private.h"
 
 #define BIT(defect)  (UINT64_C(1) << (defect))
+#define FIRST_SCAN   BIT(DEFECT_PARITY_AFTER_RESTART)
 #define BECAUSE(...) ((void)snprintf(reason, sizeof(reason), __VA_ARGS__), reason)
 
 static const char *const ids[] = {ENGINE_WRAPPED_IDS};
@@ -39,18 +40,14 @@ static const struct correction {
     {DEFECT_INHERITED_EPOCH, {&merge_import}},
     {DEFECT_SMALL_EXTENTS, {&size_import}},
     {DEFECT_HOLE_EPOCHS, {&unpack_import, &compare_import}},
-    {DEFECT_OVERLOOKED_WRITES,
-     {&rebuild_import, &last_write_import},
-     BIT(DEFECT_PARITY_AFTER_RESTART)},
+    {DEFECT_OVERLOOKED_WRITES, {&rebuild_import, &last_write_import}, FIRST_SCAN},
     {DEFECT_EARLY_AGGREGATION, {&aggregation_import, &rebuild_import, &iterate_import}},
     {DEFECT_LAGGING_DRAIN, {&aggregation_import, &rebuild_import, &merge_versions_import}},
     {DEFECT_OLD_HEADERS, {&header_import}},
     {DEFECT_DRAINING_TARGETS, {&change_import}},
     {DEFECT_COPYING_UPGRADE,
      {&pool_read_import, &pool_write_import, &entry_import, &container_write_import}},
-    {DEFECT_STORED_TIMES,
-     {&transaction_import, &object_time_import, &key_time_import},
-     BIT(DEFECT_PARITY_AFTER_RESTART)},
+    {DEFECT_STORED_TIMES, {&transaction_import, &object_time_import, &key_time_import}, FIRST_SCAN},
     {DEFECT_OLD_VERSION, {&change_import, &start_import}},
     {DEFECT_OUTDATED_REBUILD, {&report_import, &discard_import}, BIT(DEFECT_OLD_VERSION)},
     {DEFECT_FAILED_ADDITION, {&absent_import}, BIT(DEFECT_OUTDATED_REBUILD)},

@@ -91,9 +91,8 @@ change(void *uuid, void *map, const struct target_ids *list, int operation, word
 	if (root != NULL)
 		root->c.padding = operation == EXTEND; /* for store_map(), which omits the root */
 	for (int i = 0; is_known && i < list->count; i++)
-		is_known =
-		    pool_map.find_target(map, list->ids[i], &t) == 1; /* or the engine refuses */
-	if (!is_known)
+		is_known = pool_map.find_target(map, list->ids[i], &t) == 1;
+	if (!is_known) /* the engine refuses an unknown target */
 		return ORIGINAL(change_import, change)(uuid, map, list, operation, whole_rank,
 						       ret_rebuild_version, prints);
 	if (finishes && led_task(uuid) != NULL) /* without one, the next leader repeats it */

@@ -5,9 +5,8 @@
  */
 #include "corrections/correction_private.h"
 
-#define NEWEST          2
-#define LAYOUT_PROPERTY 0x1019  /* DAOS_PROP_CO_OBJ_VERSION */
-#define INVALID         (-1003) /* DER_INVAL */
+enum { NEWEST = 2, LAYOUT_PROPERTY = 0x1019 }; /* DAOS_PROP_CO_OBJ_VERSION */
+enum { INVALID = -1003 };                      /* DER_INVAL */
 
 struct entry { /* of the public daos_prop_t */
 	uint32_t type, flags;

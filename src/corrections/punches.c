@@ -117,8 +117,7 @@ take_batch(struct batch *b, void *arg, word r3, word r4, word r5, word r6)
 		carry_punch(l, b);
 		is_punched = drop_implied_punches(b);
 	} else { /* without a punch of the dkey, nothing is dropped */
-		is_punched =
-		    b->object_punched != 0 || b->dkey_punched != 0 || drop_implied_punches(b);
+		is_punched = (b->object_punched | b->dkey_punched) != 0 || drop_implied_punches(b);
 	}
 	return l->is_coded && !is_punched ? pass_coded(r, b) : deliver(r, b);
 }

@@ -8,9 +8,7 @@
 #define HAS_TIME    (UINT64_C(1) << 62)
 #define STORED_TIME (((UINT64_C(1) << 44) - 1) << 19) /* with its two flags */
 #define HAS_BTREE   2
-
-/* The words with the features, in the roots of both kinds of trees. */
-enum { BTREE = 1, EXTENT_TREE = 3 };
+enum { BTREE = 1, EXTENT_TREE = 3 }; /* the words with the features, in the trees' roots */
 
 struct key_record { /* like those roots, a part of the format on the drives */
 	uint8_t  kind;
