@@ -71,7 +71,7 @@ void correction_revoke(const struct import *import);
 extern struct import absent_import, aggregation_import, boundary_import, change_import,
     compare_import, container_write_import, discard_import, end_import, entry_import, fetch_import,
     handle_import, header_import, iterate_import, job_import, key_time_import, last_write_import,
-    late_import, layout_import, list_import, map_resync_import, merge_import, merge_versions_import,
-    moved_import, object_time_import, open_import, open_resync_import, pool_read_import,
-    pool_write_import, rebuild_import, remove_import, report_import, returning_import, size_import,
-    start_import, store_import, transaction_import, unpack_import;
+    late_import, layout_import, leader_import, list_import, map_resync_import, merge_import,
+    merge_versions_import, moved_import, object_time_import, open_import, open_resync_import,
+    pool_read_import, pool_write_import, rebuild_import, remove_import, report_import,
+    returning_import, size_import, start_import, store_import, transaction_import, unpack_import;

@@ -22,8 +22,7 @@ struct search {
 	unsigned            matches;
 };
 
-#define POINTER(address)                                                                           \
-	((void *)(address)) /* NOLINT(performance-no-int-to-ptr): ELF has numbers */
+#define POINTER(address) ((void *)(address)) /* NOLINT(performance-no-int-to-ptr) */
 #define PAGE_OF(address) ((uintptr_t)(address) & ~((uintptr_t)getpagesize() - 1))
 
 static int

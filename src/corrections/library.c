@@ -55,6 +55,7 @@ static const struct correction {
     {DEFECT_SECOND_EXTENSION, {&change_import, &store_import}},
     {DEFECT_UNPREPARED_TASK, {&job_import}},
     {DEFECT_UNSETTLED_TRANSACTIONS, {&map_resync_import, &open_resync_import}},
+    {DEFECT_FAILED_COMMIT, {&leader_import}},
 };
 
 _Static_assert(ARRAY_SIZE(corrections) == ARRAY_SIZE(ids), "the table says which have wrappers");

@@ -36,6 +36,7 @@ failed-addition added
 revived-shards
 second-extension
 unprepared-task
+failed-commit
 unsettled-transactions unsettled'
 export IDS='CORRECT|QUALIF'
 
@@ -137,7 +138,7 @@ is_ignored_because() {
 	done 4<<<"$DEFECTS"
 }
 
-@test "the end of a rebuild waits until the engine has prepared it, and a rebuild leaves out later snapshots" {
+@test "the defects that 2.8.1 has added are corrected" {
 	use_result
 	start STAND_IN_2_8_1=1
 	shows ''
@@ -147,6 +148,9 @@ is_ignored_because() {
 	qualify 'defect("late-snapshot").install = false'
 	restart_engine
 	shows late
+	qualify 'defect("failed-commit").install = false'
+	restart_engine
+	shows commits
 }
 
 @test "defects that share a wrapper can be installed without the others" {

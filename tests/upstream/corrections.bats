@@ -201,6 +201,33 @@ has_resynced() { [ "$(grep -al 'Update resync version' "$H"/*/log/engine0.log* |
 	daos container check tank load
 }
 
+# Only a synchronous commit can fail here, so the log's line also shows that they are on.
+drain_after_failed_commit() {
+	local knobs=$BATS_TEST_TMPDIR
+	look_up failed-commit
+	[ "$cell" != fixed ] || skip 'no rebuild of this release waits for that transaction'
+	"${CC:-cc}" -shared -fPIC -o "$knobs/lost_messages.so" "$BATS_TEST_DIRNAME/lost_messages.c" -ldl
+	ENGINE_PRELOAD=${ENGINE_PRELOAD:+$ENGINE_PRELOAD:}$knobs/lost_messages.so ENGINE_VARIABLES=LOST_MESSAGES=$knobs \
+		BATCHED=0 logging_site 3
+	create_pool -P rd_fac:1 tank
+	daos container create tank load
+	start_load tank load
+	touch "$knobs/commit"
+	wait_until 60 engines_logged 'Fail to sync regular commit'
+	dmg pool drain tank --ranks 2 "$@"
+}
+
+@test "off: after a failed commit, a drain does not end" {
+	UNCORRECTED=1 drain_after_failed_commit
+	wait_until 300 engines_logged 'not finished scanning' # after two minutes
+}
+
+@test "on: after a failed commit, a drain ends" {
+	drain_after_failed_commit --wait=200s
+	stop_load
+	daos container check tank load
+}
+
 @test "off: a truncation while a rank is out zeroes the last byte" {
 	UNCORRECTED=1 shows 'differs in 1 of' zeroed-byte 3 --dfuse
 }

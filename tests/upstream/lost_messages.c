@@ -2,6 +2,7 @@
  * Preloaded into upstream's engine. While the directory that LOST_MESSAGES names has a file
  * `VERSION`, the leader's messages about the rebuild for that version of the map reach no other
  * engine. While it has a file `maps`, no map does. Both also happen just after the death of a rank.
+ * A file `commit` makes the next commit of a write fail, which removes it.
  */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
@@ -17,6 +18,7 @@
 
 void *rpt_lookup(void *pool, uint32_t operation, uint32_t version, uint32_t generation);
 int   ds_pool_iv_map_update(void *pool, void *map, uint32_t version);
+int   dtx_commit(void *container, void *entries, void *keys, int count, bool is_cached);
 
 static bool
 has_file(const char *name)
@@ -51,4 +53,17 @@ ds_pool_iv_map_update(void *pool, void *map, uint32_t version)
 
 	*(void **)&next = dlsym(RTLD_NEXT, "ds_pool_iv_map_update");
 	return has_file("maps") ? TIMED_OUT : next(pool, map, version);
+}
+
+int
+dtx_commit(void *container, void *entries, void *keys, int count, bool is_cached)
+{
+	int (*next)(void *, void *, void *, int, bool);
+	char path[256];
+
+	*(void **)&next = dlsym(RTLD_NEXT, "dtx_commit");
+	(void)snprintf(path, sizeof(path), "%s/commit", getenv("LOST_MESSAGES") ?: "");
+	if (!is_cached && unlink(path) == 0)
+		return TIMED_OUT;
+	return next(container, entries, keys, count, is_cached);
 }

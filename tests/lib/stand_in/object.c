@@ -138,6 +138,23 @@ changes_epochs(void)
 	return changed || n != PIECES;
 }
 
+/* A site's batches must stay as they are. Without them, only the flag may make a commit synchronous. */
+static bool
+forgets_failed_commits(void)
+{
+	uint32_t flags;
+
+	dtx_batched_ult_max = 5;
+	assert(dtx_leader_begin(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, &flags) == 12);
+	assert(flags == 1 && dtx_batched_ult_max == 5);
+	dtx_batched_ult_max = 0;
+	for (int i = 0; i < 2; i++) {
+		(void)dtx_leader_begin(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, &flags);
+		assert(flags == (dtx_batched_ult_max == 0 ? 1 : 3));
+	}
+	return dtx_batched_ult_max == 0;
+}
+
 void
 print_faults(void)
 {
@@ -173,6 +190,7 @@ print_faults(void)
 	if (getenv("STAND_IN_2_8_1") != NULL) { /* what 2.8.0 lacks */
 		(void)printf("%s", meets_unprepared_task() ? " unprepared" : "");
 		(void)printf("%s", reads_at_late_snapshots() ? " late" : "");
+		(void)printf("%s", forgets_failed_commits() ? " commits" : "");
 	}
 	(void)printf(".\n");
 	(void)fflush(stdout);

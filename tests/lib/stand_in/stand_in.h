@@ -329,6 +329,9 @@ struct resyncs {
 int  dtx_resync(uint64_t pool, struct resyncs *container, uint32_t version, bool is_for_map);
 int  resync_for_map(struct resyncs *container, uint32_t version);
 bool leaves_transactions(void);
+extern uint32_t dtx_batched_ult_max;
+int dtx_leader_begin(int a, int b, int c, int d, int e, int f, int g, int h, int i, int j,
+		     uint32_t flags, int k, int l, uint32_t *ret_flags);
 
 /* rebuild.c */
 void start_rebuild(uint64_t pool);
