@@ -8,7 +8,7 @@
 #include "corrections/correction_private.h"
 
 static _Atomic uint32_t *n_batches, sync_flag;
-static PER_TARGET void *resynced; /* containers; one at a reused address is newer than the start */
+static PER_TARGET void  *resynced; /* containers; one at a reused address is newer than the start */
 
 static int
 by_address(const void *a, const void *b)

@@ -59,7 +59,7 @@ def slow_start(pool: Pool) -> None:
 
 
 def two_parities(pool: Pool) -> None:
-    """Parity from before a snapshot stays beside a truncation. The second parity shard must not wait for its removal."""
+    """A truncation leaves the parity of a snapshot in place. The second parity shard must not wait for its end."""
     container = pool.new_container("EC_2P2G1", CHUNK)
     write_files(container, 12, 0, CHUNK)
     container.take_snapshot()

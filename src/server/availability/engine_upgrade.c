@@ -273,9 +273,9 @@ int
 srv_upgrade_before_start(struct srv_availability *s, const struct ctl_rank_target *targets,
 			 size_t n, sys_done_cb cb, void *arg)
 {
-	_cleanup_(upgrade_freep) Admin__EngineUpgrade *u          = NULL;
-	const struct sys_db                           *db         = srv_availability_db(s);
-	size_t                                         n_awaited  = 0;
+	_cleanup_(upgrade_freep) Admin__EngineUpgrade *u         = NULL;
+	const struct sys_db                           *db        = srv_availability_db(s);
+	size_t                                         n_awaited = 0;
 	struct start                                  *x;
 	int                                            r = load(db, &u);
 
