@@ -47,6 +47,7 @@ opens_whole() {
 @test "a system with generations and device labels, and its backup" {
 	opens_whole labels
 	dmg system set-attr after_backup:yes
+	wait_until 60 replicas_agree # a restore on a replica that lacks a change is a conflict
 	each_host stop_server
 	"$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" --force -p "$H/backup"
 	start_and_compare labels
