@@ -22,7 +22,6 @@ struct aggregator {
 };
 
 static void (*record_write)(void *container);
-static uint64_t (*now)(void); /* as an epoch */
 static uint64_t (*from_ns)(uint64_t ns);
 static uint32_t (*lag_s)(void); /* of a pass behind the clock */
 
@@ -131,7 +130,6 @@ earliest_safe_epoch(const void *stripe)
 
 static const struct dependency dependencies[] = {
     {"ds_cont_ec_timestamp_update", (void *)&record_write},
-    {"d_hlc_get", (void *)&now},
     {"d_nsec2hlc", (void *)&from_ns},
     {"vos_get_agg_gap", (void *)&lag_s},
     {0}};

@@ -63,6 +63,9 @@ is_claimed(const struct claim *first, const void *uuid)
 	return first != NULL;
 }
 
+extern uint64_t (*now)(void); /* as an epoch */
+extern int (*sleep_ms)(uint64_t ms);
+
 /* A wrapper that several defects share asks before it applies the change of one. */
 bool corrects(enum engine_defect defect);
 /* For a wrapper that changes nothing because a structure is not as expected. Revokes all its users. */

@@ -100,8 +100,8 @@ add_slots(struct import *import, const struct dl_phdr_info *object, int table_ta
 		if (*slot != import->original &&
 		    segment_with(object, PT_LOAD, (uintptr_t)*slot) == NULL)
 			return "it is bound to another function";
-		import->slots[import->n_slots++] =
-		    (struct import_slot){slot, is_read_only(object, place)};
+		import->is_read_only[import->n_slots] = is_read_only(object, place);
+		import->slots[import->n_slots++]      = slot;
 	}
 	return NULL;
 }
@@ -128,13 +128,12 @@ const char *
 import_redirect(const struct import *import, void *target)
 {
 	for (size_t i = 0; i < import->n_slots; i++) {
-		const struct import_slot *slot = &import->slots[i];
-		void                     *page = POINTER(PAGE_OF(slot->address));
+		void *page = POINTER(PAGE_OF(import->slots[i]));
 
-		if (slot->read_only && mprotect(page, 1, PROT_READ | PROT_WRITE) != 0)
+		if (import->is_read_only[i] && mprotect(page, 1, PROT_READ | PROT_WRITE) != 0)
 			return "its binding cannot be changed";
-		__atomic_store_n(slot->address, target, __ATOMIC_RELEASE);
-		if (slot->read_only)
+		__atomic_store_n(import->slots[i], target, __ATOMIC_RELEASE);
+		if (import->is_read_only[i])
 			(void)mprotect(page, 1, PROT_READ); /* or it stays writable */
 	}
 	return NULL;

@@ -10,11 +10,6 @@
 
 #define IMPORT_SLOTS_MAX 2 /* one for calls, and one if the caller takes the address */
 
-struct import_slot {
-	void **address;
-	bool   read_only; /* after the loader's relocations (RELRO) */
-};
-
 /* A function that a wrapper calls but does not wrap, and the pointer that gets it. */
 struct dependency {
 	const char *function;
@@ -31,9 +26,10 @@ struct import {
 	const char *error_name; /* which the engine must have for it */
 
 	/* Set by import_find(). */
-	void              *original;
-	struct import_slot slots[IMPORT_SLOTS_MAX];
-	size_t             n_slots;
+	void  *original;
+	void **slots[IMPORT_SLOTS_MAX];
+	bool   is_read_only[IMPORT_SLOTS_MAX]; /* after the loader's relocations (RELRO) */
+	size_t n_slots;
 
 	bool is_installed; /* by a correction; several can share an import */
 };

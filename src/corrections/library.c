@@ -52,6 +52,7 @@ static const struct correction {
     {DEFECT_OUTDATED_REBUILD, {&report_import, &discard_import}, BIT(DEFECT_OLD_VERSION)},
     {DEFECT_FAILED_ADDITION, {&absent_import}, BIT(DEFECT_OUTDATED_REBUILD)},
     {DEFECT_REVIVED_SHARDS, {&end_import}, BIT(DEFECT_OUTDATED_REBUILD)},
+    {DEFECT_ORPHANED_RECLAIM, {NULL}, BIT(DEFECT_OUTDATED_REBUILD)},
     {DEFECT_SECOND_EXTENSION, {&change_import, &store_import}},
     {DEFECT_UNPREPARED_TASK, {&job_import}},
     {DEFECT_UNSETTLED_TRANSACTIONS, {&map_resync_import, &open_resync_import}},
@@ -60,6 +61,8 @@ static const struct correction {
 
 _Static_assert(ARRAY_SIZE(corrections) == ARRAY_SIZE(ids), "the table says which have wrappers");
 
+uint64_t (*now)(void);
+int (*sleep_ms)(uint64_t ms);
 static int           report = -1;
 static uint64_t      installed; /* defects; constant once the engine has pools */
 static char          reason[256];
@@ -104,7 +107,7 @@ wrap(struct import *import)
 static const char *
 install(const struct correction *c)
 {
-	const char *why = NULL;
+	const char *why = now && sleep_ms ? NULL : "the engine lacks d_hlc_get() or dss_sleep()";
 
 	if ((c->needs & ~installed) != 0)
 		return BECAUSE("it needs the correction of %s", ids[__builtin_ctzll(c->needs)]);
@@ -124,6 +127,8 @@ install_all(const char *version)
 {
 	const char *wanted = corrections_file_answer(version, &report);
 
+	*(void **)&now      = dlsym(RTLD_DEFAULT, "d_hlc_get");
+	*(void **)&sleep_ms = dlsym(RTLD_DEFAULT, "dss_sleep");
 	if (wanted == NULL) {
 		perror(CORRECTIONS_LIBRARY
 		       " is off: it cannot write to $" CORRECTIONS_REPORT_VARIABLE);

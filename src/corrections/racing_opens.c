@@ -7,8 +7,6 @@
 
 enum { LOOKUP_RETRIES = 3, LOOKUP_PAUSE_MS = 20 };
 
-static int (*sleep_ms)(uint64_t ms);
-
 static PER_TARGET       LIST_HEAD(, claim) openings; /* all run on the first thread */
 static _Atomic unsigned n_opened;
 
@@ -46,7 +44,5 @@ find_handle(void *pool, void *handle, void *ret, word r4, word r5, word r6)
 	}
 }
 
-static const struct dependency dependencies[] = {{"dss_sleep", (void *)&sleep_ms}, {0}};
-
-struct import open_import   = {"libcont.so", "ds_cont_tgt_open", open_in_turn, dependencies};
-struct import handle_import = {OBJECT_MODULE, "ds_cont_find_hdl", find_handle, dependencies};
+struct import open_import   = {"libcont.so", "ds_cont_tgt_open", open_in_turn};
+struct import handle_import = {OBJECT_MODULE, "ds_cont_find_hdl", find_handle};

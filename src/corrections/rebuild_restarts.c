@@ -19,7 +19,6 @@ static struct job *(*find_job)(void *uuid, uint32_t operation, uint32_t version,
 static void (*put_running)(struct status *running), (*put_job)(struct job *job);
 static void (*query_local)(void *uuid, uint32_t operation, uint32_t *ret_version, void *, void *);
 static void (*abort_local)(void *uuid, uint32_t version, uint32_t generation, uint64_t term);
-static int (*sleep_ms)(uint64_t ms);
 static char *discard_handler;
 static const ElfW(Sym) * discard_symbol;
 
@@ -43,18 +42,22 @@ led_task(void *uuid)
 	return running;
 }
 
-/* For an engine that has missed the end. */
+/* The engine ends a former leader's reclaim only after the scan, which waits for that leader. */
 static void
-end_local_rebuild(struct report *r)
+release_job(struct report *r, uint32_t operation)
 {
-	struct job *job = find_job(r->uuid, REBUILD, r->version, r->generation);
+	struct job *job = find_job(r->uuid, operation, r->version, r->generation);
 
 	if (job == NULL)
 		return;
-	if (job->term == r->term && job->condition != 0 && job->layout == 0 && job->flags <= 0xff)
-		job->flags |= JOB_HAS_ENDED;
-	else
+	if (job->term != r->term || job->condition == 0 || (job->layout | job->flags) > 0xff)
 		correction_revoke(&report_import);
+	else if (operation == REBUILD) /* this engine has missed its end */
+		job->flags |= JOB_HAS_ENDED;
+	else if (job->settled < r->version)
+		job->flags |= JOB_HAS_SCANNED;
+	else if ((r->flags & HAS_SCANNED) == 0)
+		job->flags &= ~JOB_HAS_SCANNED;
 	put_job(job);
 }
 
@@ -69,7 +72,10 @@ send_report(void *channel, struct report *r, word shortcut, word mode, word repe
 	if (is_claimed(LIST_FIRST(&waiting), r->uuid))
 		r->error = r->error ?: STALE;
 	if (r->rank != r->leader && r->version < local_version(r->uuid, ANY)) /* the latest task */
-		end_local_rebuild(r);
+		release_job(r, REBUILD);
+	for (uint32_t op = RECLAIM; op <= FAIL_RECLAIM && corrects(DEFECT_ORPHANED_RECLAIM); op++)
+		if ((r->flags & IS_FOR_ALL) == 0)
+			release_job(r, op);
 	if (map == NULL || r->version >= pool_map.get_version(map) ||
 	    r->version != local_version(r->uuid, REBUILD) ||
 	    (led_task(r->uuid) != NULL && led_task(r->uuid)->state == COMPLETED))
@@ -135,7 +141,6 @@ static const struct dependency dependencies[] = {
     {"rpt_put", (void *)&put_job},
     {"ds_rebuild_running_query", (void *)&query_local},
     {"ds_rebuild_abort", (void *)&abort_local},
-    {"dss_sleep", (void *)&sleep_ms},
     {"ds_pool_tgt_discard_handler", (void *)&discard_handler},
     {0}};
 

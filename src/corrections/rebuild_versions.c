@@ -15,7 +15,6 @@ static void (*put_pool)(struct pool *pool);
 static int (*query_status)(void *uuid, struct status *ret);
 static int (*fetch_properties)(struct pool *pool, void *ret);
 static int (*request_revert)(void *uuid, const struct target_ids *list);
-static uint64_t (*now)(void); /* as an epoch */
 
 void *
 map_of(void *uuid)
@@ -150,7 +149,6 @@ static const struct dependency dependencies[] = {
     {"ds_rebuild_query", (void *)&query_status},
     {"ds_pool_iv_prop_fetch", (void *)&fetch_properties},
     {"ds_pool_tgt_revert_rebuild", (void *)&request_revert},
-    {"d_hlc_get", (void *)&now},
     {0}};
 
 struct import end_import   = {"librebuild.so", "rebuild_notify_ras_end", end_task, dependencies};

@@ -21,7 +21,6 @@ static int (*set_value)(void *key, uint64_t value);
 static uint64_t (*from_ns)(uint64_t ns);
 static void (*record_write)(void *container);
 static void (*query_task)(void *pool, int operation, uint32_t *version, uint64_t *epoch, void *);
-static int (*sleep_ms)(uint64_t ms);
 
 static const struct dependency dependencies[] = {
     {"ABT_key_create", (void *)&create_key},
@@ -30,7 +29,6 @@ static const struct dependency dependencies[] = {
     {"d_nsec2hlc", (void *)&from_ns},
     {"ds_cont_ec_timestamp_update", (void *)&record_write},
     {"ds_rebuild_running_query", (void *)&query_task},
-    {"dss_sleep", (void *)&sleep_ms},
     {0}};
 
 /*

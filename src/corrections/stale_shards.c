@@ -8,8 +8,6 @@
 #define NO_SUCH_EXTENT (-2003) /* DER_ENOENT */
 #define ATTEMPTS       10000   /* it can lose the race once for each key */
 
-static uint64_t (*now)(void); /* as an epoch */
-
 static PER_TARGET bool has_moved; /* the discard follows the question without a yield */
 
 /*
@@ -55,5 +53,4 @@ discard_moved(word container, void *object, struct epochs *epochs, word yield, w
 struct import returning_import = {"libpool.so", "vos_discard", discard_returning,
 				  .error = NO_SUCH_EXTENT, "DER_ENOENT"};
 struct import layout_import    = {"librebuild.so", "pl_obj_layout_contains", is_in_layout};
-struct import moved_import     = {"librebuild.so", "vos_discard", discard_moved,
-				  (const struct dependency[]){{"d_hlc_get", (void *)&now}, {0}}};
+struct import moved_import     = {"librebuild.so", "vos_discard", discard_moved};

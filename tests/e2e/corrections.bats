@@ -260,7 +260,7 @@ use_release() {
 	shows 'holes failing undone'
 	echo errors >"$H/part"
 	restart_engine
-	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged lagging discard times version outdated added'
+	shows 'objects restart rebuild keys encoding snapshot parity holes early twice merged lagging discard times version outdated added orphaned'
 }
 
 @test "an engine that has started with fewer corrections is reported, and a restart is advised only if it helps" {

@@ -30,10 +30,11 @@ old-headers headers
 draining-targets drains
 copying-upgrade copies
 stored-times times
-old-version version outdated added
-outdated-rebuild outdated added
+old-version version outdated added orphaned
+outdated-rebuild outdated added orphaned
 failed-addition added
 revived-shards
+orphaned-reclaim orphaned
 second-extension
 unprepared-task
 failed-commit

@@ -3,7 +3,7 @@
 
 STAND_IN=$LIB/stand_in
 # shellcheck disable=SC2034 # for the tests
-ALL="objects restart epochs rebuild keys small encoding snapshot parity holes early zeroed failing undone twice merged lagging opens discard moved headers drains unsettled copies times version outdated added"
+ALL="objects restart epochs rebuild keys small encoding snapshot parity holes early zeroed failing undone twice merged lagging opens discard moved headers drains unsettled copies times version outdated added orphaned"
 LATER='zeroed bytes, failing rebuilds, undone truncations, racing opens, stale shards, stuck drains, overlapping changes, damaging upgrades'
 
 new_stand_in_host() {

@@ -5,6 +5,7 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=integrity.bash
 . "$BATS_TEST_DIRNAME/integrity.bash"
 
+# steered_site [HOSTS]
 steered_site() {
 	local name host timers='SWIM_SUSPECT_TIMEOUT=10000 CRT_EVENT_DELAY=1 DAOS_REBUILD_WAIT_EC_PAUSE=2'
 	KNOBS=$BATS_TEST_TMPDIR BOXES=()
@@ -12,8 +13,8 @@ steered_site() {
 		"${CC:-cc}" -shared -fPIC -o "$KNOBS/$name.so" "$BATS_TEST_DIRNAME/$name.c" -ldl
 		ENGINE_PRELOAD=${ENGINE_PRELOAD:+$ENGINE_PRELOAD:}$KNOBS/$name.so
 	done
-	ENGINE_VARIABLES="LONG_REBUILD=$KNOBS LOST_MESSAGES=$KNOBS $timers" CRT_TIMEOUT_S=10 logging_site 5
-	for host in 1 2 3 4 5; do
+	ENGINE_VARIABLES="LONG_REBUILD=$KNOBS LOST_MESSAGES=$KNOBS $timers" CRT_TIMEOUT_S=10 logging_site "${1:-5}"
+	for host in $(seq "${1:-5}"); do
 		RANKS[host]=$(rank_of $host)
 	done
 }
@@ -102,4 +103,34 @@ compare() {
 	wait_until 120 is_rebuilt_without "${RANKS[leader]}"
 	[ "$(leader_host)" != 5 ]
 	compare
+}
+
+count_logged() { cat "$H"/*/log/engine0.log* | grep -acE "$1"; }
+has_logged() { [ "$(count_logged "$2")" -ge "$1" ]; }
+
+# Two engines still wait for the leader's word when the pool gets another leader.
+orphan_a_reclaim() {
+	local leader version
+	steered_site 3
+	create_pool -P rd_fac:1,svc_rf:1,self_heal:rebuild tank
+	leader=$(leader_host)
+	dmg pool drain tank --ranks "${RANKS[leader]}" --target-idx 0
+	version=$(pool_field .version)
+	touch "$KNOBS/$((version + 1))" "$KNOBS/$((version + 2))"
+	wait_until 120 has_logged 2 '/Reclaim.* wait for global dtx'
+	cut_power "$leader"
+	rm "$KNOBS"/[0-9]*
+}
+
+@test "a reclaim ends if it loses its leader before the scan" {
+	orphan_a_reclaim
+	wait_until 120 has_logged 2 '/Reclaim.* Finalized rebuild'
+	[ "$(count_logged 'abort orphaned rpt')" = 2 ]
+	run -1 grep -r 'exited unexpectedly\|unknown layout' "$H"/[1-3]/log
+}
+
+@test "without corrections, that reclaim stays" {
+	UNCORRECTED=1 orphan_a_reclaim
+	wait_until 120 has_logged 20 'rgt not found' # ten reports of each engine
+	[ "$(count_logged '/Reclaim.* Finalized rebuild')" = 0 ]
 }

@@ -187,6 +187,7 @@ print_faults(void)
 	(void)printf("%s", continues_outdated_rebuild() || finishes_outdated_rebuild() ? " outdated"
 										       : "");
 	(void)printf("%s", excludes_added_targets() || waits_for_new_ranks() ? " added" : "");
+	(void)printf("%s", keeps_orphaned_reclaim() ? " orphaned" : "");
 	if (getenv("STAND_IN_2_8_1") != NULL) { /* what 2.8.0 lacks */
 		(void)printf("%s", meets_unprepared_task() ? " unprepared" : "");
 		(void)printf("%s", reads_at_late_snapshots() ? " late" : "");

@@ -116,6 +116,38 @@ ends_orphan(uint32_t rank, uint32_t later_version, bool sends_map)
 	return rebuilding_pool.local_version == 0;
 }
 
+/* Whether the engine would end its part under a new leader. The scan waits until version 4 is settled. */
+static bool
+may_end(uint32_t settled, struct rebuild_report r)
+{
+	r.uuid[0] = 7;
+	r.term = rebuilding_pool.local_job[54] = 3;
+	r.version = rebuilding_pool.local_version = 4;
+	r.rank                                    = 1;
+	rebuilding_pool.local_job[71]             = settled;
+	rebuilding_pool.local_job[72]             = 1;
+	rebuilding_pool.local_job[75] |= r.has_scanned ? 0x10 : 0;
+	assert(rebuild_iv_update(NULL, &r, 1, 0, false) == 0);
+	return rebuilding_pool.local_job[75] == 0x10;
+}
+
+bool
+keeps_orphaned_reclaim(void)
+{
+	bool keeps = false;
+
+	for (uint32_t operation = REBUILD; operation <= FAIL_RECLAIM; operation++) {
+		rebuilding_pool.local_operation = operation;
+		assert(!may_end(3, (struct rebuild_report){.is_for_all = 1}));
+		keeps |= may_end(3, (struct rebuild_report){0}) != (operation != REBUILD);
+		assert(!may_end(4, (struct rebuild_report){0})); /* a scan that runs must finish */
+		assert(may_end(4, (struct rebuild_report){.has_scanned = 1}));
+		rebuilding_pool.local_job[75] = 0;
+	}
+	rebuilding_pool.local_operation = REBUILD;
+	return keeps;
+}
+
 static bool has_met_null;
 
 static void

@@ -50,8 +50,9 @@ ds_rebuild_running_query(void *uuid, uint32_t operation, uint32_t *ret_version, 
 void *
 rpt_lookup(void *uuid, uint32_t operation, uint32_t version, uint32_t generation)
 {
-	assert((operation == REBUILD || operation == UINT32_MAX) &&
-	       rebuilding_pool.local_version != 0);
+	if (operation != UINT32_MAX && operation != rebuilding_pool.local_operation)
+		return NULL;
+	assert(rebuilding_pool.local_version != 0);
 	return rebuilding_pool.local_job;
 }
 

@@ -263,7 +263,7 @@ struct rebuild_status {
 struct rebuild_report {
 	uint64_t uuid[2], counts[4], term, more[4];
 	uint32_t unused[3], rank, leader, version, generation;
-	unsigned has_ended : 1, others : 3, is_for_all : 1;
+	unsigned has_ended : 1, unused_flag : 1, has_scanned : 1, has_pulled : 1, is_for_all : 1;
 	int32_t  error;
 };
 
@@ -272,6 +272,7 @@ extern struct rebuilding_pool {
 	struct pool_map      *map;
 	struct rebuild_status led;           /* version 0 if this engine leads no task */
 	uint32_t              local_version; /* 0 if it works on none */
+	uint32_t              local_operation;
 	uint32_t              local_job[76]; /* the record of that task */
 	uint64_t              local_epoch;   /* of that task, or 0 until the leader has sent it */
 	uint32_t              later_version; /* of a cleanup beside it, or 0 */
@@ -339,6 +340,7 @@ bool keeps_moved_writes(void);
 bool starts_for_old_version(void);
 bool continues_outdated_rebuild(void);
 bool meets_unprepared_task(void);
+bool keeps_orphaned_reclaim(void);
 
 /* aggregation.c: each returns whether the fault shows. */
 bool        shows_in_aggregation(scenario_fn *scenario);

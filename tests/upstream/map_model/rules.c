@@ -11,6 +11,9 @@
 static const char *const ids[] = {ENGINE_WRAPPED_IDS};
 static const char       *uncorrected;
 
+uint64_t (*now)(void);
+int (*sleep_ms)(uint64_t ms);
+
 bool
 corrects(enum engine_defect defect)
 {
@@ -45,7 +48,9 @@ wrap(struct import *import, enum engine_defect defect)
 void
 install_corrections(const char *without)
 {
-	uncorrected = without;
+	uncorrected         = without;
+	*(void **)&now      = dlsym(RTLD_DEFAULT, "d_hlc_get");
+	*(void **)&sleep_ms = dlsym(RTLD_DEFAULT, "dss_sleep");
 	wrap(&change_import, DEFECT_DRAINING_TARGETS);
 	wrap(&start_import, DEFECT_OLD_VERSION);
 	wrap(&report_import, DEFECT_OUTDATED_REBUILD);

@@ -73,6 +73,7 @@ FIELD(report, error, rebuild_iv, riv_status);
 
 FIELD(job, pool, rebuild_tgt_pool_tracker, rt_pool);
 FIELD(job, term, rebuild_tgt_pool_tracker, rt_leader_term);
+FIELD(job, settled, rebuild_tgt_pool_tracker, rt_global_dtx_resync_version);
 FIELD(job, condition, rebuild_tgt_pool_tracker, rt_global_dtx_wait_cond);
 FIELD(job, layout, rebuild_tgt_pool_tracker, rt_new_layout_ver);
 
@@ -87,11 +88,12 @@ check_flags(void)
 	static union {
 		struct rebuild_tgt_pool_tracker theirs;
 		struct job                      ours;
-	} job = {{.rt_global_done = 1}};
+	} job = {{.rt_global_done = 1}}, scanned_job = {{.rt_scan_done = 1}};
 	static union {
 		struct rebuild_iv theirs;
 		struct report     ours;
-	} report = {{.riv_global_done = 1, .riv_sync = 1}};
+	} report = {{.riv_global_done = 1, .riv_sync = 1}}, scanned = {{.riv_scan_done = 1}};
 
 	D_ASSERT(job.ours.flags == JOB_HAS_ENDED && report.ours.flags == HAS_ENDED);
+	D_ASSERT(scanned_job.ours.flags == JOB_HAS_SCANNED && scanned.ours.flags == HAS_SCANNED);
 }
