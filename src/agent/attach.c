@@ -311,6 +311,12 @@ agent_attach_follow(struct agent_attach *a)
 }
 
 void
+agent_attach_resume(struct agent_attach *a)
+{
+	agent_guard_resume(a->guard);
+}
+
+void
 agent_attach_refresh(struct agent_attach *a)
 {
 	agent_attach_cache_refresh(a->cache);

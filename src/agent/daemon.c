@@ -39,6 +39,7 @@ struct agent {
 	struct loop_signal       *signals[ARRAY_SIZE(handled_signals)];
 	struct agent_attach      *attach;
 	struct agent_credentials *credentials;
+	struct agent_records      records;
 	struct agent_evictor     *evictor;
 	struct agent_handles     *handles;
 	struct agent_metrics     *metrics;
@@ -192,9 +193,9 @@ create_parts(struct agent *a, struct fault *f)
 	int          r    = agent_credentials_new(loop, a->cfg, a->tls, &a->credentials);
 
 	if (r == 0)
-		r = agent_evictor_new(a->connection.client, &a->evictor);
+		r = agent_evictor_new(a->connection.client, &a->records, &a->evictor);
 	if (r == 0)
-		r = agent_handles_new(loop, a->evictor, &a->handles);
+		r = agent_handles_new(loop, a->evictor, &a->records, &a->handles);
 	if (r == 0)
 		r = agent_attach_new(a->cfg, a->connection.client, a->handles, &a->attach, f);
 	if (r == 0)
@@ -215,13 +216,18 @@ start(struct agent *a, const char *path, struct fault *f)
 		r = listen_on(a, path, f);
 	if (r == 0)
 		r = agent_metrics_new(a->connection.loop, a->cfg, &a->metrics, f);
-	if (r == 0 && a->cfg->enable_evict_on_start) {
+	if (r < 0)
+		return r;
+	agent_records_open(&a->records, a->cfg->runtime_dir, agent_handles_adopt, a->handles);
+	if (!agent_handles_is_empty(a->handles))
+		agent_attach_resume(a->attach);
+	if (a->cfg->enable_evict_on_start) {
 		/* No other agent has clients here. Ours must not connect to pools before the eviction. */
 		drpc_server_pause(a->server, true);
 		evict_handles_of_host(a);
 		drpc_server_pause(a->server, false);
 	}
-	return r;
+	return 0;
 }
 
 /* Waits a bounded time for evictions and threads. */
@@ -254,6 +260,7 @@ agent_fini(struct agent *a)
 	(void)agent_metrics_free(a->metrics);
 	(void)agent_handles_free(a->handles);
 	(void)agent_evictor_free(a->evictor);
+	agent_records_close(&a->records);
 	(void)agent_credentials_free(a->credentials);
 	(void)agent_attach_free(a->attach);
 	agent_connection_fini(&a->connection);
@@ -273,9 +280,10 @@ int
 agent_run(const struct cfg_agent *cfg, const char *config_path, struct sec_tls *tls,
 	  struct fault *f)
 {
-	_cleanup_(agent_fini) struct agent a = {.cfg = cfg, .config_path = config_path, .tls = tls};
-	_cleanup_(freep) char             *path = str_format("%s/" SOCKET_NAME, cfg->runtime_dir);
-	int                                r;
+	_cleanup_(agent_fini) struct agent a = {
+	    .cfg = cfg, .config_path = config_path, .tls = tls, .records.dir = -EBADF};
+	_cleanup_(freep) char *path = str_format("%s/" SOCKET_NAME, cfg->runtime_dir);
+	int                    r;
 
 	log_info("Starting " AGENT_NAME " version " DAOS_VERSION " (pid %d)", getpid());
 	(void)mallopt(M_ARENA_MAX, 1); /* short-lived threads would each leave an arena behind */

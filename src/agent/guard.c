@@ -118,6 +118,13 @@ agent_guard_follow(struct agent_guard *g)
 		loop_timer_start(g->timer, g->refresh_ms - loop_now_ms(g->loop) % g->refresh_ms, 0);
 }
 
+void
+agent_guard_resume(struct agent_guard *g)
+{
+	g->refresh_ms = REFRESH_MIN_MS; /* until the first answer */
+	agent_guard_follow(g);
+}
+
 static void
 on_info(struct agent_waiter *w, int32_t status)
 {

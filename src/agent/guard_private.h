@@ -14,3 +14,5 @@ struct agent_guard *agent_guard_free(struct agent_guard *g);
 void agent_guard_cover(struct agent_guard *g, struct agent_attach_info *info);
 /* Looks for added hosts from time to time, until no pool handle is open. */
 void agent_guard_follow(struct agent_guard *g);
+/* The same before any client has attached. */
+void agent_guard_resume(struct agent_guard *g);

@@ -28,8 +28,9 @@ struct holder {
 };
 
 struct agent_handles {
-	struct loop          *loop;
-	struct agent_evictor *evictor;
+	struct loop                *loop;
+	struct agent_evictor       *evictor;
+	const struct agent_records *records;
 	LIST_HEAD(, holder) holders;
 };
 
@@ -168,6 +169,42 @@ read_handle(struct drpc_call *call, struct handle *ret)
 	return valid;
 }
 
+/* `opened` is the result of opening the process. Returns whether the handle will be evicted. */
+static bool
+take_handle(struct agent_handles *h, struct agent_process *process, int opened,
+	    const struct handle *handle)
+{
+	int r = is_over_quota(h, process->uid) ? -EDQUOT : opened;
+
+	if (r == -ESRCH) {
+		agent_evictor_add(h->evictor, process->uid, &handle->pool, &handle->id);
+		return true;
+	}
+	if (r == 0)
+		r = track(h, process, handle);
+	if (r < 0)
+		agent_client_log(
+		    process->uid, LOG_LEVEL_ERROR,
+		    "pid:%d uid:%u: handle of pool %s will not be evicted if the process dies: %s",
+		    process->pid, process->uid, handle->pool.s,
+		    r == -EDQUOT ? "this user has too many" : strerror(-r));
+	return r == 0;
+}
+
+/* If another process has got the pid meanwhile, the eviction only comes later. */
+void
+agent_handles_adopt(const struct agent_record *record, void *handles)
+{
+	_cleanup_(agent_process_close) struct agent_process process = {.pidfd = -EBADF};
+	struct agent_handles                               *h       = handles;
+	int r = agent_process_open_pid(&process, record->pid, record->uid);
+
+	if (r == -EINVAL || r == -ENOENT) /* the pid is now that of a thread */
+		r = -ESRCH;
+	if (!take_handle(h, &process, r, &(struct handle){record->pool, record->handle}))
+		agent_records_remove(h->records, &record->handle);
+}
+
 void
 agent_handles_serve_connect(struct agent_handles *h, struct drpc_call *call)
 {
@@ -179,22 +216,10 @@ agent_handles_serve_connect(struct agent_handles *h, struct drpc_call *call)
 	if (!read_handle(call, &handle))
 		return;
 	r = agent_process_open(&caller, call);
-	if (find_handle(h, &handle.id, &index) != NULL) {
-		r = 0; /* it stays with its holder: nobody can claim another's handle */
-	} else if (is_over_quota(h, caller.uid)) {
-		r = -EDQUOT;
-	} else if (r == -ESRCH) {
-		agent_evictor_add(h->evictor, caller.uid, &handle.pool, &handle.id);
-		r = 0;
-	} else if (r == 0) {
-		r = track(h, &caller, &handle);
-	}
-	if (r < 0)
-		agent_client_log(
-		    caller.uid, LOG_LEVEL_ERROR,
-		    "pid:%d uid:%u: handle of pool %s will not be evicted if the process dies: %s",
-		    caller.pid, caller.uid, handle.pool.s,
-		    r == -EDQUOT ? "this user has too many" : strerror(-r));
+	/* A known handle stays with its holder: nobody can claim another's. */
+	if (find_handle(h, &handle.id, &index) == NULL && take_handle(h, &caller, r, &handle))
+		agent_records_add(h->records, &(struct agent_record){handle.pool, handle.id,
+								     caller.uid, caller.pid});
 	drpc_call_reply(call, NULL);
 }
 
@@ -212,6 +237,7 @@ agent_handles_serve_disconnect(struct agent_handles *h, struct drpc_call *call)
 	if (holder != NULL && holder->process.uid == peer->uid &&
 	    holder->process.pid == peer->pid) {
 		vec_remove(&holder->handles, index);
+		agent_records_remove(h->records, &handle.id);
 		if (holder->handles.n == 0)
 			holder_free(holder);
 	}
@@ -253,13 +279,14 @@ agent_handles_evict_all(struct agent_handles *h)
 }
 
 int
-agent_handles_new(struct loop *loop, struct agent_evictor *evictor, struct agent_handles **ret)
+agent_handles_new(struct loop *loop, struct agent_evictor *evictor,
+		  const struct agent_records *records, struct agent_handles **ret)
 {
 	struct agent_handles *h = calloc(1, sizeof(*h));
 
 	if (h == NULL)
 		return -ENOMEM;
-	*h   = (struct agent_handles){.loop = loop, .evictor = evictor};
+	*h   = (struct agent_handles){.loop = loop, .evictor = evictor, .records = records};
 	*ret = h;
 	return 0;
 }

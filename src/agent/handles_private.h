@@ -6,8 +6,11 @@
 
 struct agent_handles;
 
-int agent_handles_new(struct loop *loop, struct agent_evictor *evictor, struct agent_handles **ret);
-/* Forgets all handles without evicting them. */
+int agent_handles_new(struct loop *loop, struct agent_evictor *evictor,
+		      const struct agent_records *records, struct agent_handles **ret);
+/* Goes on with a handle of an earlier agent. `handles` is a struct agent_handles. */
+void agent_handles_adopt(const struct agent_record *record, void *handles);
+/* Evicts nothing, and keeps the records. */
 struct agent_handles *agent_handles_free(struct agent_handles *h);
 /* NotifyPoolConnect, NotifyPoolDisconnect and NotifyExit. None waits for an eviction. */
 void agent_handles_serve_connect(struct agent_handles *h, struct drpc_call *call);

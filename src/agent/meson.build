@@ -17,5 +17,6 @@ room_sources = files(
   'process.c',
   'process_filter.c',
   'process_name.c',
+  'records.c',
   'waiters.c',
 )

@@ -234,6 +234,17 @@ class Loaded(GuardTest):
         self.assertEqual(self.loader("stop").returncode, 0)
         self.load()
         self.set_hosts(STORAGE, SECOND)
+        self.await_both_guarded()
+
+    def test_a_client_of_the_former_agent_is_guarded_against_an_added_host(self):
+        self.client((ATTACH, b""), (CONNECT, pack(*((n, f"00000000-0000-4000-8000-{n:012}") for n in (2, 3)))))
+        self.agent.kill()
+        self.agent.wait()
+        self.set_hosts(STORAGE, SECOND)
+        self.start(LOOPBACK + "disable_caching: true", NOBODY, self.env)
+        self.await_both_guarded()
+
+    def await_both_guarded(self):
         end = time.monotonic() + LONG_PATIENCE
         while not (self.is_guarded(STORAGE) and self.is_guarded(SECOND)):
             self.assertLess(time.monotonic(), end)

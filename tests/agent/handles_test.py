@@ -46,6 +46,57 @@ class Handles(AgentTest):
         self.expect((1, 12))
         self.assertFalse(self.socket.exists())
 
+    def kill_agent(self):
+        self.agent.kill()
+        self.agent.wait()
+
+    def records(self):
+        return sorted(os.listdir(self.socket.parent / "handles"))
+
+    def test_the_next_agent_goes_on_with_the_handles_of_a_killed_one(self):
+        self.start()
+        runs = self.client((CONNECT, handle(1, 10)), (CONNECT, handle(1, 11)), (DISCONNECT, handle(1, 11)))
+        dies = self.client((CONNECT, handle(2, 20)))
+        self.ask(CONNECT, handle(3, 30))
+        self.kill_agent()
+        dies.kill()
+        self.start()
+        self.expect((2, 20))
+        self.ask(DISCONNECT, handle(3, 30))
+        runs.kill()
+        self.expect((1, 10))
+        self.stop()
+        self.expect()
+        self.assertEqual(self.records(), [])
+
+    def test_the_next_agent_repeats_an_eviction_without_an_answer(self):
+        self.start()
+        self.service.answering.clear()
+        self.client((CONNECT, handle(1, 10))).kill()
+        self.expect((1, 10))
+        self.kill_agent()
+        self.service.answering.set()
+        self.start()
+        self.expect((1, 10))
+
+    def test_records_that_are_damaged_or_open_to_others_evict_nothing(self):
+        records = self.socket.parent / "handles"
+        records.mkdir(0o700)
+        for number, text in enumerate(("", "0", "0 0 " + uuid(1), "0 4194304", "0 4194304 tank", "x" * 200)):
+            (records / uuid(number)).symlink_to(text or " ")
+        (records / "tank").symlink_to("0 4194304 " + uuid(1))
+        self.start()
+        self.stop()
+        (records / uuid(10)).symlink_to("0 4194304 " + uuid(1))
+        records.chmod(0o777)
+        self.start()
+        self.assertIn("a restart will lose track", self.log())
+        self.stop()
+        self.expect()
+        records.chmod(0o700)
+        self.start()
+        self.expect((1, 10))
+
     def test_stray_signals_are_ignored(self) -> None:
         self.start()
         for stray in (signal.SIGALRM, signal.SIGIO, signal.SIGPWR, signal.SIGXCPU, signal.SIGRTMIN):

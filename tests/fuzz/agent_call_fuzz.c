@@ -13,6 +13,8 @@
 #include "drpc/socket_private.h"
 #include "mgmt/mgmt.pb-c.h"
 
+static const struct agent_records no_records = {.dir = -EBADF};
+
 struct parts {
 	struct rpc_server      *service;
 	struct agent_connection connection;
@@ -107,7 +109,7 @@ start(struct parts *p, const char *path)
 	if (r == 0)
 		r = start_service(p);
 	if (r == 0)
-		r = agent_handles_new(p->connection.loop, NULL, &p->no_handles);
+		r = agent_handles_new(p->connection.loop, NULL, &no_records, &p->no_handles);
 	if (r == 0)
 		r = agent_attach_new(&cfg, p->connection.client, p->no_handles, &p->attach, NULL);
 	if (r == 0)
@@ -156,9 +158,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	int r = client < 0 ? start_and_connect() : 0;
 
 	if (r == 0)
-		r = agent_evictor_new(agent.connection.client, &agent.evictor);
+		r = agent_evictor_new(agent.connection.client, &no_records, &agent.evictor);
 	if (r == 0)
-		r = agent_handles_new(agent.connection.loop, agent.evictor, &agent.handles);
+		r = agent_handles_new(agent.connection.loop, agent.evictor, &no_records,
+				      &agent.handles);
 	assert(r == 0);
 	for (size_t at = 0; at + 2 <= size; at += 2 + data[at + 1])
 		call(agent.connection.loop, client, (int32_t)(data[at] % ARRAY_SIZE(methods)),

@@ -13,7 +13,7 @@ static const struct cli_page pages[] = {
      .description =
 	 "Runs in the foreground; normally `systemctl start daos_agent` does that for you.\n"
 	 "Stopping the agent closes the pool handles of all processes on this host, unless "
-	 "disable_auto_evict is set. Restart it only while no jobs run.",
+	 "disable_auto_evict is set. `systemctl restart daos_agent` keeps them.",
      .examples = "daos_agent start --config-path /etc/daos/daos_agent.yml"},
     {.path        = "config",
      .description = "Most hosts need only access_points in daos_agent.yml: the replicas of the "

@@ -8,5 +8,5 @@
 
 - name: Name the agents that need a restart
   ansible.builtin.debug:
-    msg: "While this host runs no jobs, add -e daos_restart_agents=true, or run there: systemctl restart daos_agent"
+    msg: "Add -e daos_restart_agents=true, or run there: systemctl restart daos_agent"
   when: "'restart' in daos_agent.left | default([])"
