@@ -15,14 +15,15 @@ enum ctl_ms_retry {
 	CTL_RETRY_UNINITIALIZED = 2,  /* the replica waits for its format */
 	CTL_RETRY_POOL          = 4,  /* pool service busy, moving or locked */
 	CTL_RETRY_EMPTY_GROUP   = 16, /* no rank has joined yet */
+	CTL_RETRY_NO_CONTACT    = 32, /* any failure to connect, also of a route, a name or TLS */
 	/* The service being unavailable ends the request at once instead of being waited out. */
 	CTL_RETRY_NOT_UNAVAILABLE = 8,
 };
 
 #define CTL_MS_TOTAL_MS   (5 * 60 * 1000ULL)
 #define CTL_JOIN_TRY_MS   (10 * 1000ULL)
-#define CTL_JOIN_TOTAL_MS (60 * 60 * 1000ULL)
-#define CTL_JOIN_RETRY    (CTL_RETRY_CONNECTION | CTL_RETRY_UNINITIALIZED)
+#define CTL_JOIN_TOTAL_MS (UINT64_MAX / 4) /* only a refusal ends a join */
+#define CTL_JOIN_RETRY    (CTL_RETRY_CONNECTION | CTL_RETRY_NO_CONTACT | CTL_RETRY_UNINITIALIZED)
 #define CTL_MS_CANDIDATES 5
 #define CTL_MS_CANDIDATES_MAX 24 /* for a client that has learned hosts */
 /* After a refusal, the other hosts that work on the same read get this long to do better. */

@@ -188,7 +188,7 @@ ctl_plan_dead(struct ctl_plan *p, const char *host)
 
 	if (v == NULL) /* then it is asked once more */
 		return;
-	p->dead = v;
+	p->dead      = v;
 	v[p->n_dead] = strdup(host);
 	p->n_dead += v[p->n_dead] != NULL;
 }
@@ -266,9 +266,9 @@ ctl_plan_fini(struct ctl_plan *p)
 static bool
 pool_may_recover(const struct rpc_status *s)
 {
-	static const int32_t passing[] = {-DER_TIMEDOUT, -DER_GRPVER,  -DER_AGAIN,
-					  -DER_OOG,      -DER_UNREACH, -DER_EXCLUDED,
-					  -DER_HG /* as from a stale connection */};
+	static const int32_t passing[] = {
+	    -DER_TIMEDOUT, -DER_GRPVER,   -DER_AGAIN, -DER_OOG,
+	    -DER_UNREACH,  -DER_EXCLUDED, -DER_HG /* as from a stale connection */};
 
 	if (is_fault(s, FAULT_SYSTEM_POOL_LOCKED) ||
 	    is_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED))
@@ -285,6 +285,8 @@ is_declared(const struct ctl_plan *p, const struct rpc_status *s)
 {
 	if ((p->retry & CTL_RETRY_CONNECTION) &&
 	    (ctl_status_is_retryable_connection(s) || is_silent(s)))
+		return true;
+	if ((p->retry & CTL_RETRY_NO_CONTACT) && ctl_status_weight(s) == CTL_WEIGHT_CONNECTION)
 		return true;
 	if ((p->retry & CTL_RETRY_UNINITIALIZED) && ctl_status_is_uninitialized(s))
 		return true;

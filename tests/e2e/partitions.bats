@@ -320,3 +320,18 @@ answers_stale() { [[ $(dmg system get-attr 2>&1) == *'may be stale'* ]]; }
 	cat "$H/list"
 	grep -Eq '^second |may be stale' "$H/list"
 }
+
+route_of_host() { nsenter --target "${NAMESPACES[$1]}" --net ip route "${@:2}"; }
+
+@test "a host that boots without a route to the replica, and then behind a firewall, joins by itself" {
+	routed_system 2 1
+	dmg system stop
+	on 2 stop_server
+	route_of_host 2 add unreachable "$NET.1"
+	on 2 start_server
+	on 2 wait_until 30 server_said 'trying on: the server could not be reached'
+	route_of_host 2 replace prohibit "$NET.1"
+	on 2 wait_until 30 server_said 'ermission denied'
+	route_of_host 2 delete "$NET.1"
+	wait_until 60 rank_is 1 joined
+}

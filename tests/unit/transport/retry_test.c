@@ -30,6 +30,8 @@ enum outcome {
 	OUT_CONNECT_TIMEOUT,
 	OUT_SILENT,
 	OUT_BAD_HOST,
+	OUT_NO_ROUTE,
+	OUT_FIREWALL,
 	OUT_LATE,
 	OUT_POOL_BUSY,
 	OUT_POOL_STALE_CONNECTION,
@@ -58,6 +60,7 @@ make(enum outcome o, struct rpc_status *s)
 	    [OUT_CLOSED]          = FAULT_CLIENT_CONNECTION_CLOSED,
 	    [OUT_CONNECT_TIMEOUT] = FAULT_CLIENT_CONNECTION_TIMED_OUT,
 	    [OUT_BAD_HOST]        = FAULT_CLIENT_CONNECTION_BAD_HOST,
+	    [OUT_NO_ROUTE]        = FAULT_CLIENT_CONNECTION_NO_ROUTE,
 	    [OUT_POOL_LOCKED]     = FAULT_SYSTEM_POOL_LOCKED,
 	    [OUT_WRONG_SYSTEM]    = FAULT_SERVER_WRONG_SYSTEM,
 	};
@@ -94,6 +97,10 @@ make(enum outcome o, struct rpc_status *s)
 	case OUT_SILENT:
 		rpc_status_set(s, RPC_UNAVAILABLE, "any words");
 		s->cause = RPC_CAUSE_SILENT_SERVER;
+		s->local = true;
+		break;
+	case OUT_FIREWALL:
+		rpc_status_set(s, RPC_UNAVAILABLE, "connect: operation not permitted");
 		s->local = true;
 		break;
 	case OUT_POOL_BUSY:
@@ -155,7 +162,12 @@ test_reaction_to_one_failure(void **state)
 	    {OUT_CONNECT_TIMEOUT, CTL_JOIN_RETRY, CTL_VERDICT_REPEAT, all},
 	    {OUT_SILENT, 0, CTL_VERDICT_STOP, all},
 	    {OUT_SILENT, CTL_JOIN_RETRY, CTL_VERDICT_REPEAT, all},
-	    {OUT_BAD_HOST, CTL_JOIN_RETRY, CTL_VERDICT_STOP, all},
+	    {OUT_BAD_HOST, CTL_RETRY_CONNECTION, CTL_VERDICT_STOP, all},
+	    {OUT_BAD_HOST, CTL_JOIN_RETRY, CTL_VERDICT_REPEAT, all},
+	    {OUT_NO_ROUTE, CTL_RETRY_CONNECTION, CTL_VERDICT_STOP, all},
+	    {OUT_NO_ROUTE, CTL_JOIN_RETRY, CTL_VERDICT_REPEAT, all},
+	    {OUT_FIREWALL, CTL_RETRY_CONNECTION, CTL_VERDICT_STOP, all},
+	    {OUT_FIREWALL, CTL_JOIN_RETRY, CTL_VERDICT_REPEAT, all},
 	    {OUT_POOL_BUSY, 0, CTL_VERDICT_STOP, all},
 	    {OUT_POOL_BUSY, CTL_RETRY_POOL, CTL_VERDICT_REPEAT, all},
 	    {OUT_POOL_STALE_CONNECTION, 0, CTL_VERDICT_STOP, all},
@@ -322,7 +334,7 @@ test_a_service_that_was_found_is_not_kept_waiting(void **state)
 		enum outcome outcome;
 		unsigned     tries;
 	} steps[] = {
-	    {OUT_NO_LEADER, 1}, {OUT_REFUSED, 2},   {OUT_LEADER, 3},    {OUT_POOL_BUSY, 1},
+	    {OUT_NO_LEADER, 1}, {OUT_REFUSED, 2},     {OUT_LEADER, 3},    {OUT_POOL_BUSY, 1},
 	    {OUT_POOL_BUSY, 2}, {OUT_POOL_LOCKED, 3}, {OUT_NO_LEADER, 4}, {OUT_POOL_BUSY, 1},
 	    {OUT_LEADER, 2},    {OUT_POOL_BUSY, 3}, /* it was hinted at: nothing was searched */
 	};
