@@ -10,7 +10,8 @@
 #include "common/hostlist.h"
 #include "common/hostlist_private.h"
 
-#define SEPARATORS "\t\n, "
+#define BLANKS     "\t\r\n "
+#define SEPARATORS BLANKS ","
 
 uint64_t
 host_range_count(const struct host_range *r)
@@ -171,6 +172,35 @@ split_ipv4(const char *host, struct host_parts *parts)
 	return parts->number > 0 && (*s == '\0' || str_to_u64(s + 1, 10, &port) == 0);
 }
 
+/* DNS allows a leading digit, but no last label of digits alone. */
+static bool
+is_dns_name(const char *host)
+{
+	size_t len        = strcspn(host, ":");
+	bool   has_letter = false;
+
+	for (size_t i = 0; i < len; i++) {
+		if (!isalnum((unsigned char)host[i]) && (i == 0 || strchr("._-", host[i]) == NULL))
+			return false;
+		if (host[i] == '.' && i + 1 < len)
+			has_letter = false;
+		has_letter |= isalpha((unsigned char)host[i]) != 0;
+	}
+	return has_letter;
+}
+
+static bool
+split_host(const char *host, struct host_parts *parts)
+{
+	if (strstr(host, ":-") != NULL) /* a negative port */
+		return false;
+	if (split_hyphenated(host, parts) || split_letters(host, parts) || split_ipv4(host, parts))
+		return true;
+	(void)split_letters(host + count_digits(host), parts); /* or it has no number */
+	parts->prefix += count_digits(host);
+	return is_dns_name(host);
+}
+
 int
 hostlist_refuse_count(struct fault *f)
 {
@@ -187,15 +217,13 @@ refuse_long_name(const char *name, struct fault *f)
 static int
 parse_host(struct host_ranges *ranges, const char *host, struct fault *f)
 {
-	bool              hyphens = strchr(host, '-') != NULL;
-	struct host_range r       = {.next = HOST_RANGE_END};
-	struct host_parts parts   = {0};
+	struct host_range r     = {.next = HOST_RANGE_END};
+	struct host_parts parts = {0};
 	char              digits[24];
 
 	if (strlen(host) > HOSTLIST_MAX_NAME)
 		return refuse_long_name(host, f);
-	if (!(hyphens ? split_hyphenated(host, &parts) : split_letters(host, &parts)) &&
-	    !split_ipv4(host, &parts))
+	if (!split_host(host, &parts))
 		return fault_plain(f, -EINVAL, "invalid hostname \"%.200s\"", host);
 	if (parts.number == 0) /* a name without a number is kept whole */
 		return add_range(ranges, r, host, strlen(host), "");
@@ -291,9 +319,9 @@ add_item(struct bracket *b, char *item, struct fault *f)
 	if (slash != NULL) {
 		*slash = '\0';
 		if (strchr(item, '-') == NULL || str_to_u64(slash + 1, 10, &step) < 0 || step == 0)
-			return fault_plain(f, -EINVAL,
-					   "\"%.100s/%.100s\" is no range with a step, such as 1-9/2",
-					   item, slash + 1);
+			return fault_plain(
+			    f, -EINVAL, "\"%.100s/%.100s\" is no range with a step, such as 1-9/2",
+			    item, slash + 1);
 	}
 	r = parse_item(item, &range, f);
 	if (r < 0)
@@ -424,7 +452,7 @@ host_ranges_parse(struct host_ranges *ranges, const char *text, struct fault *f)
 	if (strlen(text) > HOSTLIST_MAX_TEXT)
 		return fault_plain(f, -EINVAL, "a host list longer than %u bytes is not accepted",
 				   HOSTLIST_MAX_TEXT);
-	/* One separator may end the list; what is left of more than one has no name. */
+	/* Blanks and one comma may end the list; what follows a second comma has no name. */
 	while (*text != '\0') {
 		size_t                 n     = token_len(text += strspn(text, SEPARATORS));
 		_cleanup_(freep) char *token = strndup(text, n);
@@ -441,8 +469,8 @@ host_ranges_parse(struct host_ranges *ranges, const char *text, struct fault *f)
 			host_ranges_cut(ranges, before);
 			return r;
 		}
-		text += n;
-		text += *text != '\0';
+		text += n + strspn(text + n, BLANKS);
+		text += *text == ',' ? 1 + strspn(text + 1, BLANKS) : 0;
 	}
 	return 0;
 }

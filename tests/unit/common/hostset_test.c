@@ -34,6 +34,7 @@ test_folding(void **state)
 	    {"b,a,b", "a,b", 2},
 	    {"n2:1,n1:1,n1", "n1,n[1-2]:1", 3},
 	    {"", "", 0},
+	    {"n1\r\nn2 \r\n\r\n", "n[1-2]", 2},
 	    /* As nodeset and Slurm print them. */
 	    {"r[1-2]n[1-2]", "r1n[1-2],r2n[1-2]", 4},
 	    {"r[09-10]c[1,3]n[7].dom:5", "r09c1n7.dom:5,r09c3n7.dom:5,r10c1n7.dom:5,r10c3n7.dom:5", 4},
@@ -106,7 +107,7 @@ test_bad_input_is_named(void **state)
 	    {"n[1-9/0]", -EINVAL, "step"},
 	    {"n[1/2]", -EINVAL, "step"},
 	    {"_x", -EINVAL, "_x"},
-	    {"1node", -EINVAL, "1node"},
+	    {"10.1.1", -EINVAL, "10.1.1"},
 	    {"n99999999999999999999999", -EINVAL, "too large"},
 	};
 
