@@ -125,6 +125,20 @@ sys_domain_in_pool(const struct sys_former_domains *table, const struct sys_memb
 	return find_domain(sys_former_domains_of(table, m->rank), pool) ?: m->fault_domain;
 }
 
+void
+sys_pool_domains_fini(struct sys_pool_domains *domains)
+{
+	sys_former_domains_fini(&domains->former);
+}
+
+const char *
+sys_pool_domain_of(uint32_t rank, const void *domains)
+{
+	const struct sys_pool_domains *d = domains;
+
+	return sys_domain_in_pool(&d->former, sys_db_member(d->db, rank), d->pool);
+}
+
 const char *
 sys_db_removed_domain(const struct sys_db *db, uint32_t rank)
 {

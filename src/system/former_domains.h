@@ -33,6 +33,18 @@ bool                        sys_former_domain_has_pool(const Sysdb__FormerDomain
 /* The member's fault domain in that pool. NULL for no member. table may be NULL. */
 const char *sys_domain_in_pool(const struct sys_former_domains *table, const struct sys_member *m,
 			       const struct uuid *pool);
+
+/* The fault domains of one pool's map, which are those that the engine counts. */
+struct sys_pool_domains {
+	const struct sys_db      *db;
+	const struct uuid        *pool;
+	struct sys_former_domains former; /* from sys_former_domains_read() */
+};
+
+void sys_pool_domains_fini(struct sys_pool_domains *domains);
+/* sys_domain_in_pool() as a callback, whose argument is a struct sys_pool_domains. */
+const char *sys_pool_domain_of(uint32_t rank, const void *domains);
+
 /* That of a rank that was removed. NULL if it is not known, as after a removal up to release 0.11.0. */
 const char *sys_db_removed_domain(const struct sys_db *db, uint32_t rank);
 

@@ -6,31 +6,10 @@
 #include "system/former_domains.h"
 #include "system/reservation.h"
 
-struct domain_view {
-	const struct sys_db      *db;
-	const struct uuid        *pool;
-	struct sys_former_domains former;
-};
-
-static void
-domain_view_fini(struct domain_view *v)
-{
-	sys_former_domains_fini(&v->former);
-}
-
-/* The engine counts the domains of the pool's map. */
-static const char *
-domain_of(uint32_t rank, const void *arg)
-{
-	const struct domain_view *v = arg;
-
-	return sys_domain_in_pool(&v->former, sys_db_member(v->db, rank), v->pool);
-}
-
 static uint64_t
 incarnation_of(uint32_t rank, const void *arg)
 {
-	return srv_incarnation_of(rank, ((const struct domain_view *)arg)->db);
+	return srv_incarnation_of(rank, ((const struct sys_pool_domains *)arg)->db);
 }
 
 /* The ranks of the reservations that were made with --degrade. */
@@ -64,10 +43,10 @@ log_loss(const struct srv_poolhistory *s, const struct uuid *pool,
 static bool
 on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed, void *arg)
 {
-	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
-	_cleanup_(rank_set_fini) struct rank_set             vouched = RANK_SET_INIT;
-	struct srv_poolhistory                              *s       = arg;
-	_cleanup_(domain_view_fini) struct domain_view       view    = {.pool = pool};
+	_cleanup_(health_history_freep) Health__PoolHistory     *history = NULL;
+	_cleanup_(rank_set_fini) struct rank_set                 vouched = RANK_SET_INIT;
+	struct srv_poolhistory                                  *s       = arg;
+	_cleanup_(sys_pool_domains_fini) struct sys_pool_domains view    = {.pool = pool};
 
 	if (!srv_poolhistory_may_record(s) ||
 	    (status->degraded && list_vouched(srv_poolhistory_db(s), &vouched) < 0))
@@ -81,7 +60,7 @@ on_map(const struct uuid *pool, const Health__PoolStatus *status, bool detailed,
 		history, &(struct health_observation){.status    = status,
 						      .time_ms   = loop_wall_ms(s->deps.host->loop),
 						      .vouched   = &vouched,
-						      .domain_of = domain_of,
+						      .domain_of = sys_pool_domain_of,
 						      .incarnation_of = incarnation_of,
 						      .arg            = &view}) < 0 ||
 	    !srv_poolhistory_differs(s, pool, history))

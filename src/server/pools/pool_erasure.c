@@ -35,26 +35,6 @@ struct check {
 	struct strbuf notice;
 };
 
-struct domain_view {
-	const struct sys_db      *db;
-	const struct uuid        *pool;
-	struct sys_former_domains former;
-};
-
-static void
-domain_view_fini(struct domain_view *v)
-{
-	sys_former_domains_fini(&v->former);
-}
-
-static const char *
-domain_of(uint32_t rank, const void *arg)
-{
-	const struct domain_view *v = arg;
-
-	return sys_domain_in_pool(&v->former, sys_db_member(v->db, rank), v->pool);
-}
-
 static int
 find_down(const struct sys_db *db, const Health__PoolStatus *status, struct rank_set *ret)
 {
@@ -74,12 +54,13 @@ judge(const struct sys_db *db, const struct asked_pool *p, struct health_erasure
 {
 	_cleanup_(health_history_freep) Health__PoolHistory *history =
 	    srv_pool_history(db, &p->uuid);
-	_cleanup_(domain_view_fini) struct domain_view view   = {.db = db, .pool = &p->uuid};
-	_cleanup_(rank_set_fini) struct rank_set       down   = RANK_SET_INIT;
-	const struct sys_pool                         *record = sys_db_pool(db, &p->uuid);
-	Health__Pool                                   pool   = HEALTH__POOL__INIT;
-	const struct health_erasure x = {p->check->o.step, &pool, &p->ranks, &down,
-					 domain_of,        &view};
+	_cleanup_(sys_pool_domains_fini) struct sys_pool_domains view   = {.db   = db,
+									   .pool = &p->uuid};
+	_cleanup_(rank_set_fini) struct rank_set                 down   = RANK_SET_INIT;
+	const struct sys_pool                                   *record = sys_db_pool(db, &p->uuid);
+	Health__Pool                                             pool   = HEALTH__POOL__INIT;
+	const struct health_erasure x = {p->check->o.step,   &pool, &p->ranks, &down,
+					 sys_pool_domain_of, &view};
 	int                         r = 0;
 
 	if (record == NULL || record->state == SYS_POOL_DESTROYING)

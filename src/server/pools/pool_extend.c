@@ -118,32 +118,20 @@ extend_read_map_cancel(void *arg)
 	srv_pool_query_cancel(&((struct extension *)arg)->query);
 }
 
-struct domain_view {
-	const struct sys_db      *db;
-	const struct uuid        *pool;
-	struct sys_former_domains former;
-};
-
-static void
-domain_view_fini(struct domain_view *v)
-{
-	sys_former_domains_fini(&v->former);
-}
-
 /* A removed rank stays in the map, and its domain keeps its number for a host that returns. */
 static const char *
 mapped_domain(uint32_t rank, const void *arg)
 {
-	const struct domain_view *v = arg;
+	const struct sys_pool_domains *v = arg;
 
-	return sys_domain_in_pool(&v->former, sys_db_member(v->db, rank), v->pool)
-		   ?: sys_db_removed_domain(v->db, rank);
+	return sys_pool_domain_of(rank, v) ?: sys_db_removed_domain(v->db, rank);
 }
 
 static const char *
 present_domain(uint32_t rank, const void *arg)
 {
-	const struct sys_member *m = sys_db_member(((const struct domain_view *)arg)->db, rank);
+	const struct sys_member *m =
+	    sys_db_member(((const struct sys_pool_domains *)arg)->db, rank);
 
 	return m != NULL ? m->fault_domain : NULL;
 }
@@ -153,8 +141,9 @@ find_further_ranks(struct extension *x, const Health__PoolStatus *status)
 {
 	_cleanup_(health_history_freep) Health__PoolHistory *history =
 	    srv_pool_history(x->op.db, &x->pool);
-	_cleanup_(domain_view_fini) struct domain_view view = {.db = x->op.db, .pool = &x->pool};
-	const struct health_pool_details              *details =
+	_cleanup_(sys_pool_domains_fini) struct sys_pool_domains view = {.db   = x->op.db,
+									 .pool = &x->pool};
+	const struct health_pool_details                        *details =
             x->query.probe != NULL ? health_pool_probe_details(x->query.probe) : NULL;
 	const struct health_extension e = {.status  = status,
 					   .history = history,
