@@ -259,3 +259,22 @@ forget_write_times() {
 	overwrite plain
 	[ "$(inconsistent_objects plain)" = 1 ]
 }
+
+@test "the upgrade passes a host in a degrade, which then gets its data back" {
+	local box
+	TARGETS=1 upgradable_site 4 2.8.1
+	add_containers old
+	dmg system maintenance enter --degrade "$(address 4)"
+	add_containers degraded
+	step 1
+	install_on "$(all_hosts)" 2.8.2
+	step 3
+	dmg system maintenance exit "$(address 4)"
+	wait_until 200 is_calm
+	[ "$(pool_field .disabled_targets)" = 0 ]
+
+	lose_host 3
+	for box in "${ADDED[@]}"; do
+		is_intact "tank/$box"
+	done
+}
