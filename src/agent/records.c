@@ -29,27 +29,30 @@ open_private_directory(const char *path)
 static bool
 read_record(int dir, const char *name, struct agent_record *ret)
 {
-	char  text[TEXT_MAX] = "";
-	char *rest;
+	char     text[TEXT_MAX] = "";
+	char    *rest           = text;
+	uint64_t uid, pid;
 
 	if (uuid_from_text(name, &ret->handle) != 0 ||
-	    readlinkat(dir, name, text, sizeof(text) - 1) < 0)
+	    readlinkat(dir, name, text, sizeof(text) - 1) < 0 ||
+	    str_to_u64(strsep(&rest, " "), 10, &uid) < 0 || rest == NULL ||
+	    str_to_u64(strsep(&rest, " "), 10, &pid) < 0 || rest == NULL)
 		return false;
-	ret->uid = (uid_t)strtoul(text, &rest, 10);
-	ret->pid = (pid_t)strtol(rest, &rest, 10);
-	return ret->pid > 0 && *rest == ' ' && uuid_from_text(rest + 1, &ret->pool) == 0;
+	ret->uid = (uid_t)uid;
+	ret->pid = (pid_t)pid;
+	return ret->pid > 0 && uuid_from_text(rest, &ret->pool) == 0;
 }
 
 void
 agent_records_open(struct agent_records *records, const char                        *runtime_dir,
 		   void (*take)(const struct agent_record *record, void *arg), void *arg)
 {
-	_cleanup_(freep) char *path = str_format("%s/handles", runtime_dir);
-	struct dirent        **entries;
-	int                    n;
+	struct dirent **entries;
+	int             n;
 
-	records->dir = path == NULL ? -ENOMEM : open_private_directory(path);
-	n            = records->dir < 0 ? -1 : scandirat(records->dir, ".", &entries, NULL, NULL);
+	records->path = str_format("%s/handles", runtime_dir);
+	records->dir  = records->path == NULL ? -ENOMEM : open_private_directory(records->path);
+	n             = records->dir < 0 ? -1 : scandirat(records->dir, ".", &entries, NULL, NULL);
 	if (n < 0) {
 		log_error("a restart will lose track of the open pool handles: %s/handles: %s; "
 			  "remove it, and let the agent's user write to runtime_dir",
@@ -69,8 +72,11 @@ agent_records_open(struct agent_records *records, const char                    
 void
 agent_records_close(struct agent_records *records)
 {
+	if (records->dir >= 0)
+		(void)rmdir(records->path); /* fails while records remain */
 	closep(&records->dir);
-	records->dir = -EBADF;
+	free(records->path);
+	*records = (struct agent_records){.dir = -EBADF};
 }
 
 void

@@ -12,7 +12,8 @@ struct agent_record {
 };
 
 struct agent_records {
-	int dir; /* negative: nothing is recorded */
+	char *path;
+	int   dir; /* negative: nothing is recorded */
 };
 
 /* Only for the agent that has the socket. Calls back for each record, and logs a failure. */

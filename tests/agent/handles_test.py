@@ -50,9 +50,6 @@ class Handles(AgentTest):
         self.agent.kill()
         self.agent.wait()
 
-    def records(self):
-        return sorted(os.listdir(self.socket.parent / "handles"))
-
     def test_the_next_agent_goes_on_with_the_handles_of_a_killed_one(self):
         self.start()
         runs = self.client((CONNECT, handle(1, 10)), (CONNECT, handle(1, 11)), (DISCONNECT, handle(1, 11)))
@@ -67,7 +64,7 @@ class Handles(AgentTest):
         self.expect((1, 10))
         self.stop()
         self.expect()
-        self.assertEqual(self.records(), [])
+        self.assertFalse((self.socket.parent / "handles").exists())
 
     def test_the_next_agent_repeats_an_eviction_without_an_answer(self):
         self.start()
