@@ -118,7 +118,7 @@ commits() {
 @test "a bundle leaves the commits to the server, unless the template decides on them" {
 	sed -i 's/class: dir/class: ram/; s/^- targets.*/&\n  env_vars: [OTHER=1]/' template.yml
 	[ "$(commits)" = '' ]
-	grep -e '- OTHER=1' etc/daos_server.yml
+	grep -xF '  env_vars: [OTHER=1]' etc/daos_server.yml
 	sed -i 's/OTHER=1/DAOS_DTX_BATCHED_ULT_MAX=32/' template.yml
 	[ "$(commits)" = DAOS_DTX_BATCHED_ULT_MAX=32 ]
 }
