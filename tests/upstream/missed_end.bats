@@ -15,7 +15,7 @@ steered_site() {
 	done
 	ENGINE_VARIABLES="LONG_REBUILD=$KNOBS LOST_MESSAGES=$KNOBS $timers" CRT_TIMEOUT_S=10 logging_site "${1:-5}"
 	for host in $(seq "${1:-5}"); do
-		RANKS[host]=$(rank_of $host)
+		RANKS[host]=$(rank_of "$host")
 	done
 }
 
