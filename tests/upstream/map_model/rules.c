@@ -73,7 +73,7 @@ change_targets(void *uuid, void *map, void *list, int operation, bool whole_rank
 	       uint32_t *ret_version)
 {
 	int (*update)(void *, void *, void *, int, word, uint32_t *, word) =
-	    *change_import.slots[0].address;
+	    *change_import.slots[0];
 
 	return update(uuid, map, list, operation, whole_rank, ret_version, false);
 }
