@@ -104,6 +104,7 @@ dss_rpc_send(crt_rpc_t *rpc)
 						.rt_rebuild_op   = in->rsi_rebuild_op,
 						.rt_leader_term  = in->rsi_leader_term,
 						.rt_stable_epoch = d_hlc_get()};
+	job.rt_global_dtx_wait_cond = (ABT_cond)&job; /* every record of the engine has one */
 	working |= receivers;
 	return 0;
 }
