@@ -1,6 +1,7 @@
-/* Asks the kernel about the file system itself. Loop and mapper devices count as disks. */
+/* Asks the kernel about a file system, and about the devices and files below it. */
 #include "common/fs_memory.h"
 
+#include <glob.h>
 #include <libgen.h>
 #include <limits.h>
 #include <linux/magic.h>
@@ -16,29 +17,68 @@
 #include "common/util.h"
 
 #define UPPER_OPTION          ",upperdir="
+#define LAYERS_MAX            8
 #define INITIAL_PID_NAMESPACE 0xEFFFFFFCU /* its inode, PROC_PID_INIT_INO in the kernel */
 
-static bool
-is_ram_device(dev_t device)
-{
-	char link[64], target[PATH_MAX] = "";
+static bool keeps_files_in_memory(const char *path, int layer);
 
-	(void)snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
-	return readlink(link, target, sizeof(target) - 1) > 0 &&
-	       (strstr(target, "/virtual/block/ram") != NULL ||
-		strstr(target, "/virtual/block/zram") != NULL);
+/* A file that is deleted or in another mount namespace tells nothing. */
+static bool
+loop_file_is_in_memory(const char *disk, int layer)
+{
+	_cleanup_(freep) char *path = str_format("%s/loop/backing_file", disk), *file = NULL;
+
+	return path != NULL && fs_read_file(path, PATH_MAX + 1, &file, NULL) == 0 &&
+	       keeps_files_in_memory(str_trim(file), layer);
+}
+
+/* `entry` leads to a block device in sysfs. A volume loses its data with any of its members. */
+static bool
+entry_is_in_memory(const char *entry, int layer)
+{
+	_cleanup_(freep) char *disk = realpath(entry, NULL);
+	char                   path[PATH_MAX + 16];
+	glob_t                 members = {0};
+	bool                   found   = false;
+
+	if (disk == NULL || layer == LAYERS_MAX)
+		return false;
+	(void)snprintf(path, sizeof(path), "%s/partition", disk);
+	if (fs_exists(path))
+		*strrchr(disk, '/') = '\0';
+	if (strstr(disk, "/virtual/block/ram") != NULL ||
+	    strstr(disk, "/virtual/block/zram") != NULL || loop_file_is_in_memory(disk, layer + 1))
+		return true;
+	(void)snprintf(path, sizeof(path), "%s/slaves/*", disk);
+	if (glob(path, GLOB_NOSORT, NULL, &members) == 0)
+		for (size_t i = 0; !found && i < members.gl_pathc; i++)
+			found = entry_is_in_memory(members.gl_pathv[i], layer + 1);
+	globfree(&members);
+	return found;
 }
 
 static bool
-keeps_files_in_memory(const char *path)
+device_is_in_memory(dev_t device, int layer)
+{
+	char entry[64];
+
+	(void)snprintf(entry, sizeof(entry), "/sys/dev/block/%u:%u", major(device), minor(device));
+	return entry_is_in_memory(entry, layer);
+}
+
+/* A loop device can have a block device for its file, and /dev is in memory itself. */
+static bool
+keeps_files_in_memory(const char *path, int layer)
 {
 	struct statfs fs;
 	struct stat   st;
 
 	if (statfs(path, &fs) != 0 || stat(path, &st) != 0)
 		return false;
+	if (S_ISBLK(st.st_mode))
+		return device_is_in_memory(st.st_rdev, layer);
 	return fs.f_type == TMPFS_MAGIC || (uint32_t)fs.f_type == RAMFS_MAGIC ||
-	       is_ram_device(st.st_dev);
+	       device_is_in_memory(st.st_dev, layer);
 }
 
 /* A boot image that was built in a container can have the marks too, so the namespace counts as well. */
@@ -67,7 +107,7 @@ backing_of_upper(const char *upper, const struct statfs *overlay)
 	if (statfs(upper, &fs) != 0 || fs.f_type == OVERLAYFS_SUPER_MAGIC ||
 	    fs.f_blocks != overlay->f_blocks)
 		return FS_BACKING_UNKNOWN;
-	return keeps_files_in_memory(upper) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
+	return keeps_files_in_memory(upper, 0) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
 }
 
 static enum fs_backing
@@ -112,7 +152,7 @@ fs_backing_of(const char *path)
 		part = dirname(part);
 	}
 	if (statfs(part, &fs) != 0 || fs.f_type != OVERLAYFS_SUPER_MAGIC)
-		return keeps_files_in_memory(part) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
+		return keeps_files_in_memory(part, 0) ? FS_BACKING_MEMORY : FS_BACKING_DISK;
 	/* Only the directories of an overlay have its device number. */
 	if (!S_ISDIR(st.st_mode) && stat(dirname(part), &st) != 0)
 		return FS_BACKING_DISK;
@@ -128,5 +168,5 @@ fs_device_is_in_memory(const char *path)
 {
 	struct stat st;
 
-	return stat(path, &st) == 0 && S_ISBLK(st.st_mode) && is_ram_device(st.st_rdev);
+	return stat(path, &st) == 0 && S_ISBLK(st.st_mode) && device_is_in_memory(st.st_rdev, 0);
 }

@@ -5,7 +5,7 @@
 
 enum fs_backing {
 	FS_BACKING_DISK,    /* also if the path cannot be examined */
-	FS_BACKING_MEMORY,  /* tmpfs, ramfs, a RAM block device, or an overlay that writes to one */
+	FS_BACKING_MEMORY,  /* tmpfs, ramfs, a RAM block device, or anything that writes to one */
 	FS_BACKING_UNKNOWN, /* an overlay whose upper directory is hidden, as after a network boot */
 };
 
@@ -13,5 +13,5 @@ enum fs_backing {
 
 /* It follows links, and judges a missing path by its nearest parent. */
 enum fs_backing fs_backing_of(const char *path);
-/* Whether the path names a RAM block device: /dev/ramN or /dev/zramN. */
+/* Whether the path names /dev/ramN, /dev/zramN, or a loop device or volume above memory. */
 bool fs_device_is_in_memory(const char *path);

@@ -25,6 +25,8 @@ new_image() { truncate -s "$2" "$1" && mkfs.ext4 -qF -b 4096 -N 1024 -J size=4 "
 
 # The options keep ext4 from flushing what nobody has asked it to.
 mount_image() { mount -t ext4 -o loop,commit=3600,noinit_itable,noauto_da_alloc "$1" "$2"; }
+# mount_platter IMAGE DIR: that image stands for a disk, so the loop device must not show that it is in memory.
+mount_platter() { ln "$1" "$1.link" && mount_image "$1.link" "$2" && rm "$1.link"; }
 mount_file_systems() {
 	local dir i=0
 	for dir in ${DISK_DIRS[$1]}; do
@@ -46,7 +48,7 @@ new_disk() {
 	mkdir -p "$DISKS/$name" "$@"
 	DISK_DIRS[$name]=$*
 	new_image "$DISKS/$name.img" 4G
-	mount_image "$DISKS/$name.img" "$DISKS/$name"
+	mount_platter "$DISKS/$name.img" "$DISKS/$name"
 	for ((i = 0; i < $#; i++)); do
 		new_image "$DISKS/$name/$i" 1G
 	done
@@ -63,7 +65,7 @@ cut_disk() {
 # boot_disk NAME: mounts what the cut has left. Fails unless an unflushed file was lost.
 boot_disk() {
 	unmount_disk "$1"
-	mount_image "$DISKS/$1.img" "$DISKS/$1"
+	mount_platter "$DISKS/$1.img" "$DISKS/$1"
 	[ ! -s "$DISKS/$1/canary" ]
 	mount_file_systems "$1"
 }
