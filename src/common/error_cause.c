@@ -49,6 +49,7 @@ static const struct rule specific_rules[] = {
     {CAUSE_NO_SUCH_POOL, .phrase = FOREIGN_NO_SUCH_LABEL},
     {CAUSE_NO_SUCH_POOL, .phrase = FOREIGN_NO_SUCH_UUID},
     {CAUSE_NOT_SAFE, .phrase = CAUSE_TEXT_MIXED},
+    {CAUSE_NOT_SAFE, .phrase = CAUSE_TEXT_UNCORRECTED},
     {CAUSE_NOT_SAFE, .phrase = CAUSE_TEXT_ONLY_COPY},
     {CAUSE_NOT_SAFE, .phrase = CAUSE_TEXT_FURTHER_RANK},
     {UNAVAILABLE, .phrase = CAUSE_TEXT_RELEASE_UNKNOWN},

@@ -29,6 +29,7 @@
 #define CAUSE_TEXT_QUEUE_FULL      " pool creations are waiting already"
 #define CAUSE_TEXT_POOL_SILENT     "the pool cannot be queried, so it was not changed"
 #define CAUSE_TEXT_MIXED           " moves no data between engines of different releases"
+#define CAUSE_TEXT_UNCORRECTED     " moves no data until a restart has corrected the engines of "
 #define CAUSE_TEXT_ONLY_COPY       " may have the only copy of "
 #define CAUSE_TEXT_EXCEEDED        " has excluded more than its rd_fac allows"
 #define CAUSE_TEXT_FURTHER_RANK    " has targets out, and already has the hosts of "

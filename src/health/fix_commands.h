@@ -152,6 +152,13 @@
 #define HEALTH_FIX_ALL_HOSTS                                                                       \
 	"Or give all hosts one release, as in \"Upgrade the engines\" in docs/upgrade.md"
 
+#define HEALTH_FIX_CORRECT_IN_STEPS                                                                \
+	"pause the writers, and stop and start the engines one fault domain at a "                 \
+	"time: " HARM_ROLLING_RESTART
+#define HEALTH_FIX_CORRECT_AT_ONCE                                                                 \
+	"If that is refused or unknown, pause the writers for a minute, and stop all "             \
+	"engines: " HARM_STOP_SYSTEM "; then: " CMD("dmg system start")
+
 #define NAME_MAINTENANCE_EXIT CMD_NAME("dmg system maintenance exit")
 #define NAME_MAINTENANCE_LIST CMD_NAME("dmg system maintenance list")
 #define NAME_REVOKE           CMD_NAME("dmg system revoke --list")

@@ -1,4 +1,4 @@
-/* Applies releases.h to the facts: the check ENGINE_MIXED, and the reason against a stop. */
+/* Applies releases.h to the facts: the check ENGINE_MIXED, and the reasons against a stop. */
 #include "health/health_private.h"
 #include "health/rank_sets.h"
 #include "health/releases.h"
@@ -67,6 +67,7 @@ static void
 forget_stopping(struct health_run *run, struct health_releases *all,
 		const struct rank_set *stopping)
 {
+	health_note_error(run, health_ranks_remove(&all->uncorrected, stopping));
 	vec_foreach (&all->list, next) {
 		_cleanup_(rank_set_fini) struct rank_set known = RANK_SET_INIT;
 
@@ -96,6 +97,14 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 	health_note_error(run, health_moving_ranks(pool->status, pool->service_ranks,
 						   pool->n_service_ranks, &ranks)
 				   ?: health_releases_among(all, &ranks, &own));
+	if (!holds && !rank_set_empty(&own.uncorrected) && !health_releases_are_mixed(&own))
+		health_add_reason(
+		    run, "STOP_ENGINES_UNCORRECTED",
+		    (struct health_finding){
+			.summary = "data would move before a restart has corrected the engines",
+			.pool    = pool,
+			.fix     = FIXES(STEP(ROLLING_RESTART, HEALTH_FIX_CORRECT_IN_STEPS),
+					 STEP(STOP_RANKS, HEALTH_FIX_CORRECT_AT_ONCE))});
 	/* The first check of a rolling restart has all its ranks. */
 	in_steps =
 	    stop->purpose == HEALTH_FOR_RESTART && health_domains_up_to(run, NULL, &ranks, 1) > 1;
@@ -118,7 +127,7 @@ health_check_mixed_stop(struct health_run *run, const struct health_stop *stop)
 	_cleanup_(health_releases_fini) struct health_releases all = {0};
 
 	find_releases(run, &all);
-	if (!health_releases_are_mixed(&all))
+	if (!health_releases_are_mixed(&all) && rank_set_empty(&all.uncorrected))
 		return;
 	if (stop->purpose == HEALTH_FOR_DEGRADE)
 		forget_stopping(run, &all, &stop->ranks);

@@ -6,6 +6,7 @@
 
 #include "common/advice.h"
 #include "common/engine_defects.h"
+#include "common/engine_faults.h"
 #include "common/error_cause.h"
 #include "health/fix_commands.h"
 #include "health/health.h"
@@ -25,6 +26,8 @@ health_engine_release_of(const Health__Engine *engine)
 		return release;
 	release.is_joining = engine->state == HEALTH__ENGINE__STATE__JOINING;
 	release.runs       = engine->state == HEALTH__ENGINE__STATE__READY || release.is_joining;
+	release.awaits_corrections =
+	    release.runs && (engine->restart_ends & ~(uint32_t)ENGINE_FAULT_STALE_READS) != 0;
 	(void)snprintf(release.running, sizeof(release.running), "%s", engine->version->text);
 	(void)snprintf(release.installed, sizeof(release.installed), "%s",
 		       engine->next_version->text);
@@ -59,6 +62,8 @@ health_releases_add(struct health_releases *releases, uint32_t rank,
 
 	if (engine->is_joining && rank_set_add(&releases->joining, rank) < 0)
 		return -ENOMEM;
+	if (engine->awaits_corrections && rank_set_add(&releases->uncorrected, rank) < 0)
+		return -ENOMEM;
 	if (engine->runs) {
 		release = find_or_add(releases, engine->running);
 		if (release == NULL || rank_set_add(&release->running, rank) < 0)
@@ -79,6 +84,7 @@ health_releases_fini(struct health_releases *releases)
 	}
 	vec_fini(&releases->list);
 	rank_set_fini(&releases->joining);
+	rank_set_fini(&releases->uncorrected);
 	rank_set_fini(&releases->silent);
 }
 
@@ -98,6 +104,7 @@ health_releases_among(const struct health_releases *all, const struct rank_set *
 			return -ENOMEM;
 	}
 	return rank_set_intersect(&all->joining, ranks, &out->joining)
+		   ?: rank_set_intersect(&all->uncorrected, ranks, &out->uncorrected)
 		   ?: rank_set_intersect(&all->silent, ranks, &out->silent);
 }
 
@@ -202,6 +209,19 @@ health_moving_ranks(const Health__PoolStatus *status, const uint32_t *service_ra
 		   ?: rank_set_add_array(&used, service_ranks, n) ?: rank_set_merge(out, &used);
 }
 
+static int
+refuse_uncorrected(const struct rank_set *ranks, const char *pool, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	add_ranks(&text, ranks);
+	(void)fault_plain(f, -EXDEV, "pool %s" CAUSE_TEXT_UNCORRECTED "%s", pool,
+			  strbuf_str(&text));
+	fault_advise(f, ADVICE(ROLLING_RESTART), HEALTH_FIX_CORRECT_IN_STEPS);
+	fault_advise(f, ADVICE(STOP_RANKS, .ranks = "?"), HEALTH_FIX_CORRECT_AT_ONCE);
+	return -EXDEV;
+}
+
 int
 health_may_move(const struct health_releases *releases, const char *pool, struct fault *f)
 {
@@ -219,6 +239,8 @@ health_may_move(const struct health_releases *releases, const char *pool, struct
 		fault_advise(f, ADVICE(INSPECT), HEALTH_FIX_ALL_HOSTS);
 		return -EXDEV;
 	}
+	if (!rank_set_empty(&releases->uncorrected))
+		return refuse_uncorrected(&releases->uncorrected, pool, f);
 	if (rank_set_empty(&releases->silent))
 		return 0;
 	add_ranks(&text, &releases->silent);

@@ -1,6 +1,7 @@
 /*
- * The one rule for engines of different releases: they move no data (row mixed-releases). A move is a
- * reintegration, an extension or a drain. server/releases enforces the rule, and nothing overrides it.
+ * The one rule for which engines may move data: they have one release (row mixed-releases), and none
+ * lacks corrections that a restart would give it. A move is a reintegration, an extension or a drain.
+ * server/releases enforces the rule, and no option overrides it.
  *
  * An installed release counts like a running one, because an engine that crashes starts with it.
  * Every function that returns an int can fail with -ENOMEM.
@@ -16,6 +17,7 @@
 /* What a host reports about one engine. Zeroes: nothing, as for the embedded engine. */
 struct health_engine_release {
 	bool runs, is_joining;
+	bool awaits_corrections;
 	char running[ENGINE_VERSION_SIZE]; /* "" is a release too: one that cannot be determined */
 	char
 	    installed[ENGINE_VERSION_SIZE]; /* "": not known, as behind a script that has not run */
@@ -31,6 +33,7 @@ struct health_release {
 struct health_releases {
 	VEC(struct health_release) list; /* the oldest first; each has a rank */
 	struct rank_set joining;         /* they run, but the leader may yet refuse them */
+	struct rank_set uncorrected;     /* they run without the wrappers of their next start */
 	struct rank_set silent;          /* they may run, and their hosts have not said what */
 };
 
@@ -56,8 +59,8 @@ void health_releases_describe(const struct health_releases *releases, struct str
 int health_moving_ranks(const Health__PoolStatus *status, const uint32_t *service_ranks, size_t n,
 			struct rank_set *out);
 /*
- * Whether the pool may move data among these engines. The refusal in f goes with -EXDEV for a mix,
- * and with -EHOSTUNREACH for a release that is not known.
+ * Whether the pool may move data among these engines. The refusal in f goes with -EXDEV for their
+ * releases or corrections, and with -EHOSTUNREACH for a release that is not known.
  */
 int health_may_move(const struct health_releases *releases, const char *pool, struct fault *f);
 

@@ -167,6 +167,39 @@ a_rank_joins_a_move_only_with_a_release_that_runs_there(void **state)
 	assert_int_equal(health_may_join_move(&others, 9, "2.8.1", "tank", &f), 0);
 }
 
+static void
+no_data_moves_while_a_restart_would_add_wrappers(void **state)
+{
+	static const struct {
+		Health__Engine__State state;
+		uint32_t              restart_ends;
+		int                   verdict;
+	} rows[] = {
+	    {READY, 0, 0},
+	    {READY, ENGINE_FAULT_STALE_READS, 0},
+	    {READY, ENGINE_FAULTS_ALL, -EXDEV},
+	    {STOPPED, ENGINE_FAULTS_ALL, 0},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		RELEASES                     releases = {0};
+		Health__Engine               engine   = HEALTH__ENGINE__INIT;
+		Health__EngineVersion        version  = HEALTH__ENGINE_VERSION__INIT;
+		struct fault                 f        = FAULT_INIT;
+		struct health_engine_release release;
+
+		version.text   = TEXT("2.8.1");
+		engine.version = engine.next_version = &version;
+		engine.state                         = rows[i].state;
+		engine.restart_ends                  = rows[i].restart_ends;
+		release                              = health_engine_release_of(&engine);
+		add(&releases, 0, READY, "2.8.1", "2.8.1");
+		assert_int_equal(health_releases_add(&releases, 1, &release), 0);
+		assert_int_equal(health_may_move(&releases, "tank", &f), rows[i].verdict);
+		assert_true(rows[i].verdict == 0 || str_ends(f.description, "engines of rank 1"));
+	}
+}
+
 int
 main(void)
 {
@@ -174,6 +207,7 @@ main(void)
 	    cmocka_unit_test(a_second_engine_mixes_by_what_it_runs_or_would_start),
 	    cmocka_unit_test(engines_of_unknown_version_count_as_one_release),
 	    cmocka_unit_test(a_single_engine_is_no_mix),
+	    cmocka_unit_test(no_data_moves_while_a_restart_would_add_wrappers),
 	    cmocka_unit_test(only_the_ranks_in_use_and_those_of_the_service_count),
 	    cmocka_unit_test(a_large_system_is_described_briefly),
 	    cmocka_unit_test(the_rebuild_after_a_failure_is_no_move),
