@@ -36,7 +36,7 @@ srv_begin_decide(const struct srv_begin_view *v)
 		return decide_for_unlisted_group(v);
 	if (!v->is_bootstrap)
 		return SRV_BEGIN_AS_IT_IS;
-	if (v->is_replacement)
+	if (v->is_replacement || v->n_members > 0)
 		return SRV_BEGIN_ASK;
 	if (v->n_starting > 0 && !(v->is_fresh && v->rounds >= FRESH_ROUNDS))
 		return SRV_BEGIN_ASK;

@@ -21,6 +21,7 @@ struct srv_begin_view {
 	unsigned          rounds;         /* how often the others were asked before */
 	size_t n_running;  /* others that have a database, or had one when they last answered */
 	size_t n_blank;    /* others that have none */
+	size_t n_members;  /* those of them whose hosts belong to a system */
 	size_t n_starting; /* others that cannot tell yet */
 	size_t n_away;     /* others that gave no answer */
 };

@@ -465,6 +465,18 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 			    "Only if the system is new, and --replace was a mistake: " CMD_HARM(
 				WIPE_STORAGE, "dmg storage format --force -l " HOST_ARG),
 			    s->host->net.replica_addr);
+	} else if (a->notice == SRV_NOTICE_MEMBERS) {
+		(void)fault_plain(&f, -EEXIST,
+				  "this host starts no new system, because other hosts of "
+				  "mgmt_svc_replicas belong to one, and have no database yet");
+		fault_advise(&f, ADVICE(EDIT_CONFIG, .hosts = s->host->net.replica_addr),
+			     "put the replicas that have the database into this host's "
+			     "mgmt_svc_replicas, and restart its server. If the database is lost, "
+			     "see docs/recovery.md");
+		fault_advise(
+		    &f, ADVICE(WIPE_STORAGE, .hosts = "?"),
+		    "Only if that system's data is not needed, wipe those hosts: " CMD_HARM(
+			WIPE_STORAGE, "dmg storage format --force -l HOSTS"));
 	} else {
 		(void)fault_plain(&f, -EXDEV,
 				  "this host belongs to system %s, and %s leads system %s",
@@ -561,6 +573,7 @@ report_poll(struct srv_db *s, const struct srv_life_event *e, const struct srv_l
 				   answers);
 		break;
 	case SRV_NOTICE_LOST:
+	case SRV_NOTICE_MEMBERS:
 	case SRV_NOTICE_OTHER_SYSTEM:
 		report_dead_end(s, e, a);
 		break;

@@ -127,6 +127,7 @@ enum srv_life_notice {
 	SRV_NOTICE_DISPUTED,     /* The checksums differ, and no copy has a majority. */
 	SRV_NOTICE_WAITING,      /* The replica waits for a leader to send the database. */
 	SRV_NOTICE_LOST,         /* There was a database, but no replica has it. */
+	SRV_NOTICE_MEMBERS,      /* It would create one, but other replicas' hosts have a system. */
 	SRV_NOTICE_OTHER_SYSTEM, /* The leader, `peer`, belongs to another system. */
 	SRV_NOTICE_UNLISTED,
 	SRV_NOTICE_TAKEOVER, /* see `election` */

@@ -103,7 +103,7 @@ record_reports(struct srv_life *l, const struct srv_life_event *e)
 	for (size_t i = l->n_peers; i-- > 0;)
 		if (!was_polled(r, l->peers[i].host))
 			l->peers[i] = l->peers[--l->n_peers];
-	v->n_running = v->n_starting = v->n_away = v->n_blank = 0;
+	v->n_running = v->n_starting = v->n_away = v->n_blank = v->n_members = 0;
 	for (size_t i = 0; i < r->n_reports; i++) {
 		struct srv_life_peer *p =
 		    srv_life_find_or_add(l, r->reports[i].host, r->reports[i].address);
@@ -120,6 +120,7 @@ record_reports(struct srv_life *l, const struct srv_life_event *e)
 			v->n_starting++;
 		else
 			v->n_blank++;
+		v->n_members += p->state == SRV_REPLICA_BLANK && r->reports[i].system_id != 0;
 	}
 	v->has_successor  = has_successor(l, r);
 	v->is_bootstrap   = e->host.is_bootstrap;
@@ -270,6 +271,17 @@ is_database_lost(const struct srv_life *l)
 	return l->view.had_database || l->view.has_rank;
 }
 
+static enum srv_life_notice
+why_it_waits(const struct srv_life *l)
+{
+	if (is_database_lost(l))
+		return SRV_NOTICE_LOST;
+	if (l->view.is_bootstrap && l->view.is_fresh && l->view.n_running == 0 &&
+	    l->view.n_members > 0 && l->view.rounds >= LOST_POLLS)
+		return SRV_NOTICE_MEMBERS;
+	return SRV_NOTICE_WAITING;
+}
+
 static void
 decide_blank(struct srv_life_turn *t, const struct outlook *o)
 {
@@ -289,7 +301,7 @@ decide_blank(struct srv_life_turn *t, const struct outlook *o)
 		l->catch_up_index = o->leader->copy->applied_index;
 		enter_because(t, SRV_LIFE_ADOPTING, "a leader can send the database");
 	} else if (t->actions.notice == SRV_NOTICE_NONE && l->view.rounds >= NOTICE_POLLS) {
-		t->actions.notice = is_database_lost(l) ? SRV_NOTICE_LOST : SRV_NOTICE_WAITING;
+		t->actions.notice = why_it_waits(l);
 	}
 }
 
