@@ -14,17 +14,20 @@
 struct exit_work {
 	struct ctl_work w;
 	VEC(char *) names;
+	VEC(char *) absent; /* the names of the hosts that stay in maintenance for now */
 	VEC(const Admin__Reservation *) reserved; /* copies in w.memory */
 	struct rank_set ranks;                    /* that are to run */
 	struct rank_set admin_excluded;           /* excluded by an administrator */
 	struct rank_set unreserved;               /* those of hosts that are not in maintenance */
 	struct rank_set reserved_ranks;           /* those of them that this command starts */
+	bool            has_work;                 /* the leader still works towards a stop */
 };
 
 static void
 exit_work_fini(struct exit_work *x)
 {
 	vec_fini(&x->names);
+	vec_fini(&x->absent);
 	vec_fini(&x->reserved);
 	rank_set_fini(&x->ranks);
 	rank_set_fini(&x->unreserved);
@@ -34,59 +37,34 @@ exit_work_fini(struct exit_work *x)
 }
 
 static int
-add_reservation(struct exit_work *x, const Admin__Reservation *from)
+add_reservation(struct exit_work *x, const Admin__Reservation *from, bool is_absent)
 {
 	struct ctl_collection into = {.memory = x->w.memory};
 	Admin__Reservation   *copy = ctl_collection_copy(&into, &from->base);
-	int                   r    = copy != NULL ? vec_push(&x->names, copy->name) : -ENOMEM;
 
-	return r == 0 ? vec_push(&x->reserved, copy) : r;
+	if (copy == NULL)
+		return -ENOMEM;
+	x->has_work |= copy->drive;
+	if (is_absent)
+		return vec_push(&x->absent, copy->name);
+	return vec_push(&x->names, copy->name) ?: vec_push(&x->reserved, copy);
 }
 
 static int
-refuse_unreachable(struct ctl_work *w, const char *address)
+refuse_absent(struct exit_work *x)
 {
 	return ctl_error_set(
-	    w->e, -EHOSTUNREACH,
-	    "%s does not answer and stays in maintenance; " MARK_FIX
+	    x->w.e, -EHOSTUNREACH,
+	    "%s does not answer and stays in maintenance%s%s; " MARK_FIX
 	    "on that host, start the server: %s. If that runs, find the cause: %s. " MARK_OR
 	    "With --force its ranks count as failed, which loses any data that has no other copy",
-	    address, CMD("systemctl start daos_server"), CMD("dmg system health --verbose"));
+	    x->absent.v[0], x->absent.n > 1 ? ", like the other silent hosts" : "",
+	    x->names.n > 0 ? ", while the hosts that answer return to service" : "",
+	    CMD("systemctl start daos_server"), CMD("dmg system health --verbose"));
 }
 
 static int
-check_servers_answer(struct ctl_work *w)
-{
-	for (size_t i = 0; i < w->facts->n_hosts; i++)
-		if (w->chosen[i] && health_host_reservation(w->facts, i) != NULL &&
-		    w->facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
-			return refuse_unreachable(w, w->facts->hosts[i]->address);
-	return 0;
-}
-
-/* The hosts may still be booting, and one of them may have the only replica. */
-static int
-begin_after_boot(struct ctl_work *w, const char *hosts)
-{
-	const struct ctl_work blank = *w;
-	uint64_t              end_ms;
-	int                   r = ctl_work_begin(w, hosts, false) ?: check_servers_answer(w);
-
-	if (r != -EHOSTUNREACH)
-		return r;
-	end_ms = loop_now_ms(w->c->loop) + MIN(w->c->timeout_ms ?: BOOT_MS, (uint64_t)BOOT_MS);
-	ctl_work_say(w, "Waiting for daos_server on %s", hosts);
-	while (r == -EHOSTUNREACH && loop_now_ms(w->c->loop) < end_ms) {
-		(void)ctl_run_for(w->c, BOOT_POLL_MS, &(bool){false});
-		ctl_work_fini(w);
-		*w = blank;
-		r  = ctl_work_begin(w, hosts, false) ?: check_servers_answer(w);
-	}
-	return r;
-}
-
-static int
-find_reservations(struct exit_work *x)
+find_reservations(struct exit_work *x, bool force)
 {
 	const Health__SystemFacts *facts = x->w.facts;
 	int                        r     = 0;
@@ -95,15 +73,13 @@ find_reservations(struct exit_work *x)
 		const Admin__Reservation *reserved =
 		    x->w.chosen[i] ? health_host_reservation(facts, i) : NULL;
 
-		if (!x->w.chosen[i])
+		if (reserved == NULL)
 			continue;
-		if (reserved == NULL) {
-			ctl_work_warn(&x->w, "%s is not in maintenance", facts->hosts[i]->address);
-			continue;
-		}
 		if (reservation_is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
 			return -EOPNOTSUPP;
-		r = add_reservation(x, reserved);
+		r = add_reservation(x, reserved,
+				    !force && facts->hosts[i]->contact ==
+						  HEALTH__HOST__CONTACT__UNREACHABLE);
 	}
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];
@@ -164,6 +140,10 @@ add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved
 static void
 announce_start(struct exit_work *x)
 {
+	for (size_t i = 0; i < x->w.facts->n_hosts; i++)
+		if (x->w.chosen[i] && health_host_reservation(x->w.facts, i) == NULL)
+			ctl_work_warn(&x->w, "%s is not in maintenance",
+				      x->w.facts->hosts[i]->address);
 	if (!rank_set_empty(&x->admin_excluded))
 		ctl_work_warn(&x->w,
 			      "Ranks %s are not started: an administrator has excluded them; to "
@@ -193,9 +173,11 @@ host_to_replace(const struct ctl_work *w)
 }
 
 static void
-advise_on_failed_start(struct ctl_work *w)
+advise_on_failed_start(struct ctl_work *w, size_t n_hosts)
 {
-	const char *host = host_to_replace(w);
+	const char *host    = host_to_replace(w);
+	const char *outcome = n_hosts > 1 ? "the hosts whose ranks do not start stay in maintenance"
+					  : "the hosts stay in maintenance";
 
 	if (host != NULL) {
 		_cleanup_(freep) char *advice = str_format(
@@ -208,10 +190,10 @@ advise_on_failed_start(struct ctl_work *w)
 
 		ctl_error_advise(w->e, ADVICE(MOUNT_STORAGE, .hosts = host));
 		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = host));
-		ctl_work_explain(w, "the hosts stay in maintenance", advice);
+		ctl_work_explain(w, outcome, advice);
 	} else {
 		ctl_work_explain(
-		    w, "the hosts stay in maintenance",
+		    w, outcome,
 		    "to repair the ranks, see: " CMD(
 			"dmg system health --verbose") ". Then repeat the command. " MARK_OR
 						       "With --force the ranks count as failed, "
@@ -255,6 +237,8 @@ submit(struct exit_work *x, bool force)
 	req.force   = force;
 	req.names   = x->names.v;
 	req.n_names = x->names.n;
+	req.cancelled   = x->absent.v;
+	req.n_cancelled = x->absent.n;
 	req.ranks   = ctl_readonly(ctl_work_ranks_text(&x->w, &x->reserved_ranks));
 	r           = ctl_work_errno(&x->w, ctl_arena_error(x->w.memory))
 			  ?: ctl_work_submit(&x->w, "ExitMaintenance", &req.base);
@@ -263,15 +247,69 @@ submit(struct exit_work *x, bool force)
 	if (r == 0)
 		r = ctl_work_outcome(&x->w);
 	if (r != 0 && x->w.decision != NULL)
-		advise_on_failed_start(&x->w);
+		advise_on_failed_start(&x->w, x->names.n);
 	return r;
+}
+
+/*
+ * Cancels the work for all hosts, and starts the ranks of those that answer. Their maintenance lasts
+ * until the others have had their time, so that the pools take all back in one rebuild.
+ */
+static int
+prepare(struct exit_work *x)
+{
+	struct daosctl_error *e = x->w.e, reported_later;
+	int                   r = 0;
+
+	vec_foreach (&x->names, name)
+		r = r ?: ctl_work_errno(&x->w, vec_push(&x->absent, *name));
+	x->names.n = 0;
+	x->w.e     = &reported_later;
+	if (r == 0)
+		(void)submit(x, false);
+	x->w.e = e;
+	return r;
+}
+
+/* The hosts may still be booting, and one of them may have the only replica. */
+static int
+begin_after_boot(struct exit_work *x, const char *hosts)
+{
+	const struct exit_work blank  = *x;
+	struct daosctl        *c      = x->w.c;
+	uint64_t               end_ms = 0;
+
+	for (bool is_prepared = false;;) {
+		int r = ctl_work_begin(&x->w, hosts, false) ?: find_reservations(x, false);
+
+		if (r != 0 ? r != -EHOSTUNREACH : x->absent.n == 0)
+			return r;
+		if (end_ms == 0) {
+			end_ms =
+			    loop_now_ms(c->loop) + MIN(c->timeout_ms ?: BOOT_MS, (uint64_t)BOOT_MS);
+			ctl_work_say(&x->w, "Waiting for daos_server on %s", hosts);
+		}
+		if (loop_now_ms(c->loop) >= end_ms)
+			return r;
+		if (r == 0 && !is_prepared && (x->has_work || x->names.n > 0)) {
+			r           = prepare(x);
+			is_prepared = true;
+			if (r != 0)
+				return r;
+		}
+		(void)ctl_run_for(c, BOOT_POLL_MS, &(bool){false});
+		exit_work_fini(x);
+		*x = blank;
+	}
 }
 
 static int
 release(struct exit_work *x, bool force)
 {
-	int r = x->names.n > 0 ? submit(x, force) : 0;
+	int r = x->names.n > 0 || x->has_work ? submit(x, force) : 0;
 
+	if (r == 0 && x->absent.n > 0)
+		return refuse_absent(x);
 	vec_foreach (&x->reserved, reserved)
 		if (r == 0 && !force && (reservation_is_drain(*reserved) || (*reserved)->degrade) &&
 		    !str_empty((*reserved)->ranks))
@@ -296,6 +334,43 @@ check_unreserved_run(struct exit_work *x)
 			    facts->hosts[rank->host]->address, rank->rank);
 	}
 	return 0;
+}
+
+static int
+remove_ranks(struct exit_work *x, const char *text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	return ctl_work_errno(&x->w, rank_set_parse(&ranks, text, NULL)
+					 ?: health_ranks_remove(&x->ranks, &ranks)
+					 ?: health_ranks_remove(&x->w.ranks, &ranks));
+}
+
+/* The last step of a removal cannot be cancelled once it has begun. */
+static int
+check_still_members(struct exit_work *x)
+{
+	int r = 0;
+
+	vec_foreach (&x->reserved, reserved) {
+		const Health__SystemFacts *facts;
+		bool                       is_member = str_empty((*reserved)->ranks);
+
+		if (r != 0 || (*reserved)->kind != ADMIN__RESERVATION__KIND__REMOVAL)
+			continue;
+		r     = ctl_work_poll(&x->w, false);
+		facts = x->w.facts;
+		for (size_t i = 0; r == 0 && i < facts->n_ranks; i++)
+			is_member |=
+			    str_eq(facts->hosts[facts->ranks[i]->host]->address, (*reserved)->name);
+		if (r != 0 || is_member)
+			continue;
+		ctl_work_warn(&x->w,
+			      "The removal of %s had finished; only a forced format adds it again",
+			      (*reserved)->name);
+		r = remove_ranks(x, (*reserved)->ranks);
+	}
+	return r;
 }
 
 /* Without a reservation, only a drain by command says that the pool lacks a rank on purpose. */
@@ -420,10 +495,11 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 	    .w = {
 		.c = c, .e = e, .on_step = req->on_step, .arg = req->arg, .follows_removal = true}};
 	const char *hosts = req->hosts ?: "";
-	int r = req->force ? ctl_work_begin(&x.w, hosts, false) : begin_after_boot(&x.w, hosts);
+	int r = req->force ? ctl_work_begin(&x.w, hosts, false) ?: find_reservations(&x, true)
+			   : begin_after_boot(&x, hosts);
 
 	if (r == 0)
-		r = find_reservations(&x) ?: note_awaited_ranks(&x);
+		r = note_awaited_ranks(&x);
 	if (r != 0)
 		return r;
 	*ret = (struct ctl_exit_result){.has_excluded = !rank_set_empty(&x.admin_excluded)};
@@ -433,7 +509,8 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 		r = check_unreserved_run(&x);
 	if (r != 0 || req->force)
 		return r;
-	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
+	r = check_still_members(&x)
+?: ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
 	if (r != 0)
 		ctl_work_explain(
 		    &x.w, "the maintenance has ended, but the pools have not recovered", NULL);

@@ -44,6 +44,8 @@ struct host {
 struct host_group {
 	struct hostset *hosts;
 	char            cause[1200];
+	const char     *stopped_host; /* the cause is that its engine with this rank is stopped */
+	uint32_t        stopped_rank;
 };
 
 struct join_wait {
@@ -135,7 +137,8 @@ is_awaited(const struct join_wait *w, uint32_t rank)
 static void
 take_engines(struct join_wait *w, struct host *h, const Health__HostStatusResp *m)
 {
-	const char *down = NULL, *delay = NULL;
+	const char           *down = NULL, *delay = NULL;
+	const Health__Engine *first = NULL; /* that is down */
 
 	for (size_t i = 0; i < m->n_engines; i++) {
 		const Health__Engine *engine = m->engines[i];
@@ -147,8 +150,10 @@ take_engines(struct join_wait *w, struct host *h, const Health__HostStatusResp *
 		if (w->skips_stopped && engine->state == HEALTH__ENGINE__STATE__STOPPED &&
 		    engine->rank != DAOSCTL_RANK_NIL)
 			continue;
-		if (down == NULL)
-			down = ctl_engine_down_cause(engine);
+		if (down == NULL) {
+			down  = ctl_engine_down_cause(engine);
+			first = engine;
+		}
 		if (str_empty(delay))
 			delay = engine->cause;
 		if (engine->state == HEALTH__ENGINE__STATE__JOINING)
@@ -157,6 +162,11 @@ take_engines(struct join_wait *w, struct host *h, const Health__HostStatusResp *
 	h->reachable = true;
 	h->refusals  = 0;
 	h->failures  = down != NULL ? h->failures + 1 : 0;
+	if (down != NULL && h->failures >= CONFIRMATIONS && w->failed.hosts == NULL &&
+	    first->state == HEALTH__ENGINE__STATE__STOPPED && first->rank != DAOSCTL_RANK_NIL) {
+		w->failed.stopped_host = h->address;
+		w->failed.stopped_rank = first->rank;
+	}
 	if (h->failures >= CONFIRMATIONS)
 		group_add(w, &w->failed, h, down);
 	else if (delay != NULL)
@@ -224,7 +234,7 @@ ask_hosts(struct join_wait *w, struct daosctl_error *e)
 	return r == 0 && w->error != 0 ? ctl_error_set(e, w->error, "out of memory") : r;
 }
 
-/* A host retries its join for an hour, even if the management service can never answer. */
+/* A host retries its join without end, even if the management service can never answer. */
 static void
 diagnose_service(struct join_wait *w)
 {
@@ -237,6 +247,31 @@ diagnose_service(struct join_wait *w)
 			       diagnosis.text);
 	w->permanent_diagnoses =
 	    diagnosis.outlook == CTL_OUTLOOK_PERMANENT ? w->permanent_diagnoses + 1 : 0;
+}
+
+/* No command starts a rank that the system does not list. */
+static void
+explain_unlisted(struct join_wait *w)
+{
+	struct host_group               *g         = &w->failed;
+	struct daosctl_system_query_req  req       = {0};
+	bool                             is_listed = false;
+	struct daosctl_system_query_resp resp;
+	struct daosctl_error             ignored;
+
+	if (g->stopped_host == NULL || daosctl_system_query(w->c, &req, &resp, &ignored) != 0)
+		return;
+	for (size_t i = 0; i < resp.n_members; i++)
+		is_listed |= resp.members[i].rank == g->stopped_rank;
+	daosctl_system_query_resp_fini(&resp);
+	if (!is_listed)
+		(void)marks_snprintf(
+		    g->cause, sizeof(g->cause),
+		    "%s: the engine is stopped, and the system does not list its rank %u; " MARK_FIX
+		    "if the host was removed, erase it and add it anew: " CMD_HARM(
+			FORCE_FORMAT_HOSTS, "dmg storage format --force -l " HOST_ARG
+					    " --wait") ". " MARK_OR "Otherwise restart its server",
+		    g->stopped_host, g->stopped_rank, g->stopped_host);
 }
 
 static int
@@ -253,6 +288,7 @@ poll_hosts(struct join_wait *w, struct daosctl_error *e)
 		return r;
 	if (failed->hosts == NULL)
 		diagnose_service(w);
+	explain_unlisted(w);
 	if (w->permanent_diagnoses >= CONFIRMATIONS)
 		failed = &w->waiting;
 	if (failed->hosts != NULL) {

@@ -609,6 +609,45 @@ avail_release(const struct avail_edit_input *in, const Admin__ReleaseReq *req,
 	return finish(&e, apply_command(&e, req->names, req->n_names, release_one, req));
 }
 
+/* A request that is on its way to a host cannot be called back. */
+static bool
+is_committed(const Admin__Reservation *msg)
+{
+	return msg->state == AVAIL_STATE(STOPPING) || msg->state == AVAIL_STATE(REMOVING);
+}
+
+/* The error tells the command that still watches the work. */
+static int
+cancel_one(struct editor *e, const struct sys_reservation *old, const void *req)
+{
+	Admin__Reservation msg = *old->msg;
+
+	if (msg.kind != AVAIL_KIND(MAINTENANCE) && msg.kind != AVAIL_KIND(REMOVAL))
+		return 0;
+	e->out->has_requests |= is_committed(&msg);
+	if (!msg.drive)
+		return 0;
+	if (avail_is_stopping(&msg) && !is_committed(&msg)) {
+		msg.stopped |= msg.state == AVAIL_STATE(EVICTING);
+		avail_set_state(&msg, AVAIL_STATE(RESERVED));
+	}
+	msg.drive = false;
+	msg.error = TEXT("the work was cancelled by " CMD_NAME("dmg system maintenance exit"));
+	return put(e, &msg);
+}
+
+int
+avail_cancel(const struct avail_edit_input *in, const Admin__ReleaseReq *req,
+	     struct avail_edits *ret, struct fault *f)
+{
+	struct editor e = {in, ret, f};
+
+	*ret = (struct avail_edits){0};
+	return finish(&e,
+		      apply_command(&e, req->names, req->n_names, cancel_one, req)
+			  ?: apply_command(&e, req->cancelled, req->n_cancelled, cancel_one, req));
+}
+
 static bool
 can_stop(const Admin__Reservation *msg)
 {

@@ -24,17 +24,21 @@ struct avail_edits {
 	VEC(Admin__Reservation *) put;
 	VEC(const char *) drop; /* names in the input's table */
 	bool pause;             /* store SYS_POOL_EXCLUSION_PAUSED with them */
+	bool has_requests;      /* avail_cancel(): a stop or a removal must still end */
 };
 void avail_edits_fini(struct avail_edits *edits);
 
 /*
- * The next three always set *ret, and leave it empty if they fail. They return 0, -ENOMEM, -ESTALE
+ * The next four always set *ret, and leave it empty if they fail. They return 0, -ENOMEM, -ESTALE
  * if the client must ask again, or another negative errno with the refusal in f.
  */
 
 /* -ESTALE: req->seen is not the digest of the table. */
 int avail_reserve(const struct avail_edit_input *in, const Admin__ReserveReq *req,
 		  struct avail_edits *ret, struct fault *f);
+/* Ends the leader's work for the named hosts, which stay in maintenance. */
+int avail_cancel(const struct avail_edit_input *in, const Admin__ReleaseReq *req,
+		 struct avail_edits *ret, struct fault *f);
 /* It ignores names that are not reserved. -ESTALE: a stop is on its way to a host. */
 int avail_release(const struct avail_edit_input *in, const Admin__ReleaseReq *req,
 		  struct avail_edits *ret, struct fault *f);

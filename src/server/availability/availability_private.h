@@ -166,10 +166,11 @@ void srv_request_ranks(struct srv_availability *s, const struct avail_request *r
 /* Whether a write was refused because the leadership is moving or has moved. */
 bool srv_lacks_leadership(int err);
 /*
- * Starts ranks for an exit. error is NULL if all have started. err is that of storing the results.
+ * Starts ranks for an exit. error is NULL if none is in `failed`. err is that of storing the results.
  * If it returns 0, cb runs once.
  */
-typedef void (*srv_started_cb)(int err, const char *error, void *arg);
+typedef void (*srv_started_cb)(int err, const char *error, const struct rank_set *failed,
+			       void *arg);
 int  srv_start_reserved(struct srv_availability *s, const struct rank_set *ranks, srv_started_cb cb,
 			void *arg);
 void srv_request_host(struct srv_availability *s, const struct avail_request *request);
@@ -186,6 +187,9 @@ void srv_store_reservation(struct srv_availability *s, struct rpc_call *call,
 			   const Admin__ReserveReq *req, sys_done_cb cb, void *arg);
 void srv_store_release(struct srv_availability *s, const Admin__ReleaseReq *req, sys_done_cb cb,
 		       void *arg);
+/* Likewise for avail_cancel(). -ESTALE also means that it is stored, but a stop is still under way. */
+void srv_store_cancellation(struct srv_availability *s, const Admin__ReleaseReq *req,
+			    sys_done_cb cb, void *arg);
 
 void srv_list_reservations(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_reserve(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

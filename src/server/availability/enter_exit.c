@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "health/admission.h"
+#include "health/rank_sets.h"
 #include "rpc/message.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
@@ -23,6 +24,8 @@ struct op {
 	struct rank_set          returning; /* that it reintegrates */
 	struct sys_reservations  table;
 	char                    *notice;
+	Admin__ReleaseReq        release; /* of the hosts that are back; owns only its array */
+	char                    *error;   /* why others are not */
 };
 
 static void
@@ -35,6 +38,8 @@ op_free(struct op *op)
 	rank_set_fini(&op->returning);
 	sys_reservations_fini(&op->table);
 	free(op->notice);
+	free(op->release.names);
+	free(op->error);
 	free(op);
 }
 
@@ -192,6 +197,17 @@ refuse_exit(struct op *op, int err, const struct fault *f)
 }
 
 static void
+on_released(int err, const struct fault *f, void *arg)
+{
+	struct op *op = arg;
+
+	if (err == 0 && op->error != NULL)
+		op_reply(op, op->error);
+	else
+		op_finish(err, f, op);
+}
+
+static void
 on_erasure_checked(int err, const struct fault *f, const char *notice, void *arg)
 {
 	struct op *op = arg;
@@ -202,7 +218,10 @@ on_erasure_checked(int err, const struct fault *f, const char *notice, void *arg
 	}
 	if (!str_empty(notice))
 		op->notice = strdup(notice); /* the answer matters more */
-	srv_store_release(op->s, (const Admin__ReleaseReq *)op->req, op_finish, op);
+	if (op->release.n_names == 0)
+		on_released(0, NULL, op);
+	else
+		srv_store_release(op->s, &op->release, on_released, op);
 }
 
 /* The maintenance does not put back the ranks that a pool had wholly out before it. */
@@ -244,32 +263,58 @@ on_releases_checked(int err, const struct fault *f, void *arg)
 		refuse_exit(op, err, f);
 }
 
-/* Finds the ranks that the end of their maintenance would reintegrate. */
+/*
+ * Chooses the hosts whose maintenance ends, each on its own, and the ranks that this reintegrates.
+ * A rank that has started but not joined would not be reintegrated, so the client asks again.
+ */
 static int
-find_returning(struct op *op, const struct sys_db *db, const Admin__ReleaseReq *req)
+choose_hosts(struct op *op, const struct sys_db *db, const struct rank_set *failed)
 {
-	int r = sys_reservations_read(db, &op->table);
+	const Admin__ReleaseReq *req     = (const Admin__ReleaseReq *)op->req;
+	struct sys_members       members = sys_db_members(db);
+	int                      r       = sys_reservations_read(db, &op->table);
 
+	op->release         = *req;
+	op->release.n_names = 0;
+	op->release.names   = calloc(req->n_names + 1, sizeof(*req->names));
+	if (op->release.names == NULL)
+		return -ENOMEM;
+	if (r == 0 && !req->force)
+		r = health_ranks_remove(&op->ranks, failed)
+			?: avail_ranks_run(&members, &op->ranks) ? 0
+								 : -ESTALE;
 	for (size_t i = 0; r == 0 && i < req->n_names; i++) {
 		const struct sys_reservation *found =
 		    sys_reservations_find(&op->table, req->names[i]);
 
-		if (found != NULL && reservation_has_left_pools(found->msg))
+		if (found == NULL || (!req->force && health_ranks_meet(&found->ranks, failed)))
+			continue;
+		op->release.names[op->release.n_names++] = req->names[i];
+		if (!req->force && reservation_has_left_pools(found->msg))
 			r = rank_set_merge(&op->returning, &found->ranks);
 	}
 	return r;
 }
 
 /*
- * Only a running engine shows its release for certain, so this follows the start. After a forced end,
- * each reintegration still passes both checks.
+ * Only a running engine shows its release for certain, so the checks follow the start. After a forced
+ * end, each reintegration still passes both.
  */
 static void
-end_maintenance(struct op *op, const struct sys_db *db)
+on_started(int err, const char *error, const struct rank_set *failed, void *arg)
 {
-	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)op->req;
-	int                      r   = req->force ? 0 : find_returning(op, db, req);
+	struct op           *op = arg;
+	const struct sys_db *db = srv_availability_db(op->s);
+	int                  r  = db == NULL || srv_lacks_leadership(err) ? -ECANCELED : 0;
 
+	if (r == 0 && error != NULL && !((const Admin__ReleaseReq *)op->req)->force) {
+		op->error = strdup(error);
+		if (err < 0 || op->error == NULL) {
+			op_reply(op, error);
+			return;
+		}
+	}
+	r = r ?: choose_hosts(op, db, failed);
 	if (r == 0 && !rank_set_empty(&op->returning))
 		r = srv_releases_check(srv_pools_releases(op->s->deps.pools),
 				       (struct srv_move){.ranks = &op->returning},
@@ -278,47 +323,43 @@ end_maintenance(struct op *op, const struct sys_db *db)
 		on_erasure_checked(r, NULL, "", op);
 }
 
-/* A rank that has not joined would not be reintegrated, so the client asks again. */
 static void
-on_started(int err, const char *error, void *arg)
-{
-	struct op               *op  = arg;
-	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)op->req;
-	const struct sys_db     *db  = srv_availability_db(op->s);
-	struct sys_members       ms  = db != NULL ? sys_db_members(db) : (struct sys_members){0};
-
-	if (db == NULL || srv_lacks_leadership(err))
-		op_finish(-ECANCELED, NULL, op);
-	else if (error != NULL && !req->force)
-		op_reply(op, error);
-	else if (error == NULL && !req->force && !avail_ranks_run(&ms, &op->ranks))
-		op_finish(-ESTALE, NULL, op);
-	else
-		end_maintenance(op, db);
-}
-
-void
-srv_exit_maintenance(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+on_cancelled(int err, const struct fault *why, void *arg)
 {
 	_cleanup_(rank_set_fini) struct rank_set named = RANK_SET_INIT;
-	struct op                               *op    = op_new(arg, call, msg);
-	const struct sys_db                     *db    = srv_availability_db(arg);
+	struct op                               *op    = arg;
+	const struct sys_db                     *db    = srv_availability_db(op->s);
 	struct sys_members ms = db != NULL ? sys_db_members(db) : (struct sys_members){0};
 	struct fault       f  = FAULT_INIT;
 	int                r;
 
-	if (op == NULL)
+	if (err < 0 || db == NULL) {
+		op_finish(err ?: -ECANCELED, why, op);
 		return;
-	r = db != NULL ? rank_set_parse(&named, ((const Admin__ReleaseReq *)msg)->ranks, &f)
-		       : -ECANCELED;
+	}
+	r = rank_set_parse(&named, ((const Admin__ReleaseReq *)op->req)->ranks, &f);
 	for (size_t i = 0; r == 0 && i < ms.n; i++)
 		if (rank_set_has(&named, ms.v[i]->rank) &&
 		    ms.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
 			r = rank_set_add(&op->ranks, ms.v[i]->rank);
 	if (r == 0 && rank_set_empty(&op->ranks))
-		on_started(0, NULL, op);
+		on_started(0, NULL, &(struct rank_set){0}, op);
 	else if (r == 0)
 		r = srv_start_reserved(op->s, &op->ranks, on_started, op);
 	if (r < 0)
 		op_finish(r, &f, op);
+}
+
+/* The cancellation comes first, so that it holds whatever fails or takes long afterwards. */
+void
+srv_exit_maintenance(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct op *op = op_new(arg, call, msg);
+
+	if (op == NULL)
+		return;
+	if (srv_availability_db(arg) == NULL)
+		op_finish(-ECANCELED, NULL, op);
+	else
+		srv_store_cancellation(arg, (const Admin__ReleaseReq *)op->req, on_cancelled, op);
 }

@@ -197,6 +197,31 @@ srv_store_release(struct srv_availability *s, const Admin__ReleaseReq *req, sys_
 	release(change_new(s, NULL, cb, arg), req);
 }
 
+static void
+on_cancelled(int err, const struct fault *f, void *arg)
+{
+	const struct change *c = arg;
+
+	on_released(err == 0 && c->edits.has_requests ? -ESTALE : err, f, arg);
+}
+
+void
+srv_store_cancellation(struct srv_availability *s, const Admin__ReleaseReq *req, sys_done_cb cb,
+		       void *arg)
+{
+	struct change *c = change_new(s, NULL, cb, arg);
+	int            r;
+
+	if (c == NULL)
+		return;
+	r = avail_cancel(&c->in, req, &c->edits, &c->fault);
+	c->edits.has_requests &= !req->force;
+	if (r == 0 && c->edits.put.n == 0)
+		on_cancelled(0, NULL, c);
+	else
+		change_submit(c, r, on_cancelled);
+}
+
 void
 srv_release(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {

@@ -466,6 +466,38 @@ only_force_releases_during_a_stop_or_ends_a_reintegration(void **state)
 }
 
 static void
+a_cancellation_ends_the_work_in_every_state_and_keeps_the_maintenance(void **state)
+{
+	static const struct {
+		Admin__Reservation__State from;
+		bool                      must_end;
+	} rows[] = {
+	    {AVAIL_STATE(RESERVED)},       {AVAIL_STATE(DRAINING_POOLS)},
+	    {AVAIL_STATE(CHECKING)},       {AVAIL_STATE(FLUSHING)},
+	    {AVAIL_STATE(EXCLUDING)},      {AVAIL_STATE(RESIGNING)},
+	    {AVAIL_STATE(STOPPING), true}, {AVAIL_STATE(EVICTING)},
+	    {AVAIL_STATE(REMOVING), true},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		Admin__ReleaseReq  req = ADMIN__RELEASE_REQ__INIT;
+		struct avail_edits edits;
+
+		given(rows[i].from);
+		stored("a:1")->drive = true;
+		req.cancelled        = (char *[]){TEXT("a:1")};
+		req.n_cancelled      = 1;
+		assert_int_equal(avail_cancel(&x.in, &req, &edits, &x.fault), 0);
+		assert_int_equal(edits.has_requests, rows[i].must_end);
+		assert_int_equal(commit(0, &edits), 0);
+		assert_int_equal(stored("a:1")->state,
+				 rows[i].must_end ? rows[i].from : AVAIL_STATE(RESERVED));
+		assert_false(stored("a:1")->drive);
+		assert_non_null(strstr(stored("a:1")->error, "cancelled"));
+	}
+}
+
+static void
 a_stop_needs_a_reservation_that_lets_the_ranks_go(void **state)
 {
 	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
@@ -519,6 +551,7 @@ main(void)
 	    CASE(a_continued_plan_keeps_its_drain_and_its_number_of_hosts),
 	    CASE(a_release_reintegrates_only_running_ranks_that_have_left_their_pools),
 	    CASE(only_force_releases_during_a_stop_or_ends_a_reintegration),
+	    CASE(a_cancellation_ends_the_work_in_every_state_and_keeps_the_maintenance),
 	    CASE(a_stop_needs_a_reservation_that_lets_the_ranks_go),
 	    CASE(a_command_stores_the_pause_of_a_new_reservation),
 	};
