@@ -1,8 +1,44 @@
 /* What is known to keep a running host from starting again: the check, and the reasons against a stop. */
+#include <string.h>
+
 #include "health/health_private.h"
 #include "health/verdict.h"
 
 #define REASON HEALTH_STOP_START
+
+static bool
+blames_disk(const char *cause)
+{
+	return strstr(cause, strerror(EROFS)) != NULL || strstr(cause, strerror(EIO)) != NULL;
+}
+
+/* The checks of a start can meet the failure before the periodic probes do. */
+static bool
+has_failed_disk(const Health__HostFacts *facts)
+{
+	if (facts->config_edit != NULL && blames_disk(facts->config_edit->error))
+		return true;
+	for (size_t i = 0; i < facts->n_launch_errors; i++)
+		if (blames_disk(facts->launch_errors[i]->cause))
+			return true;
+	for (size_t i = 0; i < facts->n_failures; i++)
+		if (facts->failures[i]->kind == HEALTH__SERVER_FAILURE__KIND__DISK)
+			return true;
+	return facts->n_storage_errors > 0;
+}
+
+/* A failed disk may be the cause, and a running host cannot repair that. */
+static void
+add_reason(struct health_run *run, struct health_finding finding)
+{
+	struct health_fix repair =
+	    FIX(INSPECT, "to repair the host's failed storage, enter maintenance with --drain, or "
+			 "with --force if the pools may wait for the repair");
+
+	if (has_failed_disk(health_host_facts(finding.host)))
+		finding.fix = repair;
+	health_add_reason(run, REASON, finding);
+}
 
 /* NULL if the file is not known to prevent a start. */
 static const Health__ConfigEdit *
@@ -49,11 +85,11 @@ check_server(struct health_run *run, const Health__Host *host, const Health__Hos
 	char                      summary[HEALTH_TEXT_SIZE];
 
 	if (edit != NULL)
-		health_add_reason(run, REASON, describe_config(host, edit, summary));
+		add_reason(run, describe_config(host, edit, summary));
 	for (size_t i = 0; i < facts->n_failures; i++)
 		if (facts->failures[i]->kind == HEALTH__SERVER_FAILURE__KIND__CERTIFICATES)
-			health_add_reason(
-			    run, REASON,
+			add_reason(
+			    run,
 			    (struct health_finding){
 				.summary = "the server could not start again, because its "
 					   "certificate files failed their latest reload",
@@ -76,15 +112,8 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 		(void)marks_snprintf(summary, sizeof(summary),
 				     "rank %u could not start again until %s is repaired: %s",
 				     e->rank, str_empty(e->path) ? "scm_mount" : e->path, e->cause);
-		health_add_reason(
-		    run, REASON,
-		    (struct health_finding){
-			.summary = summary,
-			.host    = host,
-			.rank    = &e->rank,
-			.fix     = FIX(INSPECT,
-				       "to repair that storage, enter maintenance with --drain, or "
-					   "with --force if the pools may wait for the repair")});
+		add_reason(run, (struct health_finding){
+				    .summary = summary, .host = host, .rank = &e->rank});
 	}
 }
 
@@ -102,14 +131,13 @@ check_engines(struct health_run *run, const Health__Host *host, bool only_joined
 			continue;
 		(void)marks_snprintf(summary, sizeof(summary), "rank %u could not start again: %s",
 				     e->rank, e->cause);
-		health_add_reason(
-		    run, REASON,
-		    (struct health_finding){
-			.summary = summary,
-			.host    = host,
-			.rank    = &e->rank,
-			.fix = FIX(EDIT_CONFIG, "correct that on the rank's host. After an edit of "
-						"its file, run there: " RUN_REEXEC)});
+		add_reason(run, (struct health_finding){
+				    .summary = summary,
+				    .host    = host,
+				    .rank    = &e->rank,
+				    .fix     = FIX(EDIT_CONFIG,
+						   "correct that on the rank's host. After an edit of "
+						       "its file, run there: " RUN_REEXEC)});
 	}
 }
 
@@ -143,13 +171,14 @@ health_check_next_start(struct health_run *run, const struct health_stop *stop)
 
 		if (!stop->hosts[i] || facts == NULL)
 			continue;
+		/* A drain is the remedy for a failed disk, whatever else that causes. */
+		if (stop->purpose == HEALTH_FOR_DRAIN && has_failed_disk(facts))
+			continue;
 		if (stop->is_question || is_in_service(run, i))
 			check_server(run, host, facts);
 		/* The server may also stay up, and then starts the engines with what it has loaded. */
 		if (invalid_config(facts) == NULL)
 			check_engines(run, host, true);
-		/* A drain is the remedy for failing storage: no pool waits for the ranks. */
-		if (stop->purpose != HEALTH_FOR_DRAIN)
-			check_storage(run, host, facts);
+		check_storage(run, host, facts);
 	}
 }

@@ -139,6 +139,21 @@ pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
 
 /* ---- one engine ---- */
 
+/* What cannot be examined is left to the format itself. */
+static int
+check_writable(const struct planner *x, const char *path, struct fault *f)
+{
+	struct stor_fs_info info;
+
+	if (x->h->ops->fs_info(x->h->ops, path, &info) < 0 || !info.read_only)
+		return 0;
+	(void)fault_plain(f, -EROFS, "nothing was changed: the file system of %s is read-only",
+			  path);
+	fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = ADVICE_THIS_HOST),
+		     "read dmesg, and repair that file system or mount it for writing");
+	return -EROFS;
+}
+
 static int
 plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 {
@@ -161,6 +176,10 @@ plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	r = pass_gate(x, e, e->scm_mount, facts, &why, &p->scm, f);
 	p->destroys =
 	    x->destroys_metadata || facts.is_erased || facts.content != STOR_HOLDS_NOTHING;
+	if (r == 0 && (e->scm_class == STOR_CLASS_DIR || (!is_remade && p->state.mounted)))
+		r = check_writable(x, e->scm_mount, f);
+	if (r == 0 && x->req->empties_engine && x->h->meta_dir != NULL)
+		r = check_writable(x, x->h->meta_dir, f);
 	if (r == 0 && x->req->empties_engine && fs_exists(e->superblock))
 		r = stor_plan_add(&p->scm, STOR_STEP_RANK_RELEASE, e, NULL, e->superblock);
 	if (r == 0 && is_remade)

@@ -84,6 +84,42 @@ conditions() { dmg_json system "$@" >"$H/answer" && jq -r '.response.conditions[
 	[[ $output != *"$H/1/meta is in memory"* && $output != *"/dev/absent is in memory"* ]]
 }
 
+@test "config check finds memory behind a loop device" {
+	new_hosts 1 1
+	in_memory "$H/tmpfs"
+	for dir in tmpfs 1; do
+		truncate -s 16M "$H/$dir/image"
+		mkfs.ext4 -q "$H/$dir/image"
+		mount_at "$H/on-$dir" -o loop "$H/$dir/image"
+	done
+	on 1 config_set "s|scm_mount: .*|scm_mount: $H/on-tmpfs/scm|"
+	run -0 check
+	[[ $output == *"$H/on-tmpfs/scm is in memory"* ]]
+	on 1 config_set "s|scm_mount: .*|scm_mount: $H/on-1/scm|"
+	run -0 check
+	[[ $output != *"in memory"* ]]
+}
+
+@test "a host with a read-only disk can be drained, and the format of its engine is refused at once" {
+	new_hosts 2 1
+	mkdir "$H/2/logs"
+	mount_at "$H/2/logs" --bind "$H/2/logs"
+	on 2 config_set "s|^  log_file: .*|  log_file: $H/2/logs/engine.log|"
+	start_system
+	mount_at "$H/2/logs" --bind -o ro "$H/2/logs"
+	wait_until 30 reports CONFIG_INVALID "" Read-only
+	run -1 dmg system maintenance enter "$NET.2"
+	[[ $output == *STOP_CANNOT_START*--drain*--force* ]]
+	dmg system maintenance enter "$NET.2" --drain --dry-run
+
+	mount_at "$H/2/scm0" --bind -o ro "$H/2/scm0"
+	for option in --dry-run --wait; do
+		run -1 dmg storage format --replace -l "$NET.2" --engine-idx 0 $option
+		[[ $output == *"$H/2/scm0 is read-only"* ]]
+	done
+	[ -n "$(on 2 engine_pids)" ]
+}
+
 @test "a format refuses control_metadata in memory beside a drive that is not, also with force" {
 	new_hosts 1 1
 	use_md_on_ssd 1
@@ -167,6 +203,7 @@ on_hidden_overlay() {
 	new_disk sick "$H/2/meta"
 	new_image "$DISKS/drives.img" 2G
 	mount_at "$H/2/drives" -o loop "$DISKS/drives.img"
+	rm "$DISKS/drives.img" # as in mount_platter
 	start_system
 	rank=$(rank_of 2)
 	freeze "$H/2/meta"
