@@ -159,14 +159,13 @@ needs_vote(const struct emptying *x, const Health__Pool *pool)
 }
 
 /*
- * Upstream's service would keep counting on a replica that the new storage does not have
- * (DEFECT_EMPTIED_REPLICA).
+ * The service would keep counting on a replica that the new storage does not have
+ * (DEFECT_EMPTIED_REPLICA). So would that of the embedded engine.
  */
 static bool
 keeps_replica(const struct emptying *x, const Health__Pool *pool)
 {
-	if (x->stage == HEALTH_EMPTYING_BEFORE_STOP || pool->status->single_copy ||
-	    !is_service_rank(x, pool))
+	if (x->stage == HEALTH_EMPTYING_BEFORE_STOP || !is_service_rank(x, pool))
 		return false;
 	(void)fault_plain(x->f, -EPERM, "pool %s has not dropped its service replica on rank %s",
 			  health_pool_name(pool), x->text);

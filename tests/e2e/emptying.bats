@@ -110,3 +110,13 @@ is_replaced() {
 	dmg pool exclude tank --ranks 0 --wait
 	refused 'rank 0 has the only copy of values of pool tank' 0
 }
+
+@test "a pool's service replica has left the rank before it is emptied" {
+	new_hosts_system 4 1
+	HOST=$NET.2 rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.2:$PORT\").rank")
+	dmg pool create --scm-size 64M --properties svc_rf:1 --ranks "$(seq 0 3 | grep -vx "$rank" | tail -n 2 | paste -sd ,),$rank" tank
+	dmg system extend --hosts "$NET.[1-4]" --wait
+	dmg system drain --ranks "$rank" --wait
+	empty 0 --wait
+	[ "$(dmg_json pool list -n | jq -c ".response.pools[0].svc_reps | [length, index($rank)]")" = '[3,null]' ]
+}
