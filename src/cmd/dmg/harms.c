@@ -62,8 +62,13 @@ dmg_warn_of_pool_exclusion(struct cli_call *call, const char *pool, const char *
 		  &h))
 		return;
 	cli_notice_lines(strbuf_str(&h.lines));
-	cli_notice(
-	    "for targets that still work, " CMD_NAME("dmg pool drain") " moves their data first");
+	if (h.cannot_drain)
+		cli_notice(
+		    "to keep the values of targets that still work, first copy them to a pool "
+		    "on other ranks");
+	else
+		cli_notice("for targets that still work, " CMD_NAME(
+		    "dmg pool drain") " moves their data first");
 }
 
 void

@@ -167,6 +167,9 @@ find_harms(struct ctl_collection *x, const struct ctl_harm_query *q, struct ctl_
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (facts->ranks[i]->host >= facts->n_hosts)
 			return -EBADMSG;
+	for (size_t i = 0; i < facts->n_pools; i++)
+		out->cannot_drain |=
+		    facts->pools[i]->status != NULL && facts->pools[i]->status->single_copy;
 	if (q->change == CTL_CHANGE_STOP)
 		r = select_stopping(x->context, facts, q->filter, &ranks);
 	else if (q->change == CTL_CHANGE_FORCED_EXIT)

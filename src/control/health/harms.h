@@ -27,6 +27,7 @@ struct ctl_harms {
 	struct strbuf doubts; /* likewise, of a reintegration: what only a client can rule out */
 	char         *ranks;  /* those that do the harm; set with `lines` */
 	char         *hosts;  /* theirs */
+	bool          cannot_drain; /* the engine is the embedded one, which moves no values */
 	bool          is_unchecked; /* the servers have not answered in time */
 };
 void ctl_harms_fini(struct ctl_harms *h);

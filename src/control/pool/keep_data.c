@@ -465,6 +465,17 @@ take_back(struct work *w)
 	return r ?: return_ranks(w) ?: await_steady_ranks(w) ?: end_read_only(w) ?: rebuild(w, false);
 }
 
+/* An earlier run may have returned ranks that still lack their rebuild. */
+static int
+forecast(struct work *w)
+{
+	int r = 0;
+
+	if (!is_embedded(w) && (w->is_read_only || rank_set_empty(&w->disabled)))
+		r = find_returning(w);
+	return r ?: local_error(w, rank_set_merge(&w->disabled, &w->returning));
+}
+
 static int
 list_ranks(struct work *w, const struct rank_set *ranks, struct daosctl_pool_results *ret)
 {
@@ -500,7 +511,7 @@ ctl_pool_keep_data(struct daosctl *c, const struct ctl_keep_data *req,
 		warn_of_ranks(&w, &w.removed,
 			      "stay out, because they were removed from the system");
 		ctl_progress_begin(c);
-		r = req->is_dry_run ? 0 : take_back(&w);
+		r = req->is_dry_run ? forecast(&w) : take_back(&w);
 		ctl_progress_end(c);
 	}
 	if ((r != 0 || refused.n > 0) && w.is_read_only)
