@@ -62,7 +62,10 @@ parse_hosts(const char *option, const char *text, struct cfg_list *list, char **
 	return r;
 }
 
-/* Other replicas would make a host that is formatted later the first of a second system. */
+/*
+ * Other replicas would make a host that is formatted later the first of a second system. Without
+ * certificates they are placeholders, which must not look like a change.
+ */
 static int
 keep_replicas(struct creation *c, struct fault *f)
 {
@@ -70,7 +73,7 @@ keep_replicas(struct creation *c, struct fault *f)
 	int                    r   = 0;
 
 	for (size_t i = 0; r == 0 && i < old->n; i++) {
-		if (!cfg_list_has(&c->servers, old->v[i])) {
+		if (!c->opts->config_only && !cfg_list_has(&c->servers, old->v[i])) {
 			r = fault_plain(
 			    f, -EINVAL,
 			    "the replica %s of the existing bundles is not in --servers",
@@ -91,13 +94,13 @@ choose_hosts(struct creation *c, struct fault *f)
 
 	if (r == 0 && c->opts->replicas != NULL)
 		r = parse_hosts("--replicas", c->opts->replicas, &c->replicas, NULL, f);
-	else if (r == 0 && c->previous.server != NULL && !c->opts->config_only)
+	else if (r == 0 && c->previous.server != NULL)
 		r = keep_replicas(c, f);
 	else
 		while (r == 0 &&
 		       c->replicas.n < (c->servers.n < DEFAULT_REPLICAS ? 1 : DEFAULT_REPLICAS))
 			r = cfg_list_add(&c->replicas, c->servers.v[c->replicas.n]);
-	for (size_t i = 0; r == 0 && i < c->replicas.n; i++)
+	for (size_t i = 0; r == 0 && c->opts->replicas != NULL && i < c->replicas.n; i++)
 		if (!cfg_list_has(&c->servers, c->replicas.v[i]))
 			r = fault_plain(f, -EINVAL, "the replica %s is not in --servers",
 					c->replicas.v[i]);
@@ -245,6 +248,58 @@ add_qualification(struct bundle *b, struct cfg_server *cfg, struct fault *f)
 	return cfg->engine_qualification != NULL ? 0 : -ENOMEM;
 }
 
+/* In any order, and with or without ports. */
+static bool
+has_these_hosts(const struct cfg_list *addresses, const struct cfg_list *hosts)
+{
+	for (size_t i = 0; i < addresses->n; i++) {
+		_cleanup_(freep) char *host =
+		    strndup(addresses->v[i], strcspn(addresses->v[i], ":"));
+
+		if (host == NULL || !cfg_list_has(hosts, host))
+			return false;
+	}
+	return addresses->n == hosts->n;
+}
+
+/* Names each key to which the template gives a value of its own that the hosts will not get. */
+static int
+report_overridden(const struct creation *c, const struct cfg_server *base,
+		  const struct cfg_server *system)
+{
+	_cleanup_(bundle_server_freep) struct cfg_server *plain    = NULL;
+	const struct cfg_list                            *replicas = &base->mgmt_svc_replicas;
+	const char                                       *path     = c->opts->template;
+
+	if (path == NULL || cfg_server_new(&plain) < 0)
+		return path == NULL ? 0 : -ENOMEM;
+#define TEXT_KEY(key, field, why)                                                                  \
+	{key, why, !str_eq(base->field, plain->field) && !str_eq(base->field, system->field)}
+#define PATH_KEY(name)                                                                             \
+	TEXT_KEY("transport_config." #name, transport_config.name, "bundles set up TLS")
+	const struct {
+		const char *key, *why;
+		bool        is_overridden;
+	} keys[] = {
+	    TEXT_KEY("name", name, "--name goes first"),
+	    {"port", "--port goes first", base->port != plain->port && base->port != system->port},
+	    {"mgmt_svc_replicas", "only --replicas chooses them",
+	     replicas->n > 0 && !str_starts(replicas->v[0], "localhost:") &&
+		 ((c->keeps & BUNDLE_KEEPS_REPLICAS) != 0 ||
+		  !has_these_hosts(replicas, &c->replicas))},
+	    PATH_KEY(ca_cert),
+	    PATH_KEY(cert),
+	    PATH_KEY(key),
+	    PATH_KEY(client_cert_dir),
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+		if (keys[i].is_overridden)
+			bundle_notify(c->opts->notice, "%s of %s is ignored, because %s",
+				      keys[i].key, path, keys[i].why);
+	return 0;
+}
+
 static int
 make_configs(struct creation *c, struct fault *f)
 {
@@ -266,7 +321,7 @@ make_configs(struct creation *c, struct fault *f)
 		return -ENOMEM;
 	r = bundle_server_parse("daos_server.yml", text, &system, f);
 	if (r == 0)
-		r = bundle_server_set_system(base, system);
+		r = report_overridden(c, base, system) ?: bundle_server_set_system(base, system);
 	if (r == 0)
 		r = add_qualification(&c->bundles[BUNDLE_SERVER], base, f);
 	if (r == 0)

@@ -536,8 +536,7 @@ advise_service(const struct plan *p)
 	else
 		bundle_notify(p->opts->notice,
 			      "if daos_agent runs, reload it to apply access_points and the "
-			      "certificates. Other keys need a restart, which closes the pool "
-			      "handles on this host");
+			      "certificates. Other keys need a restart");
 }
 
 int

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # bundle create and bundle install, in directories of the test. tests/docs runs them on three hosts.
+bats_require_minimum_version 1.5.0
 load lib
 
 TEMPLATE=$TOP/packaging/examples/server-template.yml
@@ -212,6 +213,21 @@ commits() {
 	"$BIN/daos_server" cert renew new
 	create new --force | grep -x 'replaced new/server.bundle'
 	[ "$(configs)" = "$before" ]
+}
+
+@test "create names each key of the template that it overrides, and no change of placeholders" {
+	run -0 create plain --servers 'node[1-6]' --template template.yml
+	[[ $output != *ignored* ]]
+	printf '%s\n' 'name: lab' 'port: 10002' 'mgmt_svc_replicas: [node6, node2, "node4:10002"]' 'transport_config: {key: /own.key}' >>template.yml
+	run -0 create new --servers 'node[1-6]' --template template.yml --name other --port 10003
+	[ "$(grep -o '[a-z_.]* of template.yml is ignored' <<<"$output" | cut -d ' ' -f 1 | xargs)" = 'name port mgmt_svc_replicas transport_config.key' ]
+	run -0 create same --servers 'node[1-6]' --template template.yml --replicas 'node[2,4,6]'
+	[ "$(grep -c ignored <<<"$output")" = 1 ]
+
+	run -0 "$BIN/daos_server" bundle create settings --config-only --servers 'node[2-6]' --template template.yml
+	[[ $output == *'mgmt_svc_replicas of template.yml is ignored'*--replicas* ]]
+	run -0 "$BIN/daos_server" bundle create settings --config-only --force --servers 'node[1-6]' --template template.yml
+	[[ $output != *changes*mgmt_svc_replicas* && $output != *access_points* ]]
 }
 
 @test "a new setting is applied by a reexec, and new certificates by a reload" {
