@@ -60,13 +60,23 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 	(void)snprintf(summary, sizeof(summary), "%s %s %s %s on %s", host != NULL ? "the" : "your",
 		       kind_name(cert->kind), cert->path, expired ? "expired" : "expires", date);
 	finding.object = date;
-	finding.fix =
-	    host != NULL ? FIX(RENEW_CERTIFICATES,
-			       "where the CA is kept: " RUN_CERT_RENEW
-			       "; install the new file; then on these hosts: " RUN_SYSTEMCTL_RELOAD)
-			 : FIX(RENEW_CERTIFICATES,
-			       "where the CA is kept: " RUN_CERT_RENEW ", or " NAME_CERT_ISSUE
-			       " for a certificate of that command; install the new file here");
+	if (host == NULL)
+		finding.fix =
+		    FIX(RENEW_CERTIFICATES,
+			"where the CA is kept: " RUN_CERT_RENEW ", and then with --name for a "
+			"certificate of " NAME_CERT_ISSUE "; install the new files here");
+	else if (cert->kind == HEALTH__CERTIFICATE__KIND__CLIENT &&
+		 !str_ends(cert->path, "/agent.crt"))
+		finding.fix =
+		    FIX(RENEW_CERTIFICATES,
+			"no bundle has that file, so copy the renewed certificate over it, or "
+			"delete it if no agent signs with it; then on these "
+			"hosts: " RUN_SYSTEMCTL_RELOAD);
+	else
+		finding.fix =
+		    FIX(RENEW_CERTIFICATES,
+			"where the CA is kept: " RUN_CERT_RENEW
+			"; install the new file; then on these hosts: " RUN_SYSTEMCTL_RELOAD);
 	health_add(run, expired ? HEALTH_CERT_EXPIRED : HEALTH_CERT_EXPIRING, finding);
 }
 

@@ -573,6 +573,17 @@ sec_authority_renew_issued(const struct sec_authority_opts *opts, const char *na
 	if (r == 0 && ASN1_TIME_compare(X509_get0_notAfter(ca->cert), a.end) < 0 &&
 	    ASN1_STRING_copy(a.end, X509_get0_notAfter(ca->cert)) != 1)
 		r = no_memory(f);
+	if (r == 0 && ASN1_TIME_compare(X509_get0_notAfter(ca->cert), a.end) == 0 &&
+	    ASN1_TIME_compare(X509_get0_notAfter(e.cert), a.end) >= 0) {
+		r = fault_plain(f, -ERANGE,
+				"%s cannot last longer, because it ends with its CA, %s",
+				e.cert_path, ca->cert_path);
+		fault_resolve(
+		    f,
+		    "renew the CA first, with the same --days, and repeat the command: " CMD(
+			"daos_server cert renew " ARG),
+		    opts->dir);
+	}
 	r = r ?: renew_entry(&a, &e, false, f) ?: sec_pem_write_certs(e.cert_path, e.certs, f);
 	if (r == 0)
 		opts->cb(e.cert_path, "renewed", opts->arg);

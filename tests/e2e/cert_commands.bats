@@ -99,17 +99,18 @@ reissue() {
 	openssl verify -CAfile old/daosCA.crt ca/certs/{server,admin,agent}.crt
 }
 
-@test "a renewal names the issued certificates, with commands that issue them again" {
+@test "a renewal names the issued certificates, with commands that renew them" {
 	create --days 20 ca
 	daos_server cert issue ca --key ec:P-256 --role pools --pool-prefix job- --name slurm
 	daos_server cert issue ca --key ec:P-256 --role viewer --name eve
+	refused "ends with its CA" daos_server cert renew ca --name eve
 	[ "$(daos_server cert renew -j ca | field action)" = "renewed renewed renewed renewed" ]
 	daos_server cert renew ca 2>notices
 	cat notices
 	[ "$(grep -o 'ca/.*crt was not renewed' notices | cut -d ' ' -f 1 | xargs)" = "ca/eve.crt ca/slurm.crt" ]
 	mkdir old
-	mv ca/{eve,slurm}.* old
-	grep -o 'daos_server cert issue .*' notices | sed 's/$/ --key ec:P-256/' | bash -e
+	cp ca/{eve,slurm}.crt old
+	grep -o 'daos_server cert renew .*' notices | bash -e
 	for name in eve slurm; do
 		openssl x509 -in ca/$name.crt -noout -checkend $((40 * 86400))
 		[ "$(daos_server cert show -j ca/$name.crt | field subject)" = "$(daos_server cert show -j old/$name.crt | field subject)" ]

@@ -404,27 +404,6 @@ ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e)
 	return change_locally(call, args, true, e);
 }
 
-/* The common name of an issued certificate is its role. */
-static void
-advise_issue(struct strbuf *text, const char *dir, const struct sec_cert_info *info)
-{
-	const char *cn = strstr(info->subject, "/CN=");
-
-	if (str_empty(info->name) || cn == NULL)
-		return;
-	strbuf_add(text, "; " MARK_FIX "if its holder still needs it, move it and its key out of "
-			 "the directory, keep it for a revocation, and hand out a new one: ");
-	if (str_empty(info->pool_prefix))
-		strbuf_addf(
-		    text, CMD("daos_server cert issue " ARG " --name " OPT_ARG " --role " OPT_ARG),
-		    dir, info->name, cn + strlen("/CN="));
-	else
-		strbuf_addf(text,
-			    CMD("daos_server cert issue " ARG " --name " OPT_ARG
-				" --role pools --pool-prefix " OPT_ARG),
-			    dir, info->name, info->pool_prefix);
-}
-
 /* Only the administrator knows whether a holder is to keep the access, so it is not prolonged. */
 static void
 warn_if_issued(const char *path, const struct sec_cert_info *info, void *arg)
@@ -440,7 +419,12 @@ warn_if_issued(const char *path, const struct sec_cert_info *info, void *arg)
 	strbuf_addf(&text, "%s was not renewed, and %s %s", path,
 		    info->validity == SEC_VALIDITY_EXPIRED ? "has expired at" : "is valid until",
 		    info->not_after);
-	advise_issue(&text, l->dir, info);
+	if (!str_empty(info->name))
+		strbuf_addf(&text,
+			    "; " MARK_FIX
+			    "if its holder still needs it, renew it, and hand it out with "
+			    "daosCA.crt: " CMD("daos_server cert renew " ARG " --name " OPT_ARG),
+			    l->dir, info->name);
 	cli_print_notice(strbuf_str(&text));
 }
 

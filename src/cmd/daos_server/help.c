@@ -120,7 +120,7 @@ static const struct cli_page pages[] = {
 	 "Replaces the server, admin and agent certificates in DIR, and the CA's if that "
 	 "would expire first. Then install them on all hosts and reload the services. It "
 	 "does not renew those of `daos_server cert issue`, and names each of them. "
-	 "--name renews one of those, whose holder then needs only the new NAME.crt.\n"
+	 "--name renews one of those, whose holder then needs the new NAME.crt and daosCA.crt.\n"
 	 "The keys stay, so a renewal does not help after a theft. Before you renew, copy the "
 	 "servers' revocations into DIR as docs/certificates.md describes.",
      .examples = "daos_server cert renew /var/lib/daos-ca"},
