@@ -34,13 +34,15 @@ pool() {
 	echo $N_POOLS >count
 }
 
-# container LABEL RECORDING: sets $CONTAINER, and $REPLY_FILE to the file with its properties.
+# container LABEL KIND: sets $CONTAINER, and $REPLY_FILE to the script that prints its properties.
 container() {
+	local -A kinds=([healthy]='0 0 1 2' [no-redundancy]='0 0 0 2' [by-rank]='0 0 1 1' [closed]='0 1 0 2'
+		[container-denied]=-1001 [container-missing]=-1005)
 	printf -v CONTAINER '%08d-1111-4000-8000-000000000000' $((++N_CONTAINERS))
 	# shellcheck disable=SC2016 # a variable of jq
 	edit "list-$POOL" --arg name "$1" ".response += [{uuid: \"$CONTAINER\", \"label\": \$name}]"
 	REPLY_FILE=prop-$POOL-$CONTAINER
-	install -m 0644 "$RECORDED/$2.json" "$REPLY_FILE"
+	echo "echo ${kinds[$2]}" >"$REPLY_FILE"
 }
 
 # script FILE COMMANDS: daos runs them instead of printing the file.
@@ -62,7 +64,7 @@ holds() { jq -e "$1" <<<"$output"; }
 	env --ignore-signal=CHLD daos_inspect containers --timeout 20s
 }
 
-@test "all pools are checked by default, with four commands that only read" {
+@test "all pools are checked by default, with commands that only read" {
 	inspect 0 containers
 	[[ $output == 'OK: 0 containers in 0 pools'* ]]
 	pool tank 1
@@ -80,7 +82,7 @@ holds() { jq -e "$1" <<<"$output"; }
 	inspect 0 --json containers scratch
 	[ -z "$stderr" ]
 	holds '.error == null and .status == 0 and .response.status == "ok" and (.response.pools | length) == 1'
-	[ "$(cut -d' ' -f2,3 calls | sort -u | xargs)" = 'container get-prop container list pool list pool query' ]
+	[ "$(cut -d' ' -f2,3 calls | sort -u | xargs)" = 'container list pool connect pool disconnect pool list pool query' ]
 }
 
 @test "closed, unchecked and less redundant containers each have their status, the worst first" {
@@ -143,14 +145,24 @@ holds() { jq -e "$1" <<<"$output"; }
 	[[ $(states) = open && $stderr == *--rd-fac* ]]
 	holds '.response.pools[0] | .rd_fac == null and (.error | test("DER_NO_PERM"))'
 
-	echo junk >lib64/libdaos.so.2
-	inspect 1 containers --rd-fac 1
-	[[ $stderr == *'cannot be counted'*libdaos.so.2* ]]
 	inspect 0 containers --rd-fac 1 tank
 	[[ ${lines[-1]} == OK:*'than --rd-fac asks' ]]
 	inspect 3 containers --rd-fac 2 tank
 	container bare closed
 	inspect 2 containers tank
+
+	echo junk >lib64/libdaos.so.2
+	inspect 1 containers --rd-fac 1
+	[[ $output == *'tank box '*unchecked*libdaos.so.2* && $stderr == *'cannot be counted'*libdaos.so.2* ]]
+}
+
+@test "a connection serves thousands of containers" {
+	pool tank 1
+	container box healthy
+	edit "list-$TANK" '.response = [range(10000; 13000) | {uuid: "000\(.)-2222-4000-8000-000000000000"}] + .response'
+	inspect 1 --json containers --rd-fac 1 tank
+	holds '.response.pools[0].containers | .[3000].state == "ok" and all(.[:3000][]; .error | test("DER_NONEXIST"))'
+	[[ $(grep -c ' connect' calls) = 2 && $(grep -c disconnect calls) = 2 ]]
 }
 
 @test "labels reach neither daos nor the terminal as anything but data" {
@@ -174,12 +186,12 @@ holds() { jq -e "$1" <<<"$output"; }
 	[ "$(states)" = 'ok unchecked' ]
 
 	cp "list-$TANK" first
-	script "$REPLY_FILE" "cp later list-$TANK; cat '$RECORDED/container-missing.json'; exit 1"
+	script "$REPLY_FILE" "cp later list-$TANK; echo -1005"
 	inspect 0 --json containers
 	[ "$(states)" = 'ok gone' ]
 
 	cp first "list-$TANK"
-	script "$REPLY_FILE" "rm list-$TANK; cat '$RECORDED/pool-missing.json'; exit 1"
+	script "$REPLY_FILE" "rm list-$TANK; echo -1005"
 	inspect 1 --json containers
 	[ "$(states)" = 'ok unchecked' ]
 }
@@ -187,7 +199,7 @@ holds() { jq -e "$1" <<<"$output"; }
 @test "a daos that is missing, crashes or prints something else gives no OK at any step" {
 	pool tank 1
 	container box healthy
-	for file in pools query-tank "list-$TANK" "$REPLY_FILE"; do
+	for file in pools query-tank "list-$TANK"; do
 		mv "$file" good
 		# shellcheck disable=SC2016 # for the script
 		for behavior in 'kill -KILL $$' true 'echo Usage:' 'head -n 5 good' 'cat good good' 'cat good; exit 3' \
@@ -199,14 +211,16 @@ holds() { jq -e "$1" <<<"$output"; }
 		done
 		mv good "$file"
 	done
-	for change in '.[0].value = "NEW"' '.[1].value = "9"' '.[2].value = "rack"' 'del(.[0])'; do
-		jq ".response |= ($change)" "$RECORDED/healthy.json" >"$REPLY_FILE"
+	for values in '2 1 2' '0 9 2' '0 1 3'; do
+		script "$REPLY_FILE" "echo 0 $values"
 		inspect 1 containers
-		has_row 'tank box unchecked daos printed a result of an unknown form'
+		has_row 'tank box unchecked libdaos gave a value of an unknown form'
 	done
-	script "$REPLY_FILE" 'echo "panic: nil map" >&2; exit 2'
-	inspect 1 containers
-	has_row 'tank box unchecked daos ended with exit status 2: panic: nil map'
+	# shellcheck disable=SC2016 # for the script
+	script "$REPLY_FILE" 'echo "Assertion failed" >&2; kill -KILL $PPID'
+	container bare closed
+	inspect 2 containers
+	[[ $output == *'tank box '*'unchecked libdaos ended with '*': Assertion failed'* ]]
 
 	echo '#!/missing' >bin/daos
 	inspect 1 containers
@@ -232,8 +246,8 @@ none_hangs() { while read -r pid; do has_ended "$pid" || return; done <hung; }
 	container bare closed
 	inspect 2 --json containers --timeout 4s --rd-fac 1 tank scratch
 	holds '.response.pools[0] | (.error | test("stopped answering")) and all(.containers[]; .state == "unchecked")'
-	holds '.response.pools[0].containers | .[0].error == "daos gave no answer within 4 s" and .[11].error == null'
-	none_hangs
+	holds '.response.pools[0].containers | .[0].error == "libdaos gave no answer within 4 s" and .[11].error == null'
+	wait_until 60 none_hangs
 }
 
 @test "a list of pools that hangs ends with the way around it" {
@@ -242,22 +256,24 @@ none_hangs() { while read -r pid; do has_ended "$pid" || return; done <hung; }
 	[[ $stderr == *'no answer within 1 s'*'daos_inspect containers POOL'* ]]
 }
 
-@test "four runs of daos at most; a signal ends them, and what was found is printed" {
-	pool tank 1
-	container bare closed
-	hanging_containers 6
+@test "four pools are asked at once; a signal ends that, and what was found is printed" {
+	for name in a b c d e; do
+		pool $name 1
+		container bare closed
+		hanging_containers 2
+	done
 	for signal in INT TERM; do
 		rm -f hung calls
-		env --default-signal=INT daos_inspect --json containers >out 2>err 3>&- &
+		env --default-signal=INT daos_inspect --json containers --rd-fac 1 >out 2>err 3>&- &
 		pid=$!
 		wait_until 60 are_hanging 4
 		kill "-$signal" $pid
 		status=0 && wait $pid || status=$?
 		[ "$(kill -l $status)" = $signal ]
-		none_hangs
-		[ "$(grep -c get-prop calls)" = 5 ]
+		wait_until 60 none_hangs
+		[ "$(grep -c ' connect' calls)" = 4 ]
 		output=$(<out)
-		[ "$(states)" = 'closed unchecked unchecked unchecked unchecked unchecked unchecked' ]
+		[ "$(states)" = "$(printf 'closed unchecked unchecked %.0s' a b c d)unchecked unchecked unchecked" ]
 		grep interrupted err
 	done
 }
@@ -266,7 +282,7 @@ none_hangs() { while read -r pid; do has_ended "$pid" || return; done <hung; }
 	pool tank 1
 	container slow healthy
 	mkfifo go
-	script "$REPLY_FILE" 'echo $$ >>hung; read -r <go; touch closed'
+	script "$REPLY_FILE" 'echo $$ >>hung; read -r line <go; echo 0 0 1 2'
 	exec {go}<>go
 	setsid env --default-signal=INT daos_inspect containers >out 2>err 3>&- &
 	local job=$!
@@ -278,7 +294,7 @@ none_hangs() { while read -r pid; do has_ended "$pid" || return; done <hung; }
 	kill -CONT $job
 	status=0 && wait $job || status=$?
 	[ "$(kill -l $status)" = INT ]
-	[ -e closed ]
+	[ "$(tail -n 1 calls)" = 'libdaos pool disconnect' ]
 }
 
 @test "a timeout also ends the daos behind a wrapper" {

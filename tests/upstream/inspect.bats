@@ -87,7 +87,7 @@ create_containers() {
 		assert daos.daos_pool_disconnect(pool, None) == 0
 	END
 }
-has_child() { pgrep -P "$1" -f get-prop >/dev/null; }
+has_child() { pgrep -P "$1" -f 'ask-libdaos -- [^ ]+ [^ ]+ ' >/dev/null; }
 
 @test "it checks a thousand containers, and leaves no handle after an interruption" {
 	local n=${CONTAINERS:-1000} TIMEFORMAT='%R s, and %U + %S s of CPU'

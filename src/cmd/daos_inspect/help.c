@@ -2,10 +2,11 @@
 #include "help.h"
 
 static const struct cli_page pages[] = {
-    {.path        = "",
-     .description = "Run it on a client, as a user whom the containers admit. It needs upstream's "
-		    "daos in PATH, and works with any agent and server. It changes nothing.",
-     .examples    = "daos_inspect containers"},
+    {.path = "",
+     .description =
+	 "Run it on a client, as a user whom the containers admit. It needs upstream's "
+	 "daos in PATH and its libdaos, and works with any agent and server. It changes nothing.",
+     .examples = "daos_inspect containers"},
     {.path = "containers",
      .description =
 	 "The servers cannot see containers. So run this before you exclude a rank, and again "
@@ -21,7 +22,7 @@ static const struct cli_page pages[] = {
      .description = "Prints the DAOS version that the installed program implements.",
      .examples    = "daos_inspect version --build"},
     {.path        = "ask-libdaos",
-     .description = "`daos_inspect containers` runs this for what daos does not print.",
+     .description = "`daos_inspect containers` runs this to ask libdaos.",
      .examples    = "daos_inspect --json ask-libdaos libdaos.so.2 tank"},
     {.path        = "manpage",
      .description = "The page has the same text as the help.",

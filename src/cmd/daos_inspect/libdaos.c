@@ -3,6 +3,8 @@
 
 #include <dlfcn.h>
 #include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
 
 #include "cli/json.h"
 #include "common/der.h"
@@ -10,6 +12,13 @@
 /* Constants and types of the libdaos ABI, version 2. */
 #define POOL_READ_ONLY       1
 #define POOL_PROPERTY_RD_FAC 11
+#define OPEN_READ_ONLY       0x01
+#define OPEN_EVEN_IF_CLOSED  0x08
+#define OPEN_KEEP_TIMES      0x10
+#define PROPERTY_RD_FAC      0x1007
+#define PROPERTY_RD_LVL      0x1008
+#define PROPERTY_STATUS      0x1012
+#define STATUS_OF(value)     ((uint16_t)((value) >> 32))
 
 struct property {
 	uint32_t type;
@@ -33,6 +42,11 @@ struct libdaos {
 	int (*query)(uint64_t pool, void *ranks, void *info, struct properties *properties,
 		     void *event);
 	int (*disconnect)(uint64_t pool, void *event);
+	int (*open_container)(uint64_t pool, const char *container, unsigned flags, uint64_t *ret,
+			      void *info, void *event);
+	int (*query_container)(uint64_t container, void *info, struct properties *properties,
+			       void *event);
+	int (*close_container)(uint64_t container, void *event);
 };
 
 static int
@@ -48,6 +62,9 @@ load(const char *path, struct libdaos *daos, struct cli_error *e)
 	    {"daos_pool_connect2", (void *)&daos->connect},
 	    {"daos_pool_query", (void *)&daos->query},
 	    {"daos_pool_disconnect", (void *)&daos->disconnect},
+	    {"daos_cont_open2", (void *)&daos->open_container},
+	    {"daos_cont_query", (void *)&daos->query_container},
+	    {"daos_cont_close", (void *)&daos->close_container},
 	};
 	void *found = dlopen(path, RTLD_NOW | RTLD_GLOBAL), *library = found;
 
@@ -61,20 +78,48 @@ load(const char *path, struct libdaos *daos, struct cli_error *e)
 	return -ENOENT;
 }
 
+static void
+print_container(const struct libdaos *daos, uint64_t pool, const char *container)
+{
+	struct property found[] = {{PROPERTY_STATUS}, {PROPERTY_RD_FAC}, {PROPERTY_RD_LVL}};
+	uint64_t        handle;
+	int             status = daos->open_container(pool, container,
+						      OPEN_READ_ONLY | OPEN_EVEN_IF_CLOSED | OPEN_KEEP_TIMES,
+						      &handle, NULL, NULL);
+
+	if (status == 0) {
+		status = daos->query_container(
+		    handle, NULL, &(struct properties){ARRAY_SIZE(found), 0, found}, NULL);
+		(void)daos->close_container(handle, NULL); /* it ends with the pool's handle */
+	}
+	(void)dprintf(STDOUT_FILENO, "[%d, %u, %" PRIu64 ", %" PRIu64 "]\n", status,
+		      STATUS_OF(found[0].value), found[1].value, found[2].value);
+}
+
+static bool
+is_asked_to_end(void)
+{
+	sigset_t pending;
+
+	return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1;
+}
+
 /* Returns a DAOS status. */
 static int
-query_rd_fac(const struct libdaos *daos, const char *pool, uint64_t *ret)
+ask_pool(const struct libdaos *daos, const struct insp_libdaos_args *a, uint64_t *ret_rd_fac)
 {
 	struct property rd_fac = {.type = POOL_PROPERTY_RD_FAC};
 	uint64_t        handle;
-	int             status = daos->connect(pool, NULL, POOL_READ_ONLY, &handle, NULL, NULL);
+	int             status = daos->connect(a->pool, NULL, POOL_READ_ONLY, &handle, NULL, NULL);
 
 	if (status != 0)
 		return status;
-	status = daos->query(handle, NULL, NULL, &(struct properties){1, 0, &rd_fac}, NULL);
+	if (a->containers.n == 0)
+		status = daos->query(handle, NULL, NULL, &(struct properties){1, 0, &rd_fac}, NULL);
+	for (size_t i = 0; i < a->containers.n && !is_asked_to_end(); i++)
+		print_container(daos, handle, a->containers.v[i]);
 	(void)daos->disconnect(handle, NULL); /* the agent closes a handle that is left */
-	if (status == 0)
-		*ret = rd_fac.value;
+	*ret_rd_fac = rd_fac.value;
 	return status;
 }
 
@@ -91,8 +136,13 @@ insp_ask_libdaos(struct cli_call *call, void *args, struct cli_error *e)
 	struct libdaos                  daos   = {0};
 	uint64_t                        number = 0;
 	char                            text[256];
+	sigset_t                        end;
 	int                             status;
 
+	/* The handles must be closed first. The library's threads inherit the mask. */
+	if (sigemptyset(&end) != 0 || sigaddset(&end, SIGTERM) != 0 ||
+	    sigprocmask(SIG_BLOCK, &end, NULL) != 0)
+		return -errno;
 	/* Without a file, the library logs to standard output. */
 	if (str_empty(getenv("D_LOG_FILE")) && setenv("D_LOG_FILE", "/dev/null", 1) != 0)
 		return -errno;
@@ -100,7 +150,7 @@ insp_ask_libdaos(struct cli_call *call, void *args, struct cli_error *e)
 		return -ENOENT;
 	status = daos.init();
 	if (status == 0) {
-		status = a->pool != NULL ? query_rd_fac(&daos, a->pool, &number)
+		status = a->pool != NULL ? ask_pool(&daos, a, &number)
 					 : daos.list_pools(NULL, &number, NULL, NULL);
 		(void)daos.fini(); /* the process ends anyway */
 	}

@@ -98,6 +98,8 @@ static const struct cli_word libdaos_words[] = {
      .help = "The library"},
     {"pool", offsetof(struct insp_libdaos_args, pool), .value_name = "POOL",
      .help = "A label or UUID"},
+    {"containers", offsetof(struct insp_libdaos_args, containers), .rest = true,
+     .value_name = "CONTAINER", .help = "Labels or UUIDs"},
     {0},
 };
 
@@ -114,7 +116,7 @@ static const struct cli_command commands[] = {
      .args_size = sizeof(struct show_version_args),
      .run       = version},
     {.path      = "ask-libdaos",
-     .help      = "Print a pool's rd_fac, or else the number of pools",
+     .help      = "Print the state of containers, a pool's rd_fac, or the number of pools",
      .words     = libdaos_words,
      .args_size = sizeof(struct insp_libdaos_args),
      .run       = insp_ask_libdaos,

@@ -24,6 +24,7 @@ struct slot {
 	struct strbuf      complaint; /* the first other line of standard error, escaped */
 	uint64_t           timeout_ms;
 	const char        *name;
+	insp_item_cb       on_item;
 	insp_reply_cb      cb;
 	void              *arg;
 };
@@ -63,6 +64,14 @@ on_line(struct loop_child *child, bool is_stderr, const char *line, void *arg)
 	if (is_stderr) {
 		if (s->complaint.len == 0 && strstr(line, LOG_LINE_PART) == NULL)
 			escape_add_len(&s->complaint, line, strnlen(line, QUOTE_MAX_BYTES));
+	} else if (s->on_item != NULL && line[0] == '[') {
+		json_t *item = json_loads(line, 0, NULL);
+
+		if (s->cb != NULL) {
+			loop_timer_start(s->deadline, s->timeout_ms, 0);
+			s->on_item(item, s->arg);
+		}
+		json_decref(item);
 	} else if (s->output.len < OUTPUT_MAX_BYTES) {
 		strbuf_add(&s->output, line);
 		strbuf_add_char(&s->output, '\n');
@@ -95,8 +104,7 @@ on_child_exit(struct loop_child *child, const struct loop_exit *how, void *arg)
 	json_t *envelope        = json_loads(strbuf_str(&s->output), JSON_REJECT_DUPLICATES, NULL);
 	json_t *error           = json_object_get(envelope, "error");
 	json_t *status          = json_object_get(envelope, "status");
-	struct insp_reply reply = {.response    = json_object_get(envelope, "response"),
-				   .daos_status = (int32_t)json_integer_value(status)};
+	struct insp_reply reply           = {.response = json_object_get(envelope, "response")};
 
 	if (json_string_length(error) > 0) {
 		reply.error = json_string_value(error);
@@ -116,7 +124,7 @@ on_deadline(struct loop_timer *timer, void *arg)
 	struct slot                         *s   = arg;
 
 	strbuf_addf(&why, "%s gave no answer within %g s", s->name, (double)s->timeout_ms / 1000);
-	deliver(s, &(struct insp_reply){.error = strbuf_str(&why), .has_timed_out = true});
+	deliver(s, &(struct insp_reply){.error = strbuf_str(&why)});
 }
 
 /* A child that is killed while it connects leaves a handle that the agent does not know. */
@@ -129,6 +137,8 @@ on_signal(int signum, void *arg)
 	for (struct slot *s = r->slots; s < r->slots + INSP_RUNNING_MAX; s++) {
 		if (s->child != NULL && s->cb != NULL)
 			loop_timer_start(s->deadline, GRACE_MS, 0);
+		if (s->child != NULL && s->on_item != NULL)
+			(void)loop_child_kill(s->child, SIGTERM); /* it may have ended already */
 		s->cb = NULL;
 	}
 }
@@ -197,27 +207,22 @@ wait_for_at_most(struct insp_runner *r, size_t limit)
 	}
 }
 
-bool
-insp_runner_wait_for_turn(struct insp_runner *r)
-{
-	wait_for_at_most(r, INSP_RUNNING_MAX - 1);
-	return r->signum == 0;
-}
-
 void
 insp_runner_start(struct insp_runner *r, const char *name, const char *const *argv,
-		  insp_reply_cb cb, void *arg)
+		  insp_item_cb on_item, insp_reply_cb cb, void *arg)
 {
 	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
 	struct slot                         *s   = r->slots;
 	int                                  err;
 
-	if (!insp_runner_wait_for_turn(r))
+	wait_for_at_most(r, INSP_RUNNING_MAX - 1);
+	if (r->signum != 0)
 		return;
 	while (s->child != NULL)
 		s++;
 	assert(s < r->slots + INSP_RUNNING_MAX);
 	s->name = name;
+	s->on_item = on_item;
 	s->cb   = cb;
 	s->arg  = arg;
 	err     = loop_child_start(r->loop,

@@ -14,6 +14,8 @@
 
 #define NOT_UNDERSTOOD "daos printed a result of an unknown form"
 #define NO_LABEL       "container_label_not_set" /* the engine's default */
+#define NAMES_MAX      2500 /* containers for one process; its arguments stay below 128 KiB */
+#define FAILURES_MAX   2    /* in a row; otherwise each further container could take a timeout */
 
 struct tools {
 	struct insp_runner *runner;
@@ -22,8 +24,10 @@ struct tools {
 };
 
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define ASK_LIBDAOS(t) "/proc/self/exe", "--json", "ask-libdaos", "--", (t)->libdaos
 #define RUN_DAOS(t, cb, arg, ...)                                                                  \
-	insp_runner_start((t)->runner, "daos", ARGV((t)->daos, "--json", __VA_ARGS__), cb, arg)
+	insp_runner_start((t)->runner, "daos", ARGV((t)->daos, "--json", __VA_ARGS__), NULL, cb,   \
+			  arg)
 
 /* ---- the programs ---- */
 
@@ -87,9 +91,7 @@ tools_fini(struct tools *t)
 static void
 ask_libdaos(const struct tools *t, const char *pool, insp_reply_cb cb, void *arg)
 {
-	insp_runner_start(t->runner, "libdaos",
-			  ARGV("/proc/self/exe", "--json", "ask-libdaos", "--", t->libdaos, pool),
-			  cb, arg);
+	insp_runner_start(t->runner, "libdaos", ARGV(ASK_LIBDAOS(t), pool), NULL, cb, arg);
 }
 
 /* ---- replies ---- */
@@ -310,38 +312,13 @@ read_rd_facs(const struct tools *t, const struct insp_request *request, struct i
 
 /* ---- each container ---- */
 
-/* "" if the list lacks it. */
-static const char *
-property(const json_t *list, const char *name)
-{
-	for (size_t i = 0; i < json_array_size(list); i++)
-		if (str_eq(text_of(json_array_get(list, i), "name") ?: "", name))
-			return text_of(json_array_get(list, i), "value") ?: "";
-	return "";
-}
-
-static void
-read_redundancy(struct insp_container *c, const json_t *properties)
-{
-	const char *level = property(properties, "rd_lvl");
-	uint32_t    rd_fac;
-
-	if (str_to_u32(property(properties, "rd_fac"), 10, &rd_fac) == 0 &&
-	    rd_fac <= INSP_RD_FAC_MAX)
-		c->rd_fac = (int)rd_fac;
-	if (str_eq(level, "node"))
-		c->rd_lvl = "node";
-	else if (str_eq(level, "rank"))
-		c->rd_lvl = "rank";
-}
-
 /* A pool's rd_fac counts hosts. With rd_lvl rank, a container may survive the loss of none. */
 static enum insp_state
-judge(const struct insp_container *c, const char *status)
+judge(const struct insp_container *c, json_int_t status)
 {
-	if (str_eq(status, "UNCLEAN"))
+	if (status == INSP_STATUS_UNCLEAN)
 		return INSP_CLOSED;
-	if (!str_eq(status, "HEALTHY") || c->rd_fac == INSP_UNKNOWN || c->rd_lvl == NULL)
+	if (status != INSP_STATUS_HEALTHY || c->rd_fac == INSP_UNKNOWN || c->rd_lvl == NULL)
 		return INSP_UNCHECKED;
 	if (c->pool->rd_fac == INSP_UNKNOWN)
 		return INSP_OPEN;
@@ -351,71 +328,95 @@ judge(const struct insp_container *c, const char *status)
 }
 
 static void
-on_properties(const struct insp_reply *reply, void *arg)
+show_progress(const struct insp_pool *pool)
 {
-	struct insp_container *c = arg;
+	char text[200];
 
-	c->pool->timeouts = reply->has_timed_out ? c->pool->timeouts + 1 : 0;
-	c->is_denied      = reply->daos_status == -DER_NO_PERM;
-	if (reply->error == NULL) {
-		read_redundancy(c, reply->response);
-		c->state = judge(c, property(reply->response, "status"));
-	}
-	if (c->state == INSP_UNCHECKED)
-		set_error(&c->error, "", reply->error);
-}
-
-/* Otherwise each further container of the pool would take a whole timeout. */
-static bool
-is_silent(const struct insp_pool *pool)
-{
-	return pool->timeouts >= INSP_RUNNING_MAX;
+	if (cli_progress_has_line())
+		cli_progress_show(marks_snprintf(text, sizeof(text), "Container %zu of %zu in %s",
+						 pool->n_asked, pool->containers.n, pool->uuid.s));
 }
 
 static void
-show_progress(size_t done, size_t total)
+on_properties(json_t *item, void *arg)
 {
-	char text[64];
+	struct insp_pool      *pool = arg;
+	struct insp_container *c;
+	json_int_t             status, rd_fac, level;
+	int                    daos_status = 0;
+	char                   text[256];
 
-	if (cli_progress_has_line())
-		cli_progress_show(
-		    marks_snprintf(text, sizeof(text), "Container %zu of %zu", done, total));
+	if (pool->n_asked == pool->n_given)
+		return;
+	c              = &pool->containers.v[pool->n_asked++];
+	pool->failures = 0;
+	show_progress(pool);
+	if (json_unpack(item, "[iIII]", &daos_status, &status, &rd_fac, &level) == 0 &&
+	    daos_status == 0) {
+		c->rd_fac = rd_fac >= 0 && rd_fac <= INSP_RD_FAC_MAX ? (int)rd_fac : INSP_UNKNOWN;
+		c->rd_lvl = level == INSP_LEVEL_NODE   ? "node"
+			    : level == INSP_LEVEL_RANK ? "rank"
+						       : NULL;
+		c->state  = judge(c, status);
+	}
+	c->is_denied = daos_status == -DER_NO_PERM;
+	if (c->state == INSP_UNCHECKED)
+		set_error(&c->error, "",
+			  daos_status != 0 ? der_format(daos_status, text, sizeof(text))
+					   : "libdaos gave a value of an unknown form");
+}
+
+static bool
+is_silent(const struct insp_pool *pool)
+{
+	return pool->failures == FAILURES_MAX;
+}
+
+/* The failure counts for the container whose turn it was, and another process asks for the rest. */
+static void
+on_properties_end(const struct insp_reply *reply, void *arg)
+{
+	struct insp_pool *pool = arg;
+
+	if (pool->n_asked == pool->n_given)
+		return;
+	set_error(&pool->containers.v[pool->n_asked++].error, "", reply->error);
+	pool->failures++;
+	if (is_silent(pool) && pool->n_asked < pool->containers.n)
+		set_error(&pool->error, "",
+			  "it has stopped answering, so containers were left out");
+}
+
+static void
+ask_for_properties(const struct tools *t, struct insp_pool *pool)
+{
+	const char *argv[NAMES_MAX + 8] = {ASK_LIBDAOS(t), pool->uuid.s};
+	size_t      n                   = 0;
+
+	while (argv[n] != NULL)
+		n++;
+	pool->n_given = MIN(pool->n_asked + NAMES_MAX, pool->containers.n);
+	for (size_t i = pool->n_asked; i < pool->n_given; i++)
+		argv[n++] = pool->containers.v[i].uuid.s;
+	insp_runner_start(t->runner, "libdaos", argv, on_properties, on_properties_end, pool);
 }
 
 static void
 read_containers(const struct tools *t, struct insp_survey *s)
 {
-	size_t done = 0, total = 0;
-
-	vec_foreach (&s->pools, pool)
-		total += pool->containers.n;
-	vec_foreach (&s->pools, pool) {
-		vec_foreach (&pool->containers, c) {
-			if (!insp_runner_wait_for_turn(t->runner))
-				return;
-			if (is_silent(pool)) {
-				set_error(&pool->error, "",
-					  "it has stopped answering, so containers were left out");
-				break;
-			}
-			show_progress(++done, total);
-			RUN_DAOS(t, on_properties, c, "container", "get-prop", "--properties",
-				 "status,rd_fac,rd_lvl", pool->uuid.s, c->uuid.s);
+	for (bool has_asked = true; has_asked && insp_runner_signal(t->runner) == 0;) {
+		has_asked = false;
+		vec_foreach (&s->pools, pool) {
+			if (pool->n_asked == pool->containers.n || is_silent(pool))
+				continue;
+			ask_for_properties(t, pool);
+			has_asked = true;
 		}
+		insp_runner_finish(t->runner);
 	}
-	insp_runner_finish(t->runner);
 }
 
 /* ---- containers that have vanished ---- */
-
-static bool
-lists(const json_t *list, const struct uuid *wanted)
-{
-	for (size_t i = 0; i < json_array_size(list); i++)
-		if (str_eq_nocase(text_of(json_array_get(list, i), "uuid"), wanted->s))
-			return true;
-	return false;
-}
 
 static bool
 may_be_gone(const struct insp_container *c)
@@ -426,17 +427,24 @@ may_be_gone(const struct insp_container *c)
 static void
 on_second_list(const struct insp_reply *reply, void *arg)
 {
-	struct insp_pool *pool = arg;
+	struct insp_pool *pool     = arg;
+	json_t           *listed   = json_object(); /* as a set */
+	bool              is_whole = reply->error == NULL && is_list(reply->response);
 
-	if (reply->error != NULL || !is_list(reply->response))
-		return;
+	for (size_t i = 0; is_whole && i < json_array_size(reply->response); i++) {
+		struct uuid uuid;
+
+		is_whole = read_uuid(json_array_get(reply->response, i), &uuid) &&
+			   json_object_set(listed, uuid.s, json_true()) == 0;
+	}
 	vec_foreach (&pool->containers, c) {
-		if (may_be_gone(c) && !lists(reply->response, &c->uuid)) {
+		if (is_whole && may_be_gone(c) && json_object_get(listed, c->uuid.s) == NULL) {
 			c->state = INSP_GONE;
 			free(c->error);
 			c->error = NULL;
 		}
 	}
+	json_decref(listed);
 }
 
 /* DER_NONEXIST is no proof, because a pool that is not found gives it too. */

@@ -1,4 +1,4 @@
-/* Reads the pools and their containers through upstream's daos. */
+/* Reads the pools and their containers through upstream's daos and libdaos. */
 #pragma once
 
 #include "cli/cli.h"
@@ -36,7 +36,8 @@ struct insp_pool {
 	int         rd_fac;    /* or INSP_UNKNOWN */
 	bool        is_listed; /* `containers` is complete */
 	char       *error; /* why it is not listed, or some containers are not compared or asked */
-	unsigned    timeouts; /* since its last answer */
+	unsigned    failures;    /* since its last answer */
+	size_t n_asked, n_given; /* of the containers; the latter includes the running process */
 	VEC(struct insp_container) containers;
 };
 
@@ -51,7 +52,7 @@ struct insp_survey {
 
 struct insp_request {
 	struct cli_words pools;      /* none: all */
-	uint64_t         timeout_ms; /* of each program */
+	uint64_t         timeout_ms; /* of each answer */
 	bool             has_rd_fac;
 	uint32_t         rd_fac; /* in the place of each pool's */
 };
