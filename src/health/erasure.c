@@ -122,6 +122,30 @@ judge_map(const struct health_erasure *x, struct health_erasure_verdict *v)
 }
 
 /*
+ * Nobody knows whether ranks that left unseen, as before a restore of the database, were drained or
+ * failed together. 1 if they may have exceeded the rd_fac, 0, or an error.
+ */
+static int
+may_have_exceeded(const struct health_erasure *x, const struct rank_set *excluded,
+		  struct health_erasure_verdict *v)
+{
+	RANKS(unknown);
+	RANKS(known);
+	const Health__PoolStatus  *status  = x->pool->status;
+	const Health__PoolHistory *history = x->pool->history;
+	size_t                     n       = 0;
+	int r = rank_set_copy(&unknown, excluded)
+		    ?: parse(&known, history->excluded_ranks)
+		    ?: health_ranks_remove(&unknown, &known)
+		    ?: health_count_domains(&unknown, x->domain_of, x->arg, &n);
+
+	v->is_unrecorded |= status != NULL && status->has_rd_fac && n > status->rd_fac;
+	if (r < 0 || history->unseen == NULL || history->unseen->domains <= history->unseen->rd_fac)
+		return r;
+	return has_failed(history->unseen, excluded);
+}
+
+/*
  * While a rank with last copies is out, every excluded rank counts: the return of another one would
  * change the layouts, so that the kept data is no longer where clients look for it.
  */
@@ -144,7 +168,7 @@ health_judge_erasure(const struct health_erasure *x, struct health_erasure_verdi
 	r = judge_map(x, ret);
 	if (r < 0 || history == NULL)
 		return r;
-	r = has_failed(history->exceeded, &excluded);
+	r = has_failed(history->exceeded, &excluded) ?: may_have_exceeded(x, &excluded, ret);
 	if (r > 0)
 		ret->risk = HEALTH_ERASURE_LAST_COPIES;
 	if (r < 0 || ret->risk != HEALTH_ERASURE_SAFE)
@@ -197,8 +221,9 @@ health_refuse_erasure(const struct health_erasure *x, const struct health_erasur
 	}
 	(void)fault_plain(f, -EPERM,
 			  "pool %s" CAUSE_TEXT_EXCEEDED ", so %s %s" CAUSE_TEXT_ONLY_COPY
-			  "a closed container",
-			  name, noun, ranks ?: "?");
+			  "a closed container%s",
+			  name, noun, ranks ?: "?",
+			  x->step == HEALTH_BY_EXTENSION ? ", which an extension would lose" : "");
 	if (strlen(name) > LABEL_MAX)
 		name = x->pool->uuid;
 	advise_keeping(x, name, f);

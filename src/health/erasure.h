@@ -15,6 +15,7 @@ enum health_erasing_step {
 	HEALTH_BY_MAINTENANCE_END, /* which reintegrates */
 	HEALTH_BY_FORMAT,
 	HEALTH_BY_DRIVE_REPLACEMENT,
+	HEALTH_BY_EXTENSION, /* which changes the layouts, so that no client finds that data again */
 };
 
 /* All borrowed. */

@@ -60,6 +60,28 @@ returns() {
 	was_sent PoolReintegrate
 }
 
+@test "an extension is refused too, because it would change the layouts" {
+	new_hosts 5 1
+	scripted_site 2.8.1 0 0,1,2,3
+	exclude_last
+	has_rebuilt
+	ends 1 "$REFUSAL*an extension would lose*$WAYS" pool extend tank --ranks 4
+	ends 1 "$REFUSAL" system extend --ranks 4 --dry-run
+	[ "$(n_calls PoolExtend)" = 0 ]
+	dmg pool acknowledge tank
+	dmg pool extend tank --ranks 4
+	was_sent PoolExtend
+}
+
+@test "an exclusion that no leader has seen counts as a failure" {
+	site 0
+	has_rebuilt
+	ends 1 "$REFUSAL*$WAYS" pool reintegrate tank --ranks 3
+	dmg pool acknowledge tank
+	dmg pool reintegrate tank --ranks 3
+	was_sent PoolReintegrate
+}
+
 @test "an acknowledgement right after the exclusion counts, also without a rebuild" {
 	site 0
 	exclude_last

@@ -292,7 +292,7 @@ srv_pools_check_erasure(struct srv_pools *s, const struct srv_erasure *erasure)
 	return srv_op_post(&c->op);
 }
 
-/* ---- as a step of a reintegration ---- */
+/* ---- as a step of a reintegration or an extension ---- */
 
 static void
 on_step_checked(int err, const struct fault *f, const char *notice, void *arg)
@@ -307,20 +307,32 @@ on_step_checked(int err, const struct fault *f, const char *notice, void *arg)
 	srv_op_on_status(&again, arg);
 }
 
+bool
+srv_pool_may_erase(const ProtobufCMessage *req)
+{
+	return req->descriptor == &mgmt__pool_reint_req__descriptor ||
+	       req->descriptor == &mgmt__pool_extend_req__descriptor;
+}
+
 int
 srv_pool_step_check_erasure(struct srv_pools *s, struct srv_op *op, const ProtobufCMessage *msg)
 {
-	const Mgmt__PoolReintReq *req   = (const Mgmt__PoolReintReq *)msg;
-	struct rank_range         range = {req->rank, req->rank};
-	struct uuid               pool;
-	int                       r = srv_pool_resolve(s, req->id, &pool, &op->status);
+	const Mgmt__PoolReintReq  *reint   = (const Mgmt__PoolReintReq *)msg;
+	const Mgmt__PoolExtendReq *extend  = (const Mgmt__PoolExtendReq *)msg;
+	bool                       extends = msg->descriptor == &mgmt__pool_extend_req__descriptor;
+	struct rank_range          range   = {0, DAOS_RANK_NIL - 1};
+	struct uuid                pool;
+	int r = srv_pool_resolve(s, extends ? extend->id : reint->id, &pool, &op->status);
 
 	if (r < 0)
 		return r;
+	if (!extends)
+		range = (struct rank_range){reint->rank, reint->rank};
 	return srv_op_wait(srv_pools_check_erasure(
-	    s, &(struct srv_erasure){.step  = HEALTH_BY_REINTEGRATION,
-				     .pool  = &pool,
-				     .ranks = &(struct rank_set){&range, 1, 1},
-				     .cb    = on_step_checked,
-				     .arg   = op}));
+	    s,
+	    &(struct srv_erasure){.step  = extends ? HEALTH_BY_EXTENSION : HEALTH_BY_REINTEGRATION,
+				  .pool  = &pool,
+				  .ranks = &(struct rank_set){&range, 1, 1},
+				  .cb    = on_step_checked,
+				  .arg   = op}));
 }

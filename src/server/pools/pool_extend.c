@@ -347,6 +347,15 @@ extend_send_done(void *arg, const struct srv_outcome *outcome)
 }
 
 /* Each change of the map checks what it needs. */
+/* The real request meets this check on its way to the engine. */
+static int
+extend_check_erasure(void *arg)
+{
+	struct extension *x = arg;
+
+	return srv_pool_step_check_erasure(x->s, &x->op, &x->req->base);
+}
+
 static const struct srv_step extend_steps[] = {
     {"check the request", SRV_NEEDS_LEADER, .start = extend_check, .only_if = is_dry_run},
     {"find the pool", SRV_NEEDS_LEADER, .start = extend_resolve, .only_if = has_upstream_engine},
@@ -358,6 +367,8 @@ static const struct srv_step extend_steps[] = {
      .only_if = needs_releases},
     {"judge the further ranks", SRV_NEEDS_LEADER, .start = extend_judge_further_ranks,
      .only_if = has_further_ranks},
+    {"look for last copies", SRV_NEEDS_LEADER, .start = extend_check_erasure,
+     .only_if = is_dry_run},
     {"query the pool's ranks", SRV_NEEDS_LEADER, .start = extend_query, .done = extend_query_done,
      .only_if = may_need_split},
     {"add the ranks of a failed extension", SRV_NEEDS_NOTHING, .start = extend_send_mapped,

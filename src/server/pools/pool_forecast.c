@@ -272,9 +272,9 @@ forecast_read_targets_done(void *arg, const struct srv_outcome *outcome)
 }
 
 static bool
-is_reintegration(const void *arg)
+may_erase(const void *arg)
 {
-	return !((const struct forecast *)arg)->excludes;
+	return srv_pool_may_erase(((const struct forecast *)arg)->req);
 }
 
 static int
@@ -295,7 +295,7 @@ static const struct srv_step forecast_steps[] = {
     {"read the rank's targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = forecast_read_targets,
      .done = forecast_read_targets_done, .only_if = may_be_draining},
     {"look for last copies", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = forecast_check_erasure,
-     .only_if = is_reintegration},
+     .only_if = may_erase},
 };
 
 static void

@@ -238,7 +238,9 @@ Health__PoolHistory *srv_pool_history(const struct sys_db *db, const struct uuid
 
 /* ---- pool_erasure.c ---- */
 
-/* Starts a step that fails if the PoolReintReq would erase last copies. */
+/* Whether it is a reintegration or an extension. */
+bool srv_pool_may_erase(const ProtobufCMessage *req);
+/* Starts a step that fails if such a request would lose last copies. */
 int srv_pool_step_check_erasure(struct srv_pools *s, struct srv_op *op,
 				const ProtobufCMessage *msg);
 
