@@ -49,7 +49,12 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 
 	if (!str_empty(cert->error)) {
 		finding.summary = cert->error;
-		finding.fix     = FIX(INSPECT, "on these hosts: " RUN_CERT_SHOW);
+		finding.fix =
+		    cert->kind == HEALTH__CERTIFICATE__KIND__CLIENT
+			? FIX(INSPECT, "clients may be refused, so on these hosts: " RUN_CERT_SHOW
+				       "; and for the files' modes: " CMD(
+					   "daos_server config check --with-hardware"))
+			: FIX(INSPECT, "on these hosts: " RUN_CERT_SHOW);
 		health_add(run, HEALTH_CERT_UNCHECKED, finding);
 		return;
 	}

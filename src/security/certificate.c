@@ -3,6 +3,7 @@
  * and key. Each file is opened once, and what is checked is what is read. Builds no TLS
  * context; context.c does.
  */
+#include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -323,6 +324,26 @@ check_leaf(const struct cfg_transport *t, enum sec_role role, int level,
 		invalid_cert(cert, &why);
 }
 
+/* The server checks each again for every credential, and would then refuse all clients. */
+static void
+check_client_files(const char *dir, struct sec_report *report)
+{
+	_cleanup_(freep) struct dirent **entries = NULL;
+	int                              n       = scandir(dir, &entries, NULL, alphasort);
+
+	for (int i = 0; i < n; i++) {
+		_cleanup_(freep) char *path = str_format("%s/%s", dir, entries[i]->d_name);
+		struct fault           f    = FAULT_INIT;
+		int r = path != NULL && str_ends(path, ".crt") && access(path, F_OK) == 0
+			    ? sec_check_trusted_file(path, &f)
+			    : 0;
+
+		if (r < 0)
+			sec_report_add(report, SEC_PROBLEM_INVALID, "client_cert_dir", r, &f);
+		free(entries[i]);
+	}
+}
+
 static void
 check_client_dir(const struct cfg_transport *t, struct sec_report *report)
 {
@@ -341,6 +362,8 @@ check_client_dir(const struct cfg_transport *t, struct sec_report *report)
 	r = sec_check_trusted_dir(path, &f) ?: sec_check_dir_owner(path, t->key, &f);
 	if (r < 0)
 		sec_report_add(report, SEC_PROBLEM_INVALID, "client_cert_dir", r, &f);
+	else
+		check_client_files(path, report);
 }
 
 static mode_t

@@ -358,6 +358,9 @@ replicates() {
 	stop_server
 	fails "$fix" timeout 30 "$BIN/daos_server" start -o "$H/conf/server.yml"
 	$fix
+	chmod o+w "$H/certs/clients/agent.crt"
+	fails "chmod go-w $H/certs/clients/agent.crt" daos_server config check -o "$H/conf/server.yml"
+	chmod o-w "$H/certs/clients/agent.crt"
 	start_server
 	await_ranks 1
 }
