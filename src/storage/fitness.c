@@ -126,7 +126,7 @@ stor_check_metadata_persists(const struct stor_host *h, struct fault *f)
 {
 	_cleanup_(entries_fini) struct entries all     = {0};
 	const char                            *path    = h->meta_device ?: h->meta_path;
-	enum fs_backing                        backing = backing_of(path);
+	enum fs_backing                        backing = backing_of(h->meta_device ?: h->meta_dir);
 	int                                    r;
 
 	/* A network boot hides the memory below its overlay. Nothing suggests that of a device. */

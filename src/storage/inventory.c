@@ -362,17 +362,20 @@ examine_file(struct examination *x, const char *path)
 
 /*
  * The label of the embedded engine, for which no engine on this machine has a file. Its scm_mount is
- * all that it says, and other hosts have the same.
+ * all that it says, and other hosts have the same, so only this host's records make it its own.
  */
 static int
 examine_stray_label(struct examination *x, const char *path, const struct device_head *head)
 {
 	struct suspect d = {x->e, path, .is_nvme = x->is_nvme};
+	unsigned       other;
 
 	if (!x->is_interrupted && stor_dir_has(x->e->scm_mount, "daos_sys/smd"))
 		return refuse_stranger(x->h, &d, head->label.s, x->why);
-	if (head->owner[0] == '/' && !stor_path_is_same(head->owner, x->e->scm_mount) &&
-	    !fs_exists(head->owner)) {
+	if ((head->owner[0] == '/' && !stor_path_is_same(head->owner, x->e->scm_mount) &&
+	     !fs_exists(head->owner)) ||
+	    (stor_drive_records_persist(x->h) && !x->is_interrupted &&
+	     stor_drive_owner(x->h, x->e, &head->label, &other) != STOR_OWNER_SELF)) {
 		x->is_unrecorded = true;
 		(void)refuse_stranger(x->h, &d, head->label.s, x->why);
 	}
