@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # maintenance exit first cancels the leader's work, and then treats each host on its own.
 bats_require_minimum_version 1.5.0
-# shellcheck source=reservations.bash
-. "$BATS_TEST_DIRNAME/reservations.bash"
+# shellcheck source=scripted_pool.bash
+. "$BATS_TEST_DIRNAME/scripted_pool.bash"
 
 # The engines start only while the file `fail` is missing.
 use_failing_engine() {
@@ -31,24 +31,22 @@ in_maintenance() { [ "$(reservations host)" = "$NET.$1:$PORT" ]; }
 	host_is 2 joined
 }
 
-@test "an undo that fails has still ended the removal" {
-	new_hosts 6 1
-	each_host use_failing_engine
-	each_host start_server --auto-format
-	await_ranks 6
-	dmg pool create --scm-size 32M -P svc_rf:1 --ranks "$(for i in 4 5 6; do member $i rank; done | paste -sd ,)" tank
-	dmg system extend --hosts "$NET.[1-3]" --wait
-	touch "$H"/{4,5,6}/fail
-
-	"$DMG" -o "$H/conf/control.yml" system remove "$NET.[4-6]" >"$H/out" 2>&1 3>&- &
+@test "an undo that fails has still ended the removal, which names the hosts that it has removed" {
+	new_hosts 5 1
+	scripted_site 2.8.1 0 0,1,2,3,4
+	dmg system remove "$NET.[4-5]" --force >"$H/out" 2>&1 3>&- &
 	job=$!
-	wait_until 60 grep -qs 'exited with status' "$H"/[456]/log/server.out
-	run dmg system maintenance exit "$NET.[4-6]"
-	echo "$output"
+	wait_until 60 was_sent PoolDrain
+	dmg system stop --force --ranks 3
+	rm "$H/4/engine"
+	fails 'stay in maintenance' maintenance exit "$NET.4"
+	targets_are DOWN_OUT
+	map_is 0,1,2 3,4
 	wait $job && false
-	grep -E 'cancelled|has ended meanwhile' "$H/out"
-	rm "$H"/{4,5,6}/fail
-	[ "$(dmg_json system query | jq '.response.members | length')" -ge 5 ]
+	cat "$H/out"
+	[[ $(<"$H/out") == *"$NET.5:$PORT has no rank"*cancelled* ]]
+	in_maintenance 4
+	[ "$(dmg_json system query | jq -c '[.response.members[].rank]')" = '[0,1,2,3]' ]
 }
 
 @test "a removed host is added again by following the messages" {

@@ -325,6 +325,27 @@ are_ranks_gone(const struct ctl_work *w)
 	return true;
 }
 
+/* Each host has its own work, so the failure of a removal can leave some of them removed. */
+static void
+report_removed(struct ctl_work *w)
+{
+	struct daosctl_error *e = w->e, ignored;
+	bool                  is_known;
+
+	w->e     = &ignored;
+	is_known = ctl_work_poll(w, false) == 0 && w->facts->has_database;
+	w->e     = e;
+	vec_foreach (&w->addresses, address) {
+		bool is_member = !is_known;
+
+		for (size_t i = 0; is_known && i < w->facts->n_ranks; i++)
+			is_member |=
+			    str_eq(w->facts->hosts[w->facts->ranks[i]->host]->address, *address);
+		if (!is_member)
+			ctl_work_warn(w, "%s has no rank in the system any more", *address);
+	}
+}
+
 static int
 remove_ranks(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 	     struct daosctl_health_report *ret_reasons)
@@ -342,6 +363,8 @@ remove_ranks(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 		r = ctl_error_set(w->e, -ECANCELED,
 				  "the removal was ended by another command; " MARK_FIX
 				  "find out why: " CMD("dmg system events"));
+	if ((r == -ECANCELED || r == -EBUSY || r == -EREMOTEIO) && w->list != NULL)
+		report_removed(w);
 	return r;
 }
 

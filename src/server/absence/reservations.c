@@ -632,7 +632,8 @@ cancel_one(struct editor *e, const struct sys_reservation *old, const void *req)
 		avail_set_state(&msg, AVAIL_STATE(RESERVED));
 	}
 	msg.drive = false;
-	msg.error = TEXT("the work was cancelled by " CMD_NAME("dmg system maintenance exit"));
+	msg.error =
+	    TEXT("the work for a host was cancelled by " CMD_NAME("dmg system maintenance exit"));
 	return put(e, &msg);
 }
 
