@@ -249,22 +249,29 @@ diagnose_service(struct join_wait *w)
 	    diagnosis.outlook == CTL_OUTLOOK_PERMANENT ? w->permanent_diagnoses + 1 : 0;
 }
 
-/* No command starts a rank that the system does not list. */
-static void
-explain_unlisted(struct join_wait *w)
+static bool
+is_stopped_and_unlisted(struct join_wait *w, const struct host_group *g)
 {
-	struct host_group               *g         = &w->failed;
 	struct daosctl_system_query_req  req       = {0};
 	bool                             is_listed = false;
 	struct daosctl_system_query_resp resp;
 	struct daosctl_error             ignored;
 
 	if (g->stopped_host == NULL || daosctl_system_query(w->c, &req, &resp, &ignored) != 0)
-		return;
+		return false;
 	for (size_t i = 0; i < resp.n_members; i++)
 		is_listed |= resp.members[i].rank == g->stopped_rank;
 	daosctl_system_query_resp_fini(&resp);
-	if (!is_listed)
+	return !is_listed;
+}
+
+static int
+report_failure(struct join_wait *w, struct host_group *g, struct daosctl_error *e)
+{
+	bool is_unlisted = is_stopped_and_unlisted(w, g); /* no command starts such a rank */
+	int  r;
+
+	if (is_unlisted)
 		(void)marks_snprintf(
 		    g->cause, sizeof(g->cause),
 		    "%s: the engine is stopped, and the system does not list its rank %u; " MARK_FIX
@@ -272,13 +279,18 @@ explain_unlisted(struct join_wait *w)
 			FORCE_FORMAT_HOSTS, "dmg storage format --force -l " HOST_ARG
 					    " --wait") ". " MARK_OR "Otherwise restart its server",
 		    g->stopped_host, g->stopped_rank, g->stopped_host);
+	group_describe(g, "engines cannot join", &w->progress);
+	r = ctl_error_set(e, -EREMOTEIO, "%s", strbuf_str(&w->progress));
+	if (is_unlisted)
+		ctl_error_advise(e, ADVICE(FORCE_FORMAT_HOSTS, .hosts = g->stopped_host));
+	return r;
 }
 
 static int
 poll_hosts(struct join_wait *w, struct daosctl_error *e)
 {
-	const struct host_group *failed = &w->failed;
-	int                      r;
+	struct host_group *failed = &w->failed;
+	int                r;
 
 	group_reset(&w->waiting);
 	w->cursor  = 0;
@@ -288,13 +300,10 @@ poll_hosts(struct join_wait *w, struct daosctl_error *e)
 		return r;
 	if (failed->hosts == NULL)
 		diagnose_service(w);
-	explain_unlisted(w);
 	if (w->permanent_diagnoses >= CONFIRMATIONS)
 		failed = &w->waiting;
-	if (failed->hosts != NULL) {
-		group_describe(failed, "engines cannot join", &w->progress);
-		return ctl_error_set(e, -EREMOTEIO, "%s", strbuf_str(&w->progress));
-	}
+	if (failed->hosts != NULL)
+		return report_failure(w, failed, e);
 	if (w->waiting.hosts == NULL)
 		return 0;
 	group_describe(&w->waiting, "waiting for the engines", &w->progress);
