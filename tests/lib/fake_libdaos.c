@@ -45,10 +45,10 @@ int daos_cont_query(uint64_t container, void *info, struct properties *list, voi
 int daos_cont_close(uint64_t container, void *event);
 #pragma GCC visibility pop
 
-static bool     is_ready;
-static bool     is_open;
-static char     pool_name[64];
-static long     container_values[4];
+static bool is_ready;
+static bool is_open;
+static char pool_name[64];
+static long container_values[4];
 
 static void
 record(const char *call)

@@ -104,7 +104,7 @@ on_child_exit(struct loop_child *child, const struct loop_exit *how, void *arg)
 	json_t *envelope        = json_loads(strbuf_str(&s->output), JSON_REJECT_DUPLICATES, NULL);
 	json_t *error           = json_object_get(envelope, "error");
 	json_t *status          = json_object_get(envelope, "status");
-	struct insp_reply reply           = {.response = json_object_get(envelope, "response")};
+	struct insp_reply reply = {.response = json_object_get(envelope, "response")};
 
 	if (json_string_length(error) > 0) {
 		reply.error = json_string_value(error);
@@ -221,20 +221,20 @@ insp_runner_start(struct insp_runner *r, const char *name, const char *const *ar
 	while (s->child != NULL)
 		s++;
 	assert(s < r->slots + INSP_RUNNING_MAX);
-	s->name = name;
+	s->name    = name;
 	s->on_item = on_item;
-	s->cb   = cb;
-	s->arg  = arg;
-	err     = loop_child_start(r->loop,
-				   &(struct loop_child_opts){.path            = argv[0],
-							     .argv            = (char *const *)argv,
-							     .envp            = environ,
-							     .die_with_parent = true,
-							     .own_group       = true,
-							     .on_line         = on_line,
-							     .on_exit         = on_child_exit,
-							     .arg             = s},
-				   &s->child);
+	s->cb      = cb;
+	s->arg     = arg;
+	err        = loop_child_start(r->loop,
+				      &(struct loop_child_opts){.path            = argv[0],
+								.argv            = (char *const *)argv,
+								.envp            = environ,
+								.die_with_parent = true,
+								.own_group       = true,
+								.on_line         = on_line,
+								.on_exit         = on_child_exit,
+								.arg             = s},
+				      &s->child);
 	if (err == 0) {
 		loop_timer_start(s->deadline, s->timeout_ms, 0);
 		return;

@@ -23,7 +23,7 @@ struct tools {
 	char               *libdaos;
 };
 
-#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define ARGV(...)      ((const char *const[]){__VA_ARGS__, NULL})
 #define ASK_LIBDAOS(t) "/proc/self/exe", "--json", "ask-libdaos", "--", (t)->libdaos
 #define RUN_DAOS(t, cb, arg, ...)                                                                  \
 	insp_runner_start((t)->runner, "daos", ARGV((t)->daos, "--json", __VA_ARGS__), NULL, cb,   \

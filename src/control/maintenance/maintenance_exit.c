@@ -234,14 +234,14 @@ submit(struct exit_work *x, bool force)
 	Admin__ReleaseReq req = ADMIN__RELEASE_REQ__INIT;
 	int               r;
 
-	req.force   = force;
-	req.names   = x->names.v;
-	req.n_names = x->names.n;
+	req.force       = force;
+	req.names       = x->names.v;
+	req.n_names     = x->names.n;
 	req.cancelled   = x->absent.v;
 	req.n_cancelled = x->absent.n;
-	req.ranks   = ctl_readonly(ctl_work_ranks_text(&x->w, &x->reserved_ranks));
-	r           = ctl_work_errno(&x->w, ctl_arena_error(x->w.memory))
-			  ?: ctl_work_submit(&x->w, "ExitMaintenance", &req.base);
+	req.ranks       = ctl_readonly(ctl_work_ranks_text(&x->w, &x->reserved_ranks));
+	r               = ctl_work_errno(&x->w, ctl_arena_error(x->w.memory))
+			      ?: ctl_work_submit(&x->w, "ExitMaintenance", &req.base);
 	if (r == -EOPNOTSUPP)
 		r = ctl_older_exit(&x->w, &req);
 	if (r == 0)
