@@ -51,6 +51,10 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 			 "do not reboot these hosts together or with the pool on them. Copy the data "
 			   "elsewhere, or drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)};
 
+	if (pool->status != NULL && pool->status->single_copy) /* that engine drains no values */
+		finding.fix =
+		    FIX(INSPECT, "copy the pool's values elsewhere before a reboot. If only "
+				 "the server restarts, or the values may be lost, add --force");
 	if (loses_data(run, pool, erased))
 		finding.summary =
 		    "these ranks store pools on a ramdisk, so a reboot erases data that "

@@ -54,6 +54,8 @@ await withBrowser(new URL(link).origin, async (context) => {
   await step('the search finds ranks by number and by state', async () => {
     await page.getByLabel('Find ranks').fill('2048');
     await see(page, '#rank-detail strong', 'Rank 2048');
+    await page.getByLabel('Find ranks').fill('rank 204');
+    await see(page, '#ranks .summary', '1 of 2,049 ranks found');
     await page.getByLabel('Find ranks').fill('adminexcluded');
     await see(page, '#ranks .summary', '2 of 2,049 ranks found');
     assert.equal(await page.locator('.cell:not(.dim)').count(), 2);

@@ -83,5 +83,8 @@ export async function checkLayout(page, name) {
       await page.screenshot({ path: join(SCREENSHOTS, `${name}-${width}-${colorScheme}.png`), fullPage: true });
     }
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, `${name} is too wide`);
+    const cut = await page.$$eval('.command code, .advice, #system', (nodes) => nodes
+      .filter((node) => node.scrollWidth > node.clientWidth || node.scrollHeight > node.clientHeight).map((node) => node.textContent));
+    assert.deepEqual(cut, [], `${name} cuts a text`);
   }
 }

@@ -98,6 +98,56 @@ await withBrowser(origin, async (context) => {
     await page.reload();
   });
 
+  await step('lists are sorted and searched by what they show', async () => {
+    const labels = () => page.locator('.pool-title strong').allInnerTexts();
+    const hosts = () => page.locator('#devices td.address').allInnerTexts();
+    await page.route(/api\/pools/, async (route) => {
+      const [entry] = await (await route.fetch()).json();
+      const named = (label, i) => ({ ...entry, pool: { ...entry.pool, label, uuid: `db${i}`, usage: [{ ...entry.pool.usage[0], size: 1e9 * (i + 1) }] } });
+      await route.fulfill({ body: JSON.stringify(['pool10', 'db', 'pool2'].map(named)) });
+    });
+    await page.reload();
+    await see(page, '.pool-title', 'pool10');
+    assert.deepEqual(await labels(), ['db', 'pool2', 'pool10']);
+    await page.getByLabel('Order of pools').selectOption('Largest');
+    assert.deepEqual(await labels(), ['pool2', 'db', 'pool10']);
+    await page.getByLabel('Filter pools').fill('db');
+    await see(page, '#pools .found', '1 of 3 found');
+    await page.unrouteAll({ behavior: 'wait' });
+
+    await see(page, '#devices .summary', '3 on 3 hosts');
+    await page.getByLabel('Order of devices').selectOption('Host');
+    assert.deepEqual(await hosts(), (await hosts()).sort());
+    await page.getByLabel('Filter devices').fill('rank 2');
+    await see(page, '#devices .found', '1 of 3 found');
+    await page.getByLabel('Find ranks').fill('rank 2');
+    await see(page, '#ranks .summary', '1 of 3 ranks found');
+    await page.goto(`${origin}/#events`);
+    await page.reload();
+    await until(() => page.evaluate(() => scrollY > 0));
+    await page.goto(origin);
+  });
+
+  await step('a maintenance is found by its reason, and no OK stands beside its stopped rank', async () => {
+    const host = JSON.parse((await dmg('-j', 'system', 'query', '--ranks=2')).stdout).response.members[0].addr;
+    await see(page, '#verdict strong', /^OK$/);
+    let release;
+    const held = new Promise((resolve) => { release = resolve; });
+    await page.route(/api\/health/, (route) => held.then(() => route.continue()));
+    await dmg('system', 'maintenance', 'enter', host, '--force', '--reason', 'new fan');
+    await page.locator('#rank-2:not(.ok)').waitFor();
+    assert.equal(await page.innerText('#verdict strong'), 'Checking');
+    assert.equal(await page.locator('#connection .ok').count(), 0);
+    release();
+    await page.unrouteAll({ behavior: 'wait' });
+    await page.getByLabel('Find ranks').fill('fan');
+    await see(page, '#ranks .summary', '1 of 3 ranks found');
+    await dmg('system', 'maintenance', 'exit', host);
+    await page.getByLabel('Filter events').fill('maintenance');
+    await see(page, '.events li', 'reservation_release');
+    await page.reload();
+  });
+
   await step('a faulty device and a stopped rank appear without a reload', async () => {
     await see(page, '#verdict strong', /^OK$/);
     const { response } = JSON.parse((await dmg('-j', 'storage', 'query', 'list-devices', '--rank=1')).stdout);
@@ -115,7 +165,7 @@ await withBrowser(origin, async (context) => {
     await see(page, '#devices .summary', /on [12] of 3 hosts, without \d stopped rank/);
     await see(page, '#device-errors .none', 'Not read');
     assert.doesNotMatch(await page.innerText('#device-errors'), /dRPC/);
-    await see(page, '#capacity .summary', /^of [12] of 3 hosts$/);
+    await see(page, '#capacity .summary', /^on [12] of 3 hosts$/);
   });
 
   await step('a problem links to the meaning and the remedy of its check', async () => {
@@ -169,7 +219,7 @@ await withBrowser(origin, async (context) => {
     await see(page, '#banner', 'The system is unreachable');
     await see(page, '#ranks .note', /Old data, from \d+ (s|min) ago/);
     await see(page, '.problems li', 'SYSTEM_UNREACHABLE');
-    assert.equal(await page.getByRole('option').count(), 3);
+    assert.equal(await page.locator('#map').getByRole('option').count(), 3);
     await checkLayout(page, 'unreachable');
   });
 

@@ -32,6 +32,17 @@ add_device() {
 	scenario unformatted
 }
 
+@test "a change of certificates in Chromium" {
+	need_chromium
+	new_host
+	start_server --auto-format
+	await_ranks 1
+	cp -a "$H/certs" "$H/next"
+	"$BIN/daos_server" cert create "$H/own" --key ec:P-256
+	sed -i "s|$H/certs|$H/own|" "$H/conf/control.yml"
+	scenario certificates
+}
+
 @test "three hosts in Chromium" {
 	local i
 	need_chromium

@@ -160,11 +160,16 @@ write_marked_ranks(struct cli_json *j, const struct ctl_overview *o)
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
-	cli_json_key(j, "hosts_in_maintenance");
+	cli_json_key(j, "maintenance");
 	cli_json_array(j);
-	vec_foreach (&o->maintenance, m)
-		if (!str_empty(m->host))
-			cli_json_string(j, m->host);
+	vec_foreach (&o->maintenance, m) {
+		if (str_empty(m->host))
+			continue;
+		cli_json_object(j);
+		cli_json_set_string(j, "host", m->host);
+		cli_json_set_string(j, "reason", m->reason);
+		cli_json_object_end(j);
+	}
 	cli_json_array_end(j);
 }
 
@@ -224,6 +229,10 @@ read_health(struct dmg_console_reader *reader, struct console_read *read, struct
 	if (r != 0)
 		return r;
 	write_health(&read->json, &overview);
+	/* That report is a failed read in all but form, and other certificates may be on disk. */
+	for (size_t i = 0; i < overview.health.n_problems; i++)
+		if (str_eq(overview.health.problems[i].id, "SYSTEM_UNREACHABLE"))
+			reader->connected_at = 0;
 	read->interval_ms = HEALTH_MS + HEALTH_RANK_MS * reader->all->n_ranks;
 	return 0;
 }
@@ -618,6 +627,7 @@ write_events(struct cli_json *j, const struct daosctl_events *events)
 	for (size_t i = 0; i < events->n; i++)
 		write_event(j, events, i);
 	cli_json_array_end(j);
+	cli_json_set_bool(j, "has_older", events->n == EVENTS_SHOWN);
 	dmg_json_events_extent(j, events);
 	cli_json_object_end(j);
 }

@@ -1,7 +1,7 @@
 // The devices section. dmg reads the devices of a large system only when the user asks.
 
 import { badge, button, el, fill } from './dom.js';
-import { count, number, plainError, share, size } from './format.js';
+import { compareNames, count, number, plainError, share, size } from './format.js';
 import { List } from './list.js';
 
 const STATES = {
@@ -53,6 +53,17 @@ const COLUMNS = [
   ['Errors', 'number', (d) => (d.errors === null ? '' : number(d.errors))],
 ];
 
+const urgency = (d) => (d.tone === 'bad' ? 2 : Number(d.tone !== 'ok' || d.warnings.length > 0));
+const highestFirst = (value) => (a, b) => (value(b) ?? -1) - (value(a) ?? -1) || a.rank - b.rank;
+const ORDERS = {
+  'Problems first': highestFirst(urgency),
+  Host: (a, b) => compareNames(a.host, b.host) || a.rank - b.rank,
+  Rank: (a, b) => a.rank - b.rank,
+  Largest: highestFirst((d) => d.bytes),
+  Hottest: highestFirst((d) => d.celsius),
+  'Most errors': highestFirst((d) => d.errors),
+};
+
 function renderTable(devices) {
   const columns = COLUMNS.filter(([, , value]) => devices.some(value));
   return el('table',
@@ -85,7 +96,8 @@ export function createDevices(root, request) {
   let onDemand = false;
   const list = new List(root, {
     rows: 8,
-    text: (d) => `${d.state} ${d.warnings} ${d.host} ${d.name} ${d.uuid} ${d.roles}`,
+    describe: (device) => el('p', COLUMNS.map(([title, , value]) => [title === 'Rank' && title, value(device)])),
+    orders: ORDERS,
     render: renderTable,
   });
 
@@ -93,8 +105,6 @@ export function createDevices(root, request) {
     const hostErrors = data.result?.host_errors ?? {};
     const devices = Object.values(data.result?.host_storage_map ?? {})
       .flatMap(({ hosts, storage }) => (storage.smd_info?.devices ?? []).map((device) => describe(hosts, device)));
-    const urgency = (d) => (d.tone === 'bad' ? 2 : Number(d.tone !== 'ok' || d.warnings.length > 0));
-    devices.sort((a, b) => urgency(b) - urgency(a) || a.rank - b.rank);
     onDemand = data.on_demand;
 
     fill(root.querySelector('.summary'), data.result && [

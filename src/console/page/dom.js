@@ -43,6 +43,9 @@ export function fill(parent, ...children) {
   if (key) parent.querySelector(`[data-key="${CSS.escape(key)}"]`)?.focus({ preventScroll: true });
 }
 
+/** The text of an element, with a blank between its parts. */
+export const textOf = (node) => (node.hasChildNodes() ? [...node.childNodes].map(textOf).join(' ') : node.textContent);
+
 export function button(key, label, click) {
   return el('button', { type: 'button', 'data-key': key, click }, label);
 }

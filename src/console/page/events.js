@@ -1,11 +1,19 @@
 // The events section: the newest entries of the system's history, newest first.
 
 import { badge, button, el } from './dom.js';
-import { count, time } from './format.js';
+import { compareNames, count, time } from './format.js';
 import { List } from './list.js';
 
 const TONES = { error: 'bad', warning: 'warn' };
+const GRAVITY = ['notice', 'warning', 'error'];
 const BURST_MS = 5 * 60 * 1000;
+
+const newestFirst = (a, b) => Date.parse(b.time) - Date.parse(a.time);
+const ORDERS = {
+  Newest: newestFirst,
+  Gravest: (a, b) => GRAVITY.indexOf(b.severity) - GRAVITY.indexOf(a.severity) || newestFirst(a, b),
+  Id: (a, b) => compareNames(a.id, b.id) || newestFirst(a, b),
+};
 
 const context = ({ subject, caller }) => [subject, caller].filter(Boolean).join(' · ');
 
@@ -32,7 +40,7 @@ function foldBursts(events) {
 function renderEvent(event, remark) {
   const tone = TONES[event.severity];
   return el('li',
-    el('p.event-title', el('code', event.id),
+    el('p.event-title', el('code', event.id), event.id.startsWith('reservation_') && badge('planned', 'maintenance'),
       (tone || event.result === 'failed') && badge(tone ?? 'warn', event.result === 'failed' ? 'failed' : event.severity),
       el('time', { datetime: event.time, title: event.time }, time(event.time))),
     event.message && el('p', event.message),
@@ -41,10 +49,10 @@ function renderEvent(event, remark) {
 }
 
 // The filter searches only the events that the page has, so the page says which those are.
-function describeExtent({ events, complete_since: since, complete_seq: seq }) {
+function describeExtent({ events, has_older: hasOlder, complete_since: since, complete_seq: seq }) {
   if (!since) return '';
   const beginning = seq > 1 ? `The history is complete only since ${time(since)}.` : `The history begins at ${time(since)}.`;
-  return `The page has the newest ${count(events.length, 'event')}. ${beginning}`;
+  return `The page has the newest ${count(events.length, 'event')}${hasOlder ? '; dmg system events shows older ones' : ''}. ${beginning}`;
 }
 
 export function createEvents(root) {
@@ -68,7 +76,8 @@ export function createEvents(root) {
 
   const list = new List(root, {
     rows: 8,
-    text: (event) => `${event.id} ${event.severity} ${event.kind} ${event.result} ${event.message} ${context(event)}`,
+    describe: renderEvent,
+    orders: ORDERS,
     fold: foldBursts,
     render: (rows) => el('ol.events', rows.map(renderRow)),
   });

@@ -54,8 +54,15 @@ export const namedRanks = (set) => `${/\D/.test(set) ? 'ranks' : 'rank'} ${set}`
 /** Orders "rack2" before "rack10". */
 export const compareNames = new Intl.Collator('en', { numeric: true }).compare;
 
-/** A test for whether a text holds every word of the query, in any case. */
+function namesRank(text, rank) {
+  return [...text.matchAll(/\branks?\s+(\d[\d,-]*)/g)].flatMap(([, set]) => set.split(',')).some((range) => {
+    const [first, last = first] = range.split('-').filter(Boolean).map(Number);
+    return first <= rank && rank <= last;
+  });
+}
+
+/** A test for whether a text holds every word of the query, in any case. "rank 2" also finds "ranks 0-3". */
 export function matcher(query) {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
-  return (text) => words.every((word) => text.toLowerCase().includes(word));
+  const terms = [...query.toLowerCase().matchAll(/ranks?\s+(\d+)(?!\S)|\S+/g)];
+  return (text) => terms.every(([word, rank]) => (rank ? namesRank(text.toLowerCase(), Number(rank)) : text.toLowerCase().includes(word)));
 }

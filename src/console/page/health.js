@@ -4,7 +4,7 @@ import { badge, button, el, fill, visible } from './dom.js';
 import { count, namedRanks, plainError, time } from './format.js';
 import { List } from './list.js';
 
-const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad' };
+const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad', Checking: 'none' };
 const COPIED_MS = 1500;
 
 export const toneOf = (severity) => TONES[severity] ?? 'bad';
@@ -22,15 +22,14 @@ async function copy(event, text) {
 }
 
 /** Lines break between words. */
-function renderCommand(command, key) {
+function renderCommand(command) {
   return el('p.command',
     el('code', command.split(' ').map((word, i) => [i > 0 && ' ', el('span', word)])),
-    button(`copy-${key}`, 'Copy', (event) => copy(event, command)));
+    button(`copy-${command}`, 'Copy', (event) => copy(event, command)));
 }
 
-function renderFix(lines, index, remark) {
-  return el('div.fix', lines.map(({ text, is_command: isCommand }, i) => (
-    isCommand ? renderCommand(text, `${index}-${i}`) : el('p.advice', text))), remark);
+function renderFix(lines, remark) {
+  return el('div.fix', lines.map(({ text, is_command: isCommand }) => (isCommand ? renderCommand(text) : el('p.advice', text))), remark);
 }
 
 const POOLS_NAMED = 20;
@@ -41,7 +40,7 @@ function subjectOf({ ranks, pool, hosts }) {
 
 /** Causes with their `effects`, the worst first and the muted last. Each has its `similar` ones. */
 function fold(problems, fixes) {
-  const nodes = problems.map((problem, index) => ({ ...problem, index, fix: fixes[index], effects: [], similar: [] }));
+  const nodes = problems.map((problem, index) => ({ ...problem, fix: fixes[index], effects: [], similar: [] }));
   const causes = new Set();
   for (const node of nodes) {
     const cause = nodes[node.caused_by];
@@ -59,8 +58,9 @@ function renderSimilar(similar) {
     && el('p.muted', `Likewise ${count(similar.length, 'more pool')}: ${names}${similar.length > POOLS_NAMED ? ', …' : ''}`);
 }
 
-function renderCheck({ id, index }) {
-  return el('a', { href: `checks.html#${id.toLowerCase()}`, target: '_blank', 'data-key': `check-${index}` }, el('code', id));
+function renderCheck(problem) {
+  const { id } = problem;
+  return el('a', { href: `checks.html#${id.toLowerCase()}`, target: '_blank', 'data-key': `check-${id} ${subjectOf(problem)}` }, el('code', id));
 }
 
 /** `remark` follows the fix. */
@@ -73,7 +73,7 @@ function renderProblem(problem, isEffect, remark) {
       el('p', plainError(problem.summary)),
       renderSimilar(problem.similar),
       until && el('p.muted', `${severity}, muted until ${time(until)}`)),
-    fix && renderFix(fix, problem.index, remark));
+    fix && renderFix(fix, remark));
 }
 
 export function createHealth(root) {

@@ -30,6 +30,9 @@ let polling = false;
 let pollTimer;
 let outageTime = 0; // since when the ranks cannot be read
 let report = { status: '', problems: [] };
+let doubtTime = 0; // the report counts only if it is newer; Infinity until a new one is requested
+let poolUuids; // only a new or a destroyed pool changes the free storage
+let hasScrolled = false;
 
 function request(section, text = '') {
   requests[section] = text;
@@ -43,11 +46,15 @@ const rankView = createRanks(byId('ranks'), deviceView.showHost);
 const systemView = createOverview(byId('overview'));
 const health = new Section('health', (data) => {
   report = data;
-  showHealth(report);
   for (const view of [poolView, rankView, systemView]) view.showHealth(report);
 });
 const ranks = new Section('ranks', rankView.show);
-const pools = new Section('pools', poolView.show);
+const pools = new Section('pools', (data) => {
+  const uuids = data.map(({ pool }) => pool.uuid).join();
+  if (uuids !== (poolUuids ?? uuids)) outdated.add(capacity);
+  poolUuids = uuids;
+  poolView.show(data);
+});
 const devices = new Section('devices', deviceView.show);
 const overview = new Section('overview', systemView.show);
 const capacity = new Section('capacity', createCapacity(byId('capacity')));
@@ -56,6 +63,9 @@ const sections = [overview, capacity, health, ranks, pools, devices, new Section
 // A change in one section probably means changes in these, so they are read early.
 const followers = new Map([[ranks, [health, pools, capacity]], [health, [ranks, pools, devices, overview]]]);
 const outdated = new Set();
+
+/** The ranks have changed since the last report, so its OK may be untrue. */
+const isInDoubt = () => report.status === 'OK' && !health.isNewerThan(doubtTime);
 
 function pageState() {
   if (disconnected) {
@@ -76,18 +86,32 @@ function pageState() {
   if (ranks.status.notice) return { tone: 'bad', name: 'No leader' };
   if (ranks.root.dataset.state !== 'current') return { tone: 'busy', name: 'Waiting' };
   // The header stays in view, so it must not look better than the system is.
-  if (health.root.dataset.state !== 'current') return { tone: 'none', name: 'Live' };
+  if (health.root.dataset.state !== 'current' || isInDoubt()) return { tone: 'none', name: 'Live' };
   return { tone: toneOf(report.status), name: report.status === 'OK' ? 'Live' : `Live · ${report.status}` };
+}
+
+let drawn = {};
+function drawHealth() {
+  const inDoubt = isInDoubt();
+  if (report.status === '' || (drawn.report === report && drawn.inDoubt === inDoubt)) return;
+  showHealth(inDoubt ? { ...report, status: 'Checking', count: 'The ranks have changed' } : report);
+  drawn = { report, inDoubt };
 }
 
 function drawState() {
   outageTime = ranks.status.error ? outageTime || Date.now() : 0;
   for (const section of sections) section.drawState({ disconnected, outageTime });
+  drawHealth();
   const { tone, name, title, text } = pageState();
   fill(byId('connection'), badge(tone, name));
   fill(byId('banner'), title && [el('strong', title), el('p', text)]);
-  const known = !document.hidden && !title && health.root.dataset.state === 'current';
+  const known = !document.hidden && !title && health.root.dataset.state === 'current' && !isInDoubt();
   document.title = `${known ? report.status : name} · DAOS console`;
+  // The browser has looked for the section before the page showed it.
+  if (!hasScrolled && sections.every(({ root }) => root.dataset.state !== 'loading')) {
+    byId(location.hash.slice(1))?.scrollIntoView();
+    hasScrolled = true;
+  }
 }
 
 /** Shows the dashboard, or with a key of SIGN_IN_TEXTS why it cannot be shown. */
@@ -107,9 +131,11 @@ function showPage(reason) {
 }
 
 async function updateSection(section, status) {
+  const wasEmpty = section.root.dataset.state === 'loading';
   if (section === ranks && Boolean(status.error) !== Boolean(ranks.status.error)) outdated.add(health);
   if (!await section.update(status) || !signedIn) return;
   if (status.version > 1) followers.get(section)?.forEach((follower) => outdated.add(follower));
+  if (status.version > 1 && section === ranks && !wasEmpty) doubtTime = Infinity;
   drawState();
 }
 
@@ -119,6 +145,7 @@ function requestOutdated() {
     const { interval_ms: intervalMs, reading } = section.status;
     if (reading || section.ageMs < intervalMs / 4) continue;
     if (intervalMs > 0) requests[section.name] ??= '';
+    if (section === health && doubtTime === Infinity) doubtTime = Date.now();
     outdated.delete(section);
   }
 }

@@ -30,7 +30,7 @@ export function createOverview(root) {
       draw();
     },
     showHealth(report) {
-      inMaintenance = report.hosts_in_maintenance;
+      inMaintenance = report.maintenance.map(({ host }) => host);
       draw();
     },
   };
@@ -43,7 +43,7 @@ export function createCapacity(root) {
       hostsRead < hosts && share(hostsRead, hosts, 'host'),
       ranksRead < ranks && (ranks !== hosts || ranksRead !== hostsRead) && share(ranksRead, ranks, 'rank'),
     ].filter(Boolean);
-    fill(root.querySelector('.summary'), parts.length > 0 && `of ${parts.join(', ')}`);
+    fill(root.querySelector('.summary'), parts.length > 0 && `on ${parts.join(', ')}`);
     fill(root.querySelector('.content'), facts(total === 0 ? { Total: 'Unknown' } : {
       Total: size(total),
       SCM: size(scm.total),

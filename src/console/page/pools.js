@@ -1,7 +1,7 @@
 // The pools section: state and space of each pool.
 
 import { badge, el, facts, fill } from './dom.js';
-import { count, namedRanks, number, plainError, rankSet, size } from './format.js';
+import { compareNames, count, namedRanks, number, plainError, rankSet, size } from './format.js';
 import { List } from './list.js';
 
 const TIER_NAMES = { SCM: 'SCM', NVME: 'NVMe' };
@@ -54,10 +54,20 @@ function renderPool(pool) {
       (pool.usage ?? []).map((tier, i) => tier.size > 0 && renderTier(pool, tier, i))));
 }
 
+const byName = (a, b) => compareNames(a.label || a.uuid, b.label || b.uuid);
+const highestFirst = (value) => (a, b) => value(b) - value(a) || byName(a, b);
+const ORDERS = {
+  'Problems first': highestFirst((pool) => Math.max(...badges(pool).map(([tone]) => GRAVITY.indexOf(tone)))),
+  Name: byName,
+  Largest: highestFirst((pool) => (pool.usage ?? []).reduce((sum, tier) => sum + tier.size, 0)),
+  Fullest: highestFirst((pool) => Math.max(0, ...pool.usedPercent ?? [])),
+};
+
 export function createPools(root) {
   const list = new List(root, {
     rows: 8,
-    text: (pool) => `${pool.label ?? ''} ${pool.uuid} ${badges(pool).map(([, text]) => text)}`,
+    describe: renderPool,
+    orders: ORDERS,
     render: (pools) => el('ul.pools', pools.map(renderPool)),
   });
   let entries = [];
@@ -73,8 +83,6 @@ export function createPools(root) {
       fullest: summaries.get(pool.uuid)?.fullest_percent ?? [],
       fullness: fullness.get(pool.label || pool.uuid),
     }));
-    const gravity = new Map(pools.map((pool) => [pool, Math.max(...badges(pool).map(([tone]) => GRAVITY.indexOf(tone)))]));
-    pools.sort((a, b) => gravity.get(b) - gravity.get(a));
     fill(root.querySelector('.summary'), pools.length > 0 && number(pools.length));
     list.show(pools, 'The system has no pools.');
   }

@@ -8,7 +8,7 @@ import { groupBy, RankMap, stateOf } from './rank-map.js';
 function searchTest(query) {
   if (/^\s*\d+\s*$/.test(query)) return (member) => member.rank === Number(query);
   const matches = matcher(query);
-  return (member) => matches(`${member.addr} ${member.fault_domain} ${member.state} ${member.condition} ${member.info}`);
+  return (member) => matches(`rank ${member.rank} ${member.addr} ${member.fault_domain} ${member.state} ${stateOf(member).name} ${member.info}`);
 }
 
 /** `showDevices(member)` is called when the user asks for the devices of a rank's host. */
@@ -16,6 +16,7 @@ export function createRanks(root, showDevices) {
   const search = root.querySelector('input');
   let recorded = [];
   let marked = new Map(); // the conditions that are not the recorded states, by rank
+  let reasons = new Map(); // of the maintenance, by host
   let members = [];
 
   const map = new RankMap(root.querySelector('#map'), (member) => {
@@ -53,7 +54,11 @@ export function createRanks(root, showDevices) {
   });
 
   function draw() {
-    members = recorded.map((member) => ({ ...member, condition: marked.get(member.rank) ?? member.state }));
+    members = recorded.map((member) => ({
+      ...member,
+      condition: marked.get(member.rank) ?? member.state,
+      info: reasons.get(member.addr) || member.info,
+    }));
     const byState = [...groupBy(members, (member) => member.condition).values()].sort((a, b) => b.length - a.length);
     fill(root.querySelector('#legend'), byState.map((group) => {
       const { name, tone } = stateOf(group[0]);
@@ -70,8 +75,10 @@ export function createRanks(root, showDevices) {
     },
     showHealth(report) {
       const next = new Map(report.ranks.map(({ rank, condition }) => [rank, condition]));
-      const isSame = next.size === marked.size && [...next].every(([rank, condition]) => marked.get(rank) === condition);
+      const nextReasons = new Map(report.maintenance.map(({ host, reason }) => [host, reason]));
+      const isSame = JSON.stringify([...next, ...nextReasons]) === JSON.stringify([...marked, ...reasons]);
       marked = next;
+      reasons = nextReasons;
       if (!isSame) draw();
     },
   };

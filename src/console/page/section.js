@@ -32,6 +32,11 @@ export class Section {
     this.root.dataset.state = 'loading';
   }
 
+  /** Whether the data on the page comes from a read that ended after that time. */
+  isNewerThan(time) {
+    return this.#dataTime > time;
+  }
+
   get ageMs() {
     return Date.now() - this.#dataTime;
   }

@@ -167,6 +167,7 @@ add_reservation(struct ctl_overview *o, const Admin__Reservation *r)
 				      .kind     = ctl_reservation_kind(r),
 				      .state    = ctl_reservation_state(r),
 				      .ranks    = r->ranks,
+				      .reason   = r->reason,
 				      .progress = ""};
 
 	if (reservation_is_power_on(r) && !str_empty(r->reason))

@@ -57,7 +57,7 @@ struct ctl_rebuild {
 
 struct ctl_maintenance {
 	const char *host; /* empty for work on the whole system */
-	const char *kind, *state, *ranks;
+	const char *kind, *state, *ranks, *reason;
 	const char *progress; /* in words; empty: the leader has nothing to do for it */
 	const char *outage;   /* why the ranks are awaited after a stop or an outage; else NULL */
 };
