@@ -346,7 +346,6 @@ extend_send_done(void *arg, const struct srv_outcome *outcome)
 	return x->resp != NULL ? SRV_STEP_NEXT : -ENOMEM;
 }
 
-/* Each change of the map checks what it needs. */
 /* The real request meets this check on its way to the engine. */
 static int
 extend_check_erasure(void *arg)
@@ -356,6 +355,7 @@ extend_check_erasure(void *arg)
 	return srv_pool_step_check_erasure(x->s, &x->op, &x->req->base);
 }
 
+/* Each change of the map checks what it needs. */
 static const struct srv_step extend_steps[] = {
     {"check the request", SRV_NEEDS_LEADER, .start = extend_check, .only_if = is_dry_run},
     {"find the pool", SRV_NEEDS_LEADER, .start = extend_resolve, .only_if = has_upstream_engine},
