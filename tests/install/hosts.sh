@@ -9,6 +9,7 @@ hosts_release=0.10.0
 hosts_suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release) # for which the packages are built
 declare -gA hosts_address=([host1]=192.0.2.1 [host2]=192.0.2.2 [host3]=192.0.2.3 [host4]=192.0.2.4
 	[control]=192.0.2.10 [client1]=192.0.2.11)
+hosts_further=()
 
 # hosts_select DIR SET: the other functions act on this set of containers.
 hosts_select() {
@@ -18,6 +19,25 @@ hosts_select() {
 	hosts_set=$hosts_dir/sets/$2
 	hosts_shared=$hosts_set/check
 	mkdir -p "$hosts_dir"/{sets,repositories}
+	load_further_hosts "$hosts_set"
+}
+
+# name_further_hosts HOST...: the set has these besides the usual ones, at 192.0.2.101 and up.
+name_further_hosts() {
+	local name last=100
+	for name in "${hosts_further[@]}"; do unset "hosts_address[$name]"; done
+	hosts_further=("$@")
+	for name; do
+		[[ $name =~ ^[a-z][a-z0-9]*$ && -z ${hosts_address[$name]:-} ]] || die "'$name' is no name for a further host"
+		hosts_address[$name]=192.0.2.$((++last))
+	done
+}
+
+# load_further_hosts SET_DIR
+load_further_hosts() {
+	local names=()
+	[ ! -e "$1/further" ] || read -ra names <"$1/further"
+	name_further_hosts "${names[@]}"
 }
 
 # Prints the process that runs the set, and fails if there is none.
@@ -64,10 +84,10 @@ describe_host() {
 	cp "$hosts_set/id_ed25519.pub" "$changes/root/.ssh/authorized_keys"
 }
 
-# Root has the key of all hosts, and the working tree's collection.
+# describe_control_host SUITE [HOST]: root has the key of all hosts, and the working tree's collection.
 describe_control_host() {
-	local home=$hosts_set/control/changes/root galaxy=$top/packaging/ansible/galaxy.yml link
-	describe_host control control "$1"
+	local home=$hosts_set/${2:-control}/changes/root galaxy=$top/packaging/ansible/galaxy.yml link
+	describe_host "${2:-control}" control "$1"
 	cp -p "$hosts_set/id_ed25519" "$home/.ssh/"
 	[ -e "$galaxy" ] || return 0
 	link=$home/.ansible/collections/ansible_collections/$(sed -n 's/^namespace: //p' "$galaxy")/$(sed -n 's/^name: //p' "$galaxy")
@@ -87,18 +107,22 @@ describe_set() (
 	rm -rf "$hosts_set"
 	mkdir -p "$hosts_shared" "$hosts_set/repositories"
 	ssh-keygen -q -t ed25519 -N '' -C control -f "$hosts_set/id_ed25519"
-	describe_control_host "$1"
+	echo "${hosts_further[*]}" >"$hosts_set/further"
 	for host in "${!hosts_address[@]}"; do
-		[ "$host" = control ] || describe_host "$host" system "$hosts_suite"
+		case $host in
+		control*) describe_control_host "$1" "$host" ;;
+		*) describe_host "$host" system "$hosts_suite" ;;
+		esac
 	done
 	copy_repositories
 )
 
-# hosts_up SUITE: boots empty hosts in place of the set's earlier ones. SUITE is the Debian of the control host.
+# hosts_up SUITE [HOST...]: boots empty hosts in place of the set's earlier ones. SUITE is the Debian of the control host.
 hosts_up() {
 	local host deadline
 	[[ ${1:-} = "$hosts_suite" || ${1:-} = trixie ]] || die "the control host runs this machine's Debian, $hosts_suite, or trixie"
 	hosts_down
+	name_further_hosts "${@:2}"
 	describe_set "$1"
 	step "containers"
 	setsid --fork unshare --net --mount "$top/tests/install/hosts-keeper" "$hosts_set" </dev/null >"$hosts_set/log" 2>&1
