@@ -12,18 +12,33 @@ same() { [ "$1" = "$2" ] || die "line ${BASH_LINENO[0]} expects something else: 
 
 # ---- playbooks ----
 
+# Runs a command in the home of `user` on the host `controller`.
+as_user() { hosts_on "${controller:-control}" runuser -u "${user:-root}" -- sh -c 'cd && exec "$@"' - "$@"; }
+
 # The output of the last run is in `last`, and that of all runs in `output`.
 run_playbook() {
 	local status=0 began=$SECONDS
-	hosts_on control env ANSIBLE_INVENTORY=inventory.yml ANSIBLE_LOG_PATH=/check/ansible.log PYTHONDONTWRITEBYTECODE=1 \
+	# shellcheck disable=SC2086 # options
+	as_user env ANSIBLE_INVENTORY=inventory.yml ANSIBLE_LOG_PATH=/check/ansible.log PYTHONDONTWRITEBYTECODE=1 \
 		ANSIBLE_PIPELINING="${pipelining:-false}" \
-		ansible-playbook "daos.control_plane.$1" -vvv --diff "${@:2}" </dev/null 2>&1 |
+		ansible-playbook "daos.control_plane.$1" ${verbosity--vvv --diff} "${@:2}" </dev/null 2>&1 |
 		tee -a "$hosts_shared/output" >"$hosts_shared/last" || status=$?
 	echo "$*: status $status after $((SECONDS - began)) s"
 	return $status
 }
 play() { run_playbook "$@" || die "the playbook has failed; see $hosts_shared/last"; }
 play_fails() { ! run_playbook "$@" || die "the playbook has not failed; see $hosts_shared/last"; }
+# The check must fail for the reason for which the run does, and neither may change anything.
+check_and_run_fail() {
+	local before reason
+	before=$(state)
+	play_fails "$@" --check
+	reason=$(reason_of_failure)
+	play_fails "$@"
+	same "$reason" "$(reason_of_failure)"
+	same "$before" "$(state)"
+}
+reason_of_failure() { sed -n '/FAILED!/,$p' "$hosts_shared/last" | grep -m 1 '^ *"msg": '; }
 # The lines that begin with <HOST> are the raw exchange, which a user sees only with -vvv.
 said() { grep -v '^<' "$hosts_shared/last" | grep -E -e "$1" >/dev/null || die "$hosts_shared/last lacks: $1"; }
 
@@ -76,7 +91,7 @@ processes() { describe "pgrep -x 'daos_[sea][^_]*'" "${servers[@]}" client1; }
 state() {
 	describe "find /etc/daos /run/daos-ansible -type f -printf '%p %T@\n' 2>/dev/null | sort
 		find $ca -type f -exec cksum {} + 2>/dev/null | sort
-		dpkg-query -W 'daos-*'
+		dpkg-query -W 'daos-*' 2>/dev/null || true
 		for pid in \$(pgrep -x 'daos_[sea][^_]*'); do echo \$pid; head -c 12 /proc/\$pid/maps; done" \
 		control "${servers[@]}" client1
 }
@@ -115,7 +130,7 @@ find_no_key() {
 	on control 'grep -lFf /check/pieces /check/output /check/ansible.log || test $? = 1' | { ! grep .; } || die "a key was printed"
 	for host in "${!hosts_address[@]}"; do
 		same '' "$(on "$host" 'journalctl --all -o verbose | grep -cFf /check/pieces | grep -vx 0 || true
-			grep -rlsFf /check/pieces /var/log /tmp /var/tmp /root /run/daos-ansible --exclude-dir=.ssh' || true)"
+			grep -rlsFf /check/pieces /var/log /tmp /var/tmp /dev/shm /home /root /run/daos-ansible --exclude-dir=.ssh' || true)"
 		[ "$host" = control ] ||
 			same '' "$(on "$host" 'grep -rlsFf /check/ca-pieces /etc /home /srv /root /run /tmp /var' || true)"
 	done

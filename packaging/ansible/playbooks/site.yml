@@ -1,36 +1,34 @@
 ---
-# Sets up new hosts, and applies a changed inventory or template. See docs/ansible.md.
-- name: Compare the hosts with the inventory, and set up new servers
-  hosts: daos_servers:daos_admins:daos_clients
+# Sets up new servers and administrators' hosts, and applies a changed inventory or template. See docs/ansible.md.
+- name: Compare the hosts with the inventory, and set up new ones
+  hosts: "{{ 'daos_servers:daos_admins' if query('daos.control_plane.selected', 'daos_servers', 'daos_admins') else 'all:localhost' }}"
   gather_facts: false
   any_errors_fatal: true
   vars:
-    daos_reason: ansible site
+    daos_playbook: site
+    daos_scope: [server, admin]
   tasks:
-    - name: Compare the hosts with the inventory, and set up new servers
+    - name: Compare the hosts with the inventory, and set up new ones
       ansible.builtin.import_role:
         name: daos.control_plane.system
         tasks_from: site_prepare
 
-- name: Change one server
-  hosts: daos_servers
+- name: Change one server at a time
+  hosts: "{{ hostvars.localhost.daos_order | default('!all') }}"
   gather_facts: false
   serial: 1
   vars:
-    daos_reason: ansible site
+    daos_playbook: site
+    daos_scope: [server, admin]
   tasks:
-    - name: Change one server
+    - name: Change the server
       ansible.builtin.include_role:
         name: daos.control_plane.system
         tasks_from: site_server
-      when: daos_has_step
+      when: inventory_hostname in daos_plan.steps
 
-- name: Bring the other hosts and the engines up to date
-  hosts: daos_servers:daos_admins:daos_clients
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Bring the other hosts and the engines up to date
-      ansible.builtin.import_role:
+    - name: Bring the engines up to date, after the last server
+      ansible.builtin.include_role:
         name: daos.control_plane.system
         tasks_from: site_finish
+      when: inventory_hostname == hostvars.localhost.daos_order | last

@@ -1,25 +1,14 @@
 """Creates and renews the certificates and the bundles in the CA's directory."""
 from pathlib import Path
-from typing import Dict, List, Optional
+from typing import List
 
 from ..module_utils.programs import Failure, Json
-from ..plugin_utils.control import Action, create_bundles, daos_server
+from ..plugin_utils.bundles import ca_directory, create_bundles, daos_server, list_certificates, update_bundles
+from ..plugin_utils.control import Action
 
 ROLES = ("server", "admin", "agent")
 # Has the serial number of server.crt after a complete renewal, so that a repeated run only installs it.
 STAMP = "renewed-by-ansible"
-
-
-def list_certificates(directory: Path) -> Dict[str, Json]:
-    """By the names of their files. The command fails for an expired certificate, but lists it."""
-    answer = daos_server("cert", "show", str(directory))
-    found = {Path(entry["path"]).stem: entry for entry in reversed(answer.response.get("certificates", []))
-             if Path(entry["path"]).parent.name != "clients"}
-    if "daosCA" not in found:
-        raise Failure(f"New and renewed certificates need the CA. Bring its directory back to {directory} and let "
-                      "Ansible's user own it, or set daos_ca_dir. Only a run without --limit on empty hosts creates "
-                      f"a CA.\n{answer.error}")
-    return found
 
 
 def renew(directory: Path, params: Json, dry_run: bool) -> Json:
@@ -59,21 +48,17 @@ def renew(directory: Path, params: Json, dry_run: bool) -> Json:
 
 
 class ActionModule(Action):
-    ARGUMENTS = {"days": {"type": "int", "required": True}, "create": {"type": "bool", "default": False},
+    ARGUMENTS = {"system": {"type": "dict", "required": True}, "days": {"type": "int", "required": True},
                  "renew": {"type": "bool", "default": False}, "revocations": {},
                  "issued": {"type": "list", "elements": "str", "default": []}}
 
-    def perform(self, params: Json, task_vars: Optional[Json]) -> Json:
-        directory = Path(params["system"]["ca_dir"]).expanduser().absolute()
-        is_new = params["create"] and not any(directory.glob("**/daosCA.crt"))
-        result: Json = {"changed": is_new}
-        if params["renew"]:
-            result = renew(directory, params, self._task.check_mode)
-        elif not is_new:
-            list_certificates(directory)
-        if self._task.check_mode:
-            return result
-        options = ["--days", str(params["days"])] if is_new else ["--force"]
-        answer = create_bundles(str(directory), params["system"], *options)
-        result["changed"] |= any(file["action"] in ("created", "replaced") for file in answer.response["files"])
+    def perform(self, params: Json, task_vars: Json) -> Json:
+        directory = ca_directory(params["system"])
+        if not params["renew"]:
+            if not self._task.check_mode:
+                create_bundles(directory, params["system"], "--days", str(params["days"]))
+            return {"changed": True}
+        result = renew(directory, params, self._task.check_mode)
+        if not self._task.check_mode:
+            result["changed"] |= update_bundles(params["system"])[0]
         return result

@@ -1,6 +1,7 @@
 """Runs the programs of the control plane on a host, and turns their errors into the failure of a task."""
 import json
 import os
+import pwd
 import shutil
 from typing import Any, Callable, Dict, List, Optional, Sequence
 
@@ -18,6 +19,30 @@ class Failure(Exception):
 
 def find(name: str) -> Optional[str]:
     return shutil.which(name, path=os.pathsep.join([RPM_DIRECTORY, os.environ.get("PATH", ""), "/usr/local/bin"]))
+
+
+def find_certificate_holder() -> Optional[pwd.struct_passwd]:
+    """The user who has logged in, if that user has a configuration of dmg. Root may not see into a home on NFS."""
+    own = os.geteuid()
+    login = own == 0 and (os.environ.get("SUDO_USER") or os.environ.get("DOAS_USER"))
+    try:
+        user = pwd.getpwnam(login) if login else pwd.getpwuid(own)
+    except KeyError:
+        return None
+    os.seteuid(user.pw_uid)
+    try:
+        path = os.environ.get("DAOS_CONTROL_CONFIG") or f"{user.pw_dir}/.daos_control.yml"
+        return user if os.path.lexists(path) else None
+    finally:
+        os.seteuid(own)
+
+
+def as_certificate_holder() -> List[str]:
+    user = find_certificate_holder()
+    if user is None or user.pw_uid == os.geteuid():
+        return []
+    return ["setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--init-groups",
+            "env", f"HOME={user.pw_dir}"]
 
 
 class Answer:
@@ -53,7 +78,8 @@ class Host:
         program = find(argv[0])
         if program is None:
             raise Failure(f"{argv[0]} is not installed on {os.uname().nodename}. Run the playbook site for that host.")
-        status, stdout, stderr = self.module.run_command([program, *argv[1:]], data=stdin, binary_data=True,
+        prefix = as_certificate_holder() if argv[0] == "dmg" and "bundle" not in argv else []
+        status, stdout, stderr = self.module.run_command([*prefix, program, *argv[1:]], data=stdin, binary_data=True,
                                                          expand_user_and_vars=False)
         return Answer(argv, status, stdout, stderr)
 

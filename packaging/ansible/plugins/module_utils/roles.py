@@ -1,4 +1,5 @@
 """The state of a host's roles: their programs, files and services."""
+import glob
 import json
 import os
 import re
@@ -12,20 +13,38 @@ FILES = {"server": "daos_server.yml", "admin": "daos_control.yml", "client": "da
 STATE_DIRECTORY = "/run/daos-ansible"
 
 
-def is_configured(role: str) -> bool:
-    """Upstream's packages install files that have only comments."""
+def read(path: str) -> str:
+    """Empty for a missing file."""
     try:
-        with open(f"/etc/daos/{FILES[role]}", encoding="utf-8-sig", errors="replace") as file:
-            return any(not re.match(r"\s*(---\s*)?(#|$)", line) for line in file)
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            return file.read()
     except FileNotFoundError:
-        return False
+        return ""
 
 
-def write_state(name: str, text: str) -> None:
-    os.makedirs(STATE_DIRECTORY, exist_ok=True)
-    with open(f"{STATE_DIRECTORY}/{name}.new", "w", encoding="utf-8") as file:
+def write(path: str, text: str) -> None:
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(f"{path}.new", "w", encoding="utf-8") as file:
         file.write(text)
-    os.replace(file.name, f"{STATE_DIRECTORY}/{name}")
+    os.replace(file.name, path)
+
+
+def read_settings(role: str) -> str:
+    """Upstream's packages install files that have only comments."""
+    return re.sub(r"(?m)(^|\s)#.*|^---\s*$", "", read(f"/etc/daos/{FILES[role]}")).strip()
+
+
+def has_rank() -> bool:
+    """Whether a superblock on mounted storage has one. Hosts have no YAML parser, so every path is tried."""
+    paths: List[str] = [glob.escape(path) for path in re.findall(r"/[^\s'\",\]}]+", read_settings("server"))]
+    return any(re.search(r"(?mi)^validrank: true", read(file)) for path in paths
+               for place in ("", "daos_control/engine*/") for file in glob.glob(f"{path}/{place}superblock"))
+
+
+def list_unselected(host: Host, roles: List[str]) -> List[str]:
+    """The roles for which daos_switch has selected upstream's program."""
+    return [role for role in roles if find("daos_switch") and find(PROGRAMS[role]) and
+            host.run("daos_switch", "status", role.replace("client", "agent")).text.strip() == "upstream"]
 
 
 class Service:
@@ -44,14 +63,10 @@ class Service:
         self.process = f"/proc/{self.properties['MainPID']}/exe"
 
     def noted(self) -> Set[str]:
-        try:
-            with open(f"{STATE_DIRECTORY}/{self.unit}", encoding="utf-8") as file:
-                return set(json.load(file).get(self.properties["InvocationID"], []))
-        except FileNotFoundError:
-            return set()
+        return set(json.loads(read(f"{STATE_DIRECTORY}/{self.unit}") or "{}").get(self.properties["InvocationID"], []))
 
     def note(self, actions: Iterable[str]) -> None:
-        write_state(self.unit, json.dumps({self.properties["InvocationID"]: sorted(actions)}))
+        write(f"{STATE_DIRECTORY}/{self.unit}", json.dumps({self.properties["InvocationID"]: sorted(actions)}))
 
     def is_upstreams(self) -> bool:
         return self.running and os.readlink(self.process) == f"/usr/bin/{self.unit}" and not self.is_installed()

@@ -43,7 +43,12 @@ class Health:
         # A system that has lost its database has this problem too, but health offers no format for it.
         self.unformatted = any(action["action"] == "format-system" for problem in self.problems
                                if problem["id"] == "SYSTEM_UNFORMATTED" for action in problem["actions"])
+        self.reaches_servers = bool(answer.response) and "SYSTEM_UNREACHABLE" not in ids
         self.answers = bool(answer.response) and (self.unformatted or not ids & NO_SERVICE)
+
+    def outdated_ranks(self) -> Set[int]:
+        return {rank for problem in self.problems for action in problem["actions"]
+                if action["action"] == "rolling-restart" for rank in ranks_of(action["ranks"])}
 
     def errors(self) -> Set[str]:
         """One text for each subject, so that an error which spreads is new, and one which recedes is not."""
@@ -95,9 +100,10 @@ class Members:
         """A host's name may lead to another of its networks than the one by which the system knows it."""
         addresses = resolve(name) | set(own_addresses)
         ranks = [rank for address in sorted(addresses) for rank in self.ranks.get(address, [])]
-        reasons = [entry["reason"] or entry["kind"] for entry in self.reservations
+        entries = [entry for entry in self.reservations
                    if entry["kind"] in ("maintenance", "removal") and ip_of(entry["host"]) in addresses]
         return {"address": ranks[0]["addr"] if ranks else "",
                 "ranks": [rank["rank"] for rank in ranks if rank["state"] != "adminexcluded"],
                 "replica": bool(addresses.intersection(self.replicas)),
-                "maintenance": reasons[0] if reasons else ""}
+                "maintenance": entries[0]["reason"] or entries[0]["kind"] if entries else "",
+                "phase": entries[0]["state"] if entries else ""}

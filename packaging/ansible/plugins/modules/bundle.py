@@ -13,6 +13,7 @@ description:
 options:
   configure: {description: The roles whose configuration is installed., type: list, elements: str, default: []}
   certify: {description: The roles whose certificates are installed., type: list, elements: str, default: []}
+  sets_up: {description: The certified roles are new on this host., type: bool, default: false}
   system: {description: 'The C(servers), C(replicas), C(template) and C(ca_dir).', type: dict, required: true}
 """
 
@@ -61,6 +62,8 @@ def converge(host: Host, role: str, bundle: str, options: List[str], result: Jso
 def install_all(host: Host) -> Json:
     result: Json = {"changed": False, "differs": [], "diff": [], "notices": [],
                     "needs": {role: [] for role in PROGRAMS}, "causes": {role: {} for role in PROGRAMS}}
+    for role, bundle in host.params["trials"].items():
+        install(host, role, bundle, "--replace-ca", "--dry-run")
     for role, bundle in host.params["certificates"].items():
         converge(host, role, bundle, ["--keep-config"], result)
     for role, bundle in host.params["configurations"].items():
@@ -69,5 +72,5 @@ def install_all(host: Host) -> Json:
 
 
 if __name__ == "__main__":
-    run_module(install_all, certificates={"type": "dict", "required": True, "no_log": True},
-               configurations={"type": "dict", "required": True, "no_log": True})
+    BUNDLES = {"type": "dict", "default": {}, "no_log": True}
+    run_module(install_all, trials=BUNDLES, certificates=BUNDLES, configurations=BUNDLES)

@@ -11,11 +11,11 @@ description:
   - Runs on an administrator's host. C(report) says what it has done, and has the commands for what it has left.
   - It never formats a host that has a rank in the system, whose storage may merely be unmounted.
 options:
-  servers: {description: The names of the servers to work on., type: list, elements: str, required: true}
-  addresses: {description: The own addresses of each server., type: list, elements: list, required: true}
-  others: {description: The inventory's other servers., type: list, elements: str, required: true}
+  servers: {description: The C(hosts) of C(system_info)., type: dict, required: true}
+  all_names: {description: The names of all servers of the inventory., type: list, elements: str, required: true}
   replicas: {description: The names of the replicas., type: list, elements: str, required: true}
   started: {description: The servers whose ranks are starting., type: list, elements: str, default: []}
+  changing: {description: The servers whose engines get new settings., type: list, elements: str, default: []}
   format: {description: Format the servers that have no rank., type: bool, default: false}
   restart: {description: Run the rolling restart., type: bool, default: false}
   drain: {description: Give it C(--drain)., type: bool, default: false}
@@ -31,8 +31,11 @@ class Engines:
         self.health = await_health(host, lambda health: health.answers)
         self.unformatted = self.health.unformatted
         self.members = Members(host, self.health.answers and not self.unformatted)
-        self.servers: Dict[str, Json] = {name: self.members.describe(name, addresses) for name, addresses
-                                         in zip(self.params["servers"], self.params["addresses"])}
+        self.servers: Dict[str, Json] = {server["name"]: self.members.describe(server["name"], server["addresses"])
+                                         for server in self.params["servers"].values()}
+
+    def names_of(self, option: str) -> List[str]:
+        return [self.params["servers"][host]["name"] for host in self.params[option]]
 
     def change(self, *argv: str) -> None:
         self.changed = True
@@ -40,9 +43,11 @@ class Engines:
         if not self.host.dry_run:
             dmg(self.host, *argv)
             self.health = Health(self.host)
+        elif not self.params["started"] and not any(server["maintenance"] for server in self.servers.values()):
+            dmg(self.host, *(word for word in argv if word != "--wait"), "--dry-run")
 
     def await_started(self) -> None:
-        ranks = [rank for name in self.params["started"] if not self.servers[name]["maintenance"]
+        ranks = [rank for name in self.names_of("started") if not self.servers[name]["maintenance"]
                  for rank in self.servers[name]["ranks"]]
         if ranks and not self.host.dry_run:
             answer = self.host.attempt("dmg", "system", "start", "--wait", "--ranks", ",".join(map(str, ranks)))
@@ -89,14 +94,15 @@ class Engines:
                 self.restart_ranks(ranks_of(entry["ranks"]))
                 if self.host.dry_run or not self.params["restart"]:
                     return
-        outdated = {rank for problem in self.health.problems for action in problem["actions"]
-                    if action["action"] == "rolling-restart" for rank in ranks_of(action["ranks"])}
+        outdated = self.health.outdated_ranks()
+        if self.host.dry_run:
+            outdated.update(*(self.servers[name]["ranks"] for name in self.names_of("changing")))
         if outdated & ours:
             self.restart_ranks(outdated & ours)
 
     def name_unlisted(self) -> None:
-        listed = {address for addresses in self.params["addresses"] for address in addresses}
-        unlisted = set(self.members.ranks).difference(listed, *map(resolve, [*self.servers, *self.params["others"]]))
+        listed = {address for server in self.params["servers"].values() for address in server["addresses"]}
+        unlisted = set(self.members.ranks).difference(listed, *map(resolve, self.params["all_names"]))
         if unlisted:
             hosts = ",".join(sorted(unlisted))
             self.report.append(f"Not in the inventory: {hosts}. Only to retire them: dmg system remove {hosts}")
@@ -116,6 +122,6 @@ def converge(host: Host) -> Json:
 if __name__ == "__main__":
     NAMES = {"type": "list", "elements": "str", "required": True}
     OFF = {"type": "bool", "default": False}
-    run_module(converge, servers=NAMES, others=NAMES, replicas=NAMES,
-               addresses={"type": "list", "elements": "list", "required": True},
-               started={"type": "list", "elements": "str", "default": []}, format=OFF, restart=OFF, drain=OFF)
+    HOSTS = {"type": "list", "elements": "str", "default": []}
+    run_module(converge, servers={"type": "dict", "required": True}, all_names=NAMES, replicas=NAMES, started=HOSTS,
+               changing=HOSTS, format=OFF, restart=OFF, drain=OFF)

@@ -11,6 +11,7 @@ options:
   state: {description: Whether the host is in maintenance., choices: [present, absent], required: true}
   reason: {description: What C(dmg system maintenance list) shows.}
   held: {description: Another run has put the host into maintenance., type: bool, default: false}
+  only_check: {description: Change nothing., type: bool, default: false}
   drain: {description: Move the data away first., type: bool, default: false}
   allow_unavailable: {description: Also hold pools without redundancy., type: bool, default: false}
   reboot: {description: Refuse a host whose pools a reboot could erase., type: bool, default: false}
@@ -26,7 +27,9 @@ def enter(host: Host, *options: str) -> None:
     if params["held"] and not answer.ok:
         raise Failure(f"{answer.error}\nAnother run has begun this maintenance. No --force is needed. Only if that run "
                       f"has stopped, repeat this one after: dmg system maintenance exit {params['address']}")
-    answer.checked()
+    if not answer.ok:
+        raise Failure(f"{answer.error}\nIn a playbook, --drain is -e daos_drain=true, and --allow-unavailable is "
+                      "-e daos_allow_unavailable=true.")
     if params["reboot"] and answer.response.get("conditions"):
         raise Failure("\n".join([f"A reboot of {params['address']} could erase pools. See docs/ramdisks.md.",
                                  *answer.warnings]))
@@ -46,7 +49,7 @@ def check_start(host: Host) -> None:
 def change(host: Host) -> Json:
     if host.params["state"] == "present":
         enter(host, "--dry-run")
-    if host.dry_run:
+    if host.dry_run or host.params["only_check"]:
         return {"changed": True}
     if host.params["state"] == "absent":
         dmg(host, "system", "maintenance", "exit", host.params["address"])
@@ -58,6 +61,6 @@ def change(host: Host) -> Json:
 
 
 if __name__ == "__main__":
+    OFF = {"type": "bool", "default": False}
     run_module(change, address={"required": True}, state={"choices": ["present", "absent"], "required": True},
-               reason={}, held={"type": "bool", "default": False}, drain={"type": "bool", "default": False},
-               allow_unavailable={"type": "bool", "default": False}, reboot={"type": "bool", "default": False})
+               reason={}, held=OFF, only_check=OFF, drain=OFF, allow_unavailable=OFF, reboot=OFF)

@@ -1,40 +1,77 @@
 """Reports what the system knows of the inventory's servers."""
-from ..module_utils.programs import Failure, Host, Json, run_module
-from ..module_utils.system import Health, Members, resolve
+import socket
+from typing import Dict, List, Optional
+
+from ..module_utils.programs import Failure, Host, Json, find, run_module
+from ..module_utils.roles import read_settings
+from ..module_utils.system import Health, Members, resolve, show_health
 
 DOCUMENTATION = """
 module: system_info
-short_description: Report the ranks, the maintenance and the health errors of the system
-description: Runs on an administrator's host. C(answers) is false without a quorum, and nothing is known then.
+short_description: Report the names, the ranks, the maintenance and the health errors of the system
+description:
+  - Runs on an administrator's host. The action plugin reads the inventory, and the C(daos_host) of the play's servers.
+  - Fails for a retired server, and if the system does not answer.
 options:
-  servers: {description: The names of the servers., type: list, elements: str, required: true}
-  addresses: {description: The own addresses of each server., type: list, elements: list, required: true}
-  replicas: {description: Fail unless these names include each replica., type: list, elements: str}
-  names: {description: Fail unless dmg can resolve these., type: list, elements: str, default: []}
-  ask: {description: Whether dmg is set up., type: bool, default: true}
+  replicas: {description: Fail unless these include each replica., type: raw, required: true}
+  roles: {description: Fail unless a host of the play has one of them., type: list, elements: str, required: true}
+  playbook: {description: 'C(site) and C(certificates) can go on without an answer.', default: ''}
 """
 
 
-def describe(host: Host) -> Json:
-    unknown = [name for name in host.params["names"] if not resolve(name)]
+def choose_name(name: str, ansible_host: str) -> str:
+    """The name for the files and commands of DAOS. An alias is an inventory name that only Ansible knows."""
+    try:
+        # Debian gives a host's own name a loopback address, which says nothing about the other hosts.
+        if name == ansible_host or any(not ip.startswith("127.") for ip in socket.gethostbyname_ex(name)[2]):
+            return name
+    except OSError as error:
+        if error.errno == socket.EAI_AGAIN and name in read_settings("admin"):
+            raise Failure(f"DNS does not answer for {name}. Repeat the run when it does.") from error
+    return ansible_host
+
+
+def check_names(names: Dict[str, str], addresses: Dict[str, List[str]], inventory: Dict[str, str]) -> None:
+    unknown = [name for name in names.values() if not resolve(name)]
     if unknown:
-        raise Failure(f"The host that runs dmg cannot resolve {', '.join(unknown)}. The inventory's names go into the "
-                      "files of dmg and the agents, so list each server by a name that all hosts resolve.")
-    health = Health(host) if host.params["ask"] else None
+        raise Failure(f"The host that runs dmg cannot resolve {', '.join(unknown)}. Give each server a name or an "
+                      "ansible_host that all hosts resolve.")
+    for host, own in addresses.items():
+        if names[host] != inventory[host] and not resolve(host).intersection(own):
+            raise Failure(f"The name {host} leads to another machine than its ansible_host, {inventory[host]}. "
+                          "Correct one of them.")
+
+
+def explain(host: Host, health: Optional[Health]) -> str:
+    return "dmg is not installed." if health is None else show_health(host).strip()
+
+
+def describe(host: Host) -> Json:
+    inventory, addresses = host.params["inventory"], host.params["addresses"]
+    names = {name: choose_name(name, ansible_host) for name, ansible_host in inventory.items()}
+    check_names(names, addresses, inventory)
+    replicas = [names.get(name, name) for name in host.params["replicas"]]
+    health = Health(host) if find("dmg") else None
     answers = health is not None and health.answers
     members = Members(host, health is not None and answers and not health.unformatted)
-    if host.params["replicas"] is not None:
-        missing = set(members.replicas).difference(*map(resolve, host.params["replicas"]))
-        if missing:
-            raise Failure(f"daos_replicas lacks the replicas {', '.join(sorted(missing))}. Correct that variable. "
-                          "To replace a replica, follow docs/replicas.md first.")
-    return {"answers": answers, "errors": sorted(health.errors()) if health else [],
-            "hosts": {name: members.describe(name, addresses)
-                      for name, addresses in zip(host.params["servers"], host.params["addresses"])}}
+    missing = set(members.replicas).difference(*map(resolve, replicas))
+    if missing:
+        raise Failure(f"daos_replicas lacks the replicas {', '.join(sorted(missing))}. Correct that variable. "
+                      "To replace a replica, follow docs/replicas.md first.")
+    is_settled = (health is not None and answers and not health.errors() and not health.outdated_ranks() and
+                  len(members.ranks) <= len(names) and
+                  not any(entry["kind"] == "rolling_restart" or (entry["reason"] or "").startswith("ansible ")
+                          for entry in members.reservations))
+    return {"answers": answers, "reaches_servers": health is not None and health.reaches_servers,
+            "silence": "" if answers else explain(host, health), "errors": sorted(health.errors()) if health else [],
+            "problems": sorted({problem["id"] for problem in health.problems if not problem["muted_until"]})
+            if health else [],
+            "settled": is_settled, "members": sorted(members.ranks), "names": list(names.values()),
+            "replicas": replicas,
+            "hosts": {name: {"name": names[name], "addresses": own, **members.describe(names[name], own)}
+                      for name, own in addresses.items()}}
 
 
 if __name__ == "__main__":
-    run_module(describe, servers={"type": "list", "elements": "str", "required": True},
-               addresses={"type": "list", "elements": "list", "required": True},
-               names={"type": "list", "elements": "str", "default": []},
-               replicas={"type": "list", "elements": "str"}, ask={"type": "bool", "default": True})
+    run_module(describe, inventory={"type": "dict", "required": True}, addresses={"type": "dict", "required": True},
+               replicas={"type": "list", "elements": "str", "required": True})

@@ -1,6 +1,11 @@
 ---
 - name: Survey
   ansible.builtin.import_tasks: survey.yml
+  vars:
+    daos_accepted_roles: [server, admin, client]
+
+- name: Plan the run
+  ansible.builtin.import_tasks: plan.yml
 
 - name: Fetch the revocations, so that no revoked key is renewed
   ansible.builtin.slurp:
@@ -15,25 +20,30 @@
     days: "{{ daos_certificate_days }}"
     renew: true
     issued: >-
-      {{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='daos_issued', default={}) | map('list')
-         | flatten | unique | list }}
+      {{ query('daos.control_plane.selected', 'daos_servers', 'daos_admins', 'daos_clients') | map('extract', hostvars)
+         | map(attribute='daos_issued', default={}) | map('list') | flatten | unique | list }}
     revocations: "{{ daos_revocations.content | b64decode }}"
   run_once: true
   register: daos_authority
 
-- name: Install the certificates of dmg and the agents
+- name: Say what was renewed
+  ansible.builtin.debug:
+    msg: "{{ daos_authority.report }}"
+  run_once: true
+
+- name: Hand the results to the play of the clients
+  ansible.builtin.set_fact:
+    daos_first_play: {system: "{{ daos_system }}", authority: "{{ daos_authority }}"}
+  delegate_to: localhost
+  delegate_facts: true
+  run_once: true
+
+- name: Install the certificates of dmg
   daos.control_plane.bundle:
     system: "{{ daos_description }}"
-    certify: "{{ daos_roles | reject('in', daos_host.new + ['server']) | list }}"
-  when: daos_roles != ['server'] and not (ansible_check_mode and daos_authority.changed)
-
-- name: Make the agents load them
-  ansible.builtin.import_tasks: agents.yml
+    certify: [admin]
+  when: "'admin' in daos_host.roles and not (ansible_check_mode and daos_authority.changed)"
 
 - name: Install the issued certificates
-  ansible.builtin.copy:
-    src: "{{ daos_authority.directory }}/{{ item.key }}.crt"
-    dest: "{{ item.value }}"
-    mode: "0644"
-  loop: "{{ daos_issued | dict2items }}"
-  diff: false
+  ansible.builtin.import_tasks: certificates_issued.yml
+  when: daos_roles | length > 0

@@ -1,10 +1,10 @@
 ---
-- name: Name the servers that were left out
-  ansible.builtin.debug:
-    msg: "Not rebooted: {{ daos_left_out }}"
-  when: daos_left_out != ''
+- name: Forget the progress, so that the next run reboots every host
+  daos.control_plane.reboot_mark:
+    selection: []
 
 - name: Report
   ansible.builtin.import_tasks: report.yml
   vars:
     daos_report: []
+    daos_may_cure: "{{ not daos_plan.all_in_service }}"

@@ -1,9 +1,13 @@
 ---
-- name: Reboot a host that is due
-  when: daos_left_out == ''
+- name: Reboot the host, unless the unfinished run has done that
+  when: daos_step.reboots
   block:
     - name: Take the host out of service
       ansible.builtin.import_tasks: enter.yml
+
+    - name: Record the reboot for a repeated run
+      daos.control_plane.reboot_mark:
+        selection: "{{ daos_system.hosts | list }}"
 
     - name: Reboot
       ansible.builtin.reboot:
@@ -14,19 +18,8 @@
     role: server
     allow: [start]
 
-# After the last host's maintenance, nothing else would show that the run is unfinished.
-- name: Mark the run as begun
-  ansible.builtin.command: install -D /dev/null /run/daos-ansible/reboot-begun
-  args: {creates: /run/daos-ansible/reboot-begun}
-
 - name: Return the host to service
   ansible.builtin.import_tasks: exit.yml
-  when: daos_left_out == '' or daos_is_held
 
 - name: Check the system
   ansible.builtin.import_tasks: gate.yml
-
-- name: Mark the host as done
-  ansible.builtin.file:
-    path: /run/daos-ansible/reboot-begun
-    state: absent

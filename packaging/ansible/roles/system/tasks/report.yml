@@ -10,6 +10,8 @@
     known: "{{ daos_expected_errors | default([]) }}"
   delegate_to: "{{ daos_dmg_host }}"
   run_once: true
+  # A check fails for an error that the run would leave.
+  check_mode: "{{ ansible_check_mode and daos_may_cure | default(false) }}"
   when: daos_system.answers or not ansible_check_mode
   register: daos_health
 

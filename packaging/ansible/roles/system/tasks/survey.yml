@@ -1,5 +1,5 @@
 ---
-- name: Read the inventory
+- name: Prepare SSH
   ansible.builtin.import_tasks: survey_inventory.yml
 
 - name: Read the state of the hosts

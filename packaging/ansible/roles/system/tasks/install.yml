@@ -1,0 +1,13 @@
+---
+# daos_install can narrow this to some `roles` and `packages`.
+- name: Install the packages
+  ansible.builtin.package:
+    name: "{{ daos_install.packages | default(daos_host.missing_packages) }}"
+    state: present
+    update_cache: "{{ not ansible_check_mode }}"
+  when: daos_install.packages | default(daos_host.missing_packages) | length > 0
+
+- name: Select this control plane instead of upstream's
+  daos.control_plane.switch:
+    roles: "{{ daos_install.roles | default(daos_host.roles) }}"
+  when: (daos_host.unselected + daos_host.missing_packages) | length > 0

@@ -1,0 +1,134 @@
+# The part `guards` of tests/install/ansible: what the playbooks refuse, and how they go on after an interruption.
+# shellcheck shell=bash disable=SC2034,SC2154
+
+is_stopped() { on "$1" '! systemctl --quiet is-active daos_server'; }
+rank_of() { on control "dmg -j system hosts $1" | jq '.response.hosts[0].ranks[0].rank'; }
+nothing_is_held() { same 0 "$(on control 'dmg -j system maintenance list' | jq '.response.reservations | length')"; }
+
+without_an_answer() {
+	local playbook before
+	step "a colleague's maintenance, with and without a working dmg"
+	on control 'SUDO_USER=colleague dmg system maintenance enter host4 --reason firmware'
+	on host4 'systemctl disable --now daos_server'
+	edit 's/^engines:/telemetry_port: 9191\n&/'
+	check_and_run_fail site
+	said 'host4: in maintenance \(firmware\)'
+	on control 'sed s/admin.key/lost.key/ /etc/daos/daos_control.yml >.daos_control.yml'
+	before=$(state)
+	for playbook in site clients reboot certificates; do
+		play_fails $playbook
+		said 'cannot ask the system'
+		said '^ +".*lost.key'
+	done
+	same "$before" "$(state)"
+	on control 'rm .daos_control.yml'
+	edit '/telemetry_port/d'
+	on host4 'systemctl enable --now daos_server'
+	on control 'dmg system maintenance exit host4'
+}
+
+retired_host() {
+	step "a retired host in the inventory"
+	on control 'dmg system remove host4'
+	play_fails reboot
+	said 'host4: retired'
+	on host4 'systemctl disable --now daos_server'
+	check_and_run_fail site -e daos_format=true
+	said 'host4: retired'
+	on host4 'mv /var/lib/daos /var/lib/unmounted'
+	play_fails site
+	said 'host4: retired'
+	is_stopped host4
+	on control "sed -i 's/host\[1:4\]/host[1:3]/' inventory.yml"
+	play site
+	on control '! grep host4 /etc/daos/daos_control.yml'
+}
+
+reverted_change() {
+	step "a change is reverted while the last host is in the run's maintenance"
+	edit 's/31416/31516/'
+	play site -e daos_restart_servers=true --limit host1,host2
+	on control "dmg system maintenance enter host3 --reason 'ansible site'"
+	on host3 'systemctl stop daos_server'
+	edit 's/31516/31416/'
+	play site -e daos_restart_servers=true --check
+	said 'host3: end the maintenance'
+	play site -e daos_restart_servers=true
+	nothing_is_held
+	same 3 "$(on control 'dmg -j system query' | grep -c 'fabric_uri.*:31416')"
+}
+
+engine_that_cannot_start() {
+	step "an engine cannot start in the run's maintenance, and the template is reverted"
+	edit 's/^  nr_xs_helpers:/  env_vars: [FI_PROVIDER=none]\n&/'
+	play_fails site -e daos_restart_servers=true
+	on control 'dmg system maintenance list' | grep 'ansible site'
+	edit '/FI_PROVIDER/d'
+	play site
+	nothing_is_held
+
+	step "the same in a rolling restart"
+	edit 's|^engines:|engine_path: /bin/false\n&|'
+	play_fails site -e daos_restart_engines=true
+	on control 'dmg system maintenance list' | grep rolling
+	edit '/engine_path/d'
+	play site -e daos_restart_engines=true
+	nothing_is_held
+}
+
+unfinished_reboots() {
+	local before
+	step "a refused reboot leaves no progress"
+	on control "dmg pool create --scm-size 64MB --ranks $(rank_of host2) single"
+	before=$(boots)
+	check_and_run_fail reboot --limit host2 -e daos_allow_unavailable=false
+	said STOP_POOL_REDUNDANCY
+	play_fails site --limit client1
+	said 'Clients have the playbook clients'
+
+	step "a run that stops after one host goes on, unless the host has got new software since"
+	play_fails reboot -e daos_allow_unavailable=false
+	same host1 "$(differing "$before" "$(boots)")"
+	play reboot --check
+	said 'Already rebooted.*: host1"'
+	on host1 'touch /boot/vmlinuz-new'
+	before=$(boots)
+	play reboot
+	same 'host1 host2 host3' "$(differing "$before" "$(boots)")"
+	on control 'dmg pool destroy single'
+}
+
+lasting_error() {
+	step "a check fails for a health error that the run would leave"
+	on control 'dmg system stop'
+	play_fails site --check
+	said '^ +".*SYSTEM_STOPPED'
+	on control 'dmg system start --wait'
+}
+
+# The certificate of dmg is signed again with an end in the past.
+expired_certificate() {
+	step "an expired certificate"
+	on control "cd $ca && openssl x509 -x509toreq -copy_extensions copyall -in admin.crt -key admin.key |
+		openssl x509 -req -copy_extensions copyall -CA daosCA.crt -CAkey private/daosCA.key -days -1 -out /etc/daos/certs/admin.crt"
+	play_fails site
+	said 'Run the playbook certificates'
+	play certificates
+	on control 'dmg system health'
+}
+
+part_guards() {
+	local pipelining=true
+	step "four hosts"
+	install_on control server admin
+	on control "cp $examples/server-template.yml . && sed -i 's/host\[1:3\]/host[1:4]/' inventory.yml"
+	play site -e daos_format=true
+	play clients
+	without_an_answer
+	retired_host
+	reverted_change
+	engine_that_cannot_start
+	unfinished_reboots
+	lasting_error
+	expired_certificate
+}
