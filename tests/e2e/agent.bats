@@ -112,10 +112,10 @@ client_variables() { agent -j dump-attachinfo | jq -r '.response.client_net_hint
 @test "the server gives any agent the defaults for tcp, unless the site has its own values" {
 	new_system
 	start_agent
-	[ "$(client_variables)" = 'FI_TCP_MAX_SAVED=4096 DAOS_CLIENT_GUARD=1' ]
-	config_line 'client_env_vars: [DAOS_CLIENT_GUARD=0, A=b, FI_TCP_MAX_SAVED=64]'
+	[ "$(client_variables)" = 'FI_TCP_MAX_SAVED=4096 DAOS_CLIENT_GUARD=1 NA_OFI_OP_RETRY_TIMEOUT=15000' ]
+	config_line 'client_env_vars: [DAOS_CLIENT_GUARD=0, A=b, FI_TCP_MAX_SAVED=64, NA_OFI_OP_RETRY_TIMEOUT=9]'
 	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
-	[ "$(client_variables)" = 'DAOS_CLIENT_GUARD=0 A=b FI_TCP_MAX_SAVED=64' ]
+	[ "$(client_variables)" = 'DAOS_CLIENT_GUARD=0 A=b FI_TCP_MAX_SAVED=64 NA_OFI_OP_RETRY_TIMEOUT=9' ]
 }
 
 @test "commands, a killed client and a reformat" {

@@ -149,7 +149,7 @@ srv_system_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 /* ---- GetAttachInfo ---- */
 
-#define DEFAULT_VARIABLES_MAX 2
+#define DEFAULT_VARIABLES_MAX 3
 
 /* hint->env_vars has room for the site's variables and for the defaults. */
 static void
@@ -163,6 +163,9 @@ fill_variables(const struct cfg_server *cfg, Mgmt__ClientNetHint *hint)
 		hint->env_vars[hint->n_env_vars++] = TEXT(CLIENT_ENV_MAX_SAVED_DEFAULT);
 	if (cfg_env_get(&cfg->client_env_vars, CLIENT_ENV_GUARD) == NULL)
 		hint->env_vars[hint->n_env_vars++] = TEXT(CLIENT_ENV_GUARD_DEFAULT);
+	if (cfg_env_get(&cfg->client_env_vars, CLIENT_ENV_CONNECT) == NULL)
+		hint->env_vars[hint->n_env_vars++] =
+		    TEXT(client_env_connect_default(cfg->mgmt_svc_replicas.n));
 }
 
 /* What clients need to use the same network as the engines. */
