@@ -425,12 +425,41 @@ stor_nvme_firmware_query(const struct stor_host *h, const struct pbin_firmware_r
 			&PBIN_NVME_FIRMWARE_RESP, ret, f);
 }
 
+/* The helpers take no VMD for its drives, so a query finds them. req borrows from *found. */
+static int
+select_configured(const struct stor_host *h, struct pbin_firmware_req *req,
+		  struct pbin_nvme_firmware_resp *found, struct fault *f)
+{
+	uint32_t roles;
+	int      r = stor_nvme_firmware_query(h, req, found, f);
+
+	vec_foreach (&found->results, row)
+		if (r == 0 && stor_drive_roles(h, row->device.pci_addr, &roles))
+			r = vec_push(&req->devices, row->device.pci_addr);
+	if (r < 0 || req->devices.n > 0)
+		return r;
+	r = fault_set(f, FAULT_BDEV_NO_DEVICES_MATCH_FILTER,
+		      "no NVMe drive in a bdev_list matches the request");
+	fault_resolve(f, "name other drives with --devices; this lists them: " CMD(
+			     "dmg firmware query --type nvme --verbose"));
+	return r;
+}
+
 int
 stor_nvme_firmware_update(const struct stor_host *h, const struct pbin_firmware_req *req,
 			  struct pbin_nvme_firmware_resp *ret, struct fault *f)
 {
-	return firmware(h, PBIN_NVME_FIRMWARE_UPDATE, &PBIN_NVME_FIRMWARE_REQ, req,
-			&PBIN_NVME_FIRMWARE_RESP, ret, f);
+	struct pbin_nvme_firmware_resp found = {0};
+	struct pbin_firmware_req       own   = *req;
+	int r = req->devices.n == 0 ? select_configured(h, &own, &found, f) : 0;
+
+	r = r
+		?: firmware(h, PBIN_NVME_FIRMWARE_UPDATE, &PBIN_NVME_FIRMWARE_REQ, &own,
+			    &PBIN_NVME_FIRMWARE_RESP, ret, f);
+	if (req->devices.n == 0)
+		vec_fini(&own.devices);
+	pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &found);
+	return r;
 }
 
 int

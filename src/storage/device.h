@@ -43,7 +43,7 @@ int stor_nvme_rebind(const struct stor_host *h, const char *pci_addr, struct fau
 
 /*
  * Firmware of drives and of memory modules. req.devices selects by PCI address or module UID, model
- * and revision by text; all empty: everything. An update needs req.path. Faults of the selection:
+ * and revision by text; all empty: everything. An update needs req.path, and takes only configured drives unless it names others. Faults of the selection:
  * 209, 210, 305, 306. Releases: PBIN_NVME_FIRMWARE_RESP, PBIN_SCM_FIRMWARE_RESP.
  */
 int stor_nvme_firmware_query(const struct stor_host *h, const struct pbin_firmware_req *req,

@@ -163,7 +163,7 @@ prepare_update() {
 	finish
 	[ "$(grep -c Success "$H/command.out")" = 24 ]
 	counted time-limit 0
-	counted start 48 # once more for the reset
+	counted start 72 # also for the selection, and for the reset
 	[ "$(dmg firmware query -t nvme -v | grep -c NEW_____)" = 24 ]
 	counted shutdown 24
 }

@@ -200,8 +200,8 @@ static const struct cli_page pages[] = {
      .examples    = "dmg firmware query --type nvme --verbose"},
     {.path = "firmware update",
      .description =
-	 "The engines must be stopped. The image goes to all devices of the type, also to "
-	 "those that DAOS does not use, unless --devices, --model or --fwrev selects some. "
+	 "The engines must be stopped. The image goes to the drives in bdev_list, or to all "
+	 "persistent memory. --model and --fwrev select among those, and --devices names any. "
 	 "The former firmware is not saved.",
      .examples = "dmg firmware update -l node3 -t nvme -d 0000:81:00.0 -p /var/tmp/fw.bin"},
     {.path        = "manpage",

@@ -294,14 +294,78 @@ a_scan_without_configured_drives_takes_only_unused_ones_from_the_kernel(void **s
 	}
 }
 
+#define SYSTEM_DRIVE "0000:01:00.0"
+#define VMD          "0000:5d:05.5"
+#define BEHIND_VMD   "5d0505:01:00.0"
+
+static struct strbuf updated;
+
+static int
+play_firmware(const struct stor_ops *o, const char *name, const char *method,
+	      const struct pbin_message *req_type, const void *req,
+	      const struct pbin_message *resp_type, void *resp, struct fault *f)
+{
+	static const char *const        drives[] = {SYSTEM_DRIVE, DRIVE, BEHIND_VMD};
+	const struct pbin_firmware_req *asks     = req;
+	struct pbin_nvme_firmware_resp *answer   = memset(resp, 0, resp_type->size);
+
+	if (str_eq(method, PBIN_NVME_FIRMWARE_UPDATE)) {
+		assert_int_not_equal(asks->devices.n, 0); /* that would be all */
+		vec_foreach (&asks->devices, drive)
+			strbuf_addf(&updated, "%s;", *drive);
+		return 0;
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(drives); i++) {
+		struct pbin_nvme_firmware_result row = {.device.pci_addr = strdup(drives[i])};
+
+		assert_int_equal(vec_push(&answer->results, row), 0);
+	}
+	return 0;
+}
+
+static void
+firmware_goes_only_to_configured_or_named_drives(void **state)
+{
+	static const struct {
+		const char *configured, *named, *want;
+	} rows[] = {
+	    {DRIVE, NULL, DRIVE ";"},
+	    {VMD, NULL, BEHIND_VMD ";"},
+	    {DRIVE, SYSTEM_DRIVE, SYSTEM_DRIVE ";"},
+	    {"0000:82:00.0", NULL, ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct pbin_firmware_req       req  = {.path = TEXT("")};
+		struct pbin_nvme_firmware_resp resp = {0};
+		struct fault                   f    = FAULT_INIT;
+		struct fix                     x;
+
+		fix_init(&x);
+		x.ops.helper = play_firmware;
+		fix_tier(&x, fix_engine(&x, STOR_CLASS_DIR), STOR_CLASS_NVME, rows[i].configured,
+			 0);
+		if (rows[i].named != NULL)
+			assert_int_equal(vec_push(&req.devices, TEXT(rows[i].named)), 0);
+		assert_int_equal(stor_nvme_firmware_update(&x.host, &req, &resp, &f) < 0,
+				 str_empty(rows[i].want));
+		assert_string_equal(strbuf_str(&updated), rows[i].want);
+		strbuf_fini(&updated);
+		vec_fini(&req.devices);
+		fix_fini(&x);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(spdk_is_told_of_drives_behind_a_vmd),
-	    cmocka_unit_test(a_scan_without_configured_drives_takes_only_unused_ones_from_the_kernel),
+	    cmocka_unit_test(
+		a_scan_without_configured_drives_takes_only_unused_ones_from_the_kernel),
 	    cmocka_unit_test(what_a_killed_engine_left_is_removed),
 	    cmocka_unit_test(engines_get_what_they_need),
+	    cmocka_unit_test(firmware_goes_only_to_configured_or_named_drives),
 	    cmocka_unit_test(a_drive_that_is_not_there_is_refused),
 	    cmocka_unit_test(an_added_drive_takes_the_place_of_the_only_empty_slot),
 	};
