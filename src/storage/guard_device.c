@@ -2,7 +2,6 @@
  * Decides whether the helper may mount a block device or make a file system on it. Whether the
  * device is in use is a separate question, which the providers ask.
  */
-#include <blkid/blkid.h>
 #include <fcntl.h>
 #include <linux/mount.h>
 #include <stdio.h>
@@ -42,18 +41,6 @@ stor_guard_resolve_device(struct stor_guard *g, const char *device)
 				    : stor_guard_refuse(g, device, "it is not a device in /dev");
 }
 
-/* No file system, volume manager, RAID or partition table signature. */
-static bool
-is_blank(int fd)
-{
-	blkid_probe probe = blkid_new_probe();
-	bool        blank = probe != NULL && blkid_probe_set_device(probe, fd, 0, 0) == 0 &&
-		     blkid_probe_enable_partitions(probe, 1) == 0 && blkid_do_safeprobe(probe) == 1;
-
-	blkid_free_probe(probe);
-	return blank;
-}
-
 /* Looks into an ext4 file system through a read-only mount that is attached nowhere. */
 static bool
 holds_only_daos(const struct stor_guard *g)
@@ -82,7 +69,7 @@ contents_allow(const struct stor_guard *g)
 	if (str_eq(probe.type, "ext4"))
 		return str_eq(probe.label, "daos") || holds_only_daos(g);
 	/* Only ext4 is ever mounted, so a mount cannot harm or expose anything else. */
-	return g->use == STOR_GUARD_MOUNT || is_blank(g->device_fd);
+	return g->use == STOR_GUARD_MOUNT;
 }
 
 /* The directory was approved, and the providers refuse a device that is also mounted elsewhere. */
@@ -110,5 +97,5 @@ stor_guard_check_device(struct stor_guard *g)
 		return 0;
 	if (is_mounted_at_dir(g, st.st_rdev) || contents_allow(g))
 		return 0;
-	return stor_guard_refuse(g, g->device, "it is in use, or holds data that is not DAOS's");
+	return stor_guard_refuse(g, g->device, "it is in use, or is not DAOS's");
 }

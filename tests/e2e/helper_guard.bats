@@ -121,8 +121,11 @@ metadata() { ask "Metadata$1" "\"RootPath\":\"$2\",\"Device\":\"${3:-}\",\"DataP
 	mkswap -q "$LOOP"
 	refused "not DAOS's" metadata Format /mnt/meta "$LOOP"
 
-	wipefs -qa "$LOOP"
-	metadata Format /mnt/meta "$LOOP"
+	wipefs -qa "$LOOP" # raw data has no signature either
+	refused "not DAOS's" metadata Format /mnt/meta "$LOOP"
+
+	echo "control_metadata: {path: /mnt/meta, device: $LOOP}" >"$M/server.yml"
+	DAOS_HELPER_SERVER_CONFIG=/mnt/server.yml metadata Format /mnt/meta "$LOOP"
 	metadata Mount /mnt/meta "$LOOP"
 	chown root "$M/meta" # as earlier releases left it
 	metadata Unmount /mnt/meta "$LOOP"
