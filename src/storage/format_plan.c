@@ -316,6 +316,26 @@ plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 
 /* ---- the host ---- */
 
+/* Whether the format is the first to use control metadata that was there before, such as a mount. */
+static bool
+is_metadata_unused(const struct planner *x)
+{
+	for (unsigned i = 0; i < x->h->n_engines; i++)
+		if (fs_exists(x->h->engines[i].superblock))
+			return false;
+	return !x->req->replace;
+}
+
+static int
+check_metadata_persists(const struct stor_host *h, struct fault *f)
+{
+	int r = stor_check_metadata_persists(h, f);
+
+	if (r < 0 && f->set)
+		fault_wrap(f, "nothing was changed");
+	return r;
+}
+
 static int
 plan_metadata(struct planner *x, struct fault *f)
 {
@@ -325,17 +345,14 @@ plan_metadata(struct planner *x, struct fault *f)
 	bool                    is_blank;
 	int                     r = stor_meta_needs_format(h, &is_blank, found, sizeof(found), f);
 
-	if (r < 0 || h->meta_path == NULL || (!is_blank && !x->req->reformat))
+	if (r < 0 || h->meta_path == NULL)
 		return r;
+	if (!is_blank && !x->req->reformat)
+		return is_metadata_unused(x) ? check_metadata_persists(h, f) : 0;
 	x->destroys_metadata = !is_blank;
 	r                    = pass_gate(x, NULL, h->meta_device ?: h->meta_dir,
 					 stor_inventory_metadata(h, is_blank, &why), &why, &x->plan->metadata, f);
-	if (r < 0)
-		return r;
-	r = stor_check_metadata_persists(h, f);
-	if (r < 0 && f->set)
-		fault_wrap(f, "nothing was changed");
-	return r < 0 ? r : stor_meta_plan(h, &x->plan->metadata, f);
+	return r ?: check_metadata_persists(h, f) ?: stor_meta_plan(h, &x->plan->metadata, f);
 }
 
 static int

@@ -133,6 +133,11 @@ conditions() { dmg_json system "$@" >"$H/answer" && jq -r '.response.conditions[
 		[[ $output == *"$text"*"control_metadata.device"* && ! -e $H/1/drives/0 ]]
 	done
 	umount "$H/1/meta"
+	in_memory "$H/1/meta/daos_control"
+	run -1 dmg storage format
+	[[ $output == *"$text"* ]]
+	umount "$H/1/meta/daos_control"
+	rmdir "$H/1/meta/daos_control"
 	dmg storage format --wait
 }
 

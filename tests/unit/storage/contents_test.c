@@ -320,6 +320,27 @@ the_embedded_label_of_another_host_is_refused(void **state)
 	fix_fini(&x);
 }
 
+/* The hosts of a site have the same scm_mount. */
+static void
+a_label_with_the_own_scm_mount_needs_a_record(void **state)
+{
+	_cleanup_(freep) char *label = NULL;
+	struct fix             x;
+
+	make_layout(&x, LAYOUT_DIR);
+	x.host.state_dir         = fix_path(&x, "state");
+	x.host.has_own_state_dir = true;
+	if (!stor_drive_records_persist(&x.host)) {
+		fix_fini(&x);
+		skip(); /* TMPDIR is in memory */
+	}
+	label =
+	    str_format(ENGINE_LABEL_MAGIC "\1\1\1\1aaaaaaaaaaaaaaaa%s", x.host.engines->scm_mount);
+	fix_write(&x, "aio0", label);
+	assert_refused(&x, &plain_req, STRANGER);
+	fix_fini(&x);
+}
+
 static void
 one_device_under_two_names_is_refused_also_with_force(void **state)
 {
@@ -445,6 +466,7 @@ main(void)
 	    cmocka_unit_test(the_state_directory_knows_drives_after_the_metadata_is_gone),
 	    cmocka_unit_test(a_lost_ramdisk_frees_only_its_own_drives),
 	    cmocka_unit_test(the_embedded_label_of_another_host_is_refused),
+	    cmocka_unit_test(a_label_with_the_own_scm_mount_needs_a_record),
 	    cmocka_unit_test(one_device_under_two_names_is_refused_also_with_force),
 	    cmocka_unit_test(a_drive_is_not_listed_beside_its_vmd),
 	    cmocka_unit_test(a_first_format_refuses_a_volatile_write_cache),
