@@ -234,6 +234,7 @@ struct cfg_server {
 	int64_t ms_backup_keep;
 
 	bool telemetry_upstream_only; /* our addition */
+	bool allow_scrubber;          /* our addition */
 
 	int64_t power_on_wait; /* our addition; seconds, 0 stands for the default */
 

@@ -45,6 +45,13 @@ has_failed(const Health__PoolFailure *failure, const struct rank_set *ranks)
 }
 
 static bool
+moves_no_data(const Health__PoolStatus *status)
+{
+	return status != NULL &&
+	       status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
+}
+
+static bool
 can_lose_data(const struct health_erasure *x)
 {
 	const Health__PoolStatus *status = x->pool->status;
@@ -55,8 +62,7 @@ can_lose_data(const struct health_erasure *x)
 		return false; /* the embedded engine closes no container */
 	if (status->has_containers && status->containers == 0)
 		return false;
-	return x->step >= HEALTH_BY_FORMAT ||
-	       status->reintegration != HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
+	return x->step >= HEALTH_BY_FORMAT || !moves_no_data(status);
 }
 
 /* 1 if the history has noted that these ranks lack their rebuild, 0, or an error. */
@@ -161,6 +167,10 @@ health_judge_erasure(const struct health_erasure *x, struct health_erasure_verdi
 	*ret = (struct health_erasure_verdict){0};
 	if ((status == NULL && history == NULL) || !can_lose_data(x))
 		return 0;
+	if (x->step == HEALTH_BY_DRAIN) {
+		ret->risk = moves_no_data(status) ? HEALTH_ERASURE_UNMOVED : HEALTH_ERASURE_SAFE;
+		return rank_set_copy(&ret->ranks, x->ranks);
+	}
 	r = parse(&excluded, status != NULL ? status->disabled_ranks : history->excluded_ranks)
 		?: rank_set_intersect(&excluded, x->ranks, &ret->ranks);
 	if (r < 0 || rank_set_empty(&ret->ranks))
@@ -209,6 +219,15 @@ health_refuse_erasure(const struct health_erasure *x, const struct health_erasur
 	const char            *noun = rank_set_count(&v->ranks) == 1 ? "rank" : "ranks";
 
 	assert(v->risk >= HEALTH_ERASURE_PREMATURE);
+	if (v->risk == HEALTH_ERASURE_UNMOVED) {
+		(void)fault_plain(f, -EPERM,
+				  "pool %s has reintegration:no_data_sync, so a drain moves "
+				  "nothing, and %s %s" CAUSE_TEXT_ONLY_COPY "some data",
+				  name, noun, ranks ?: "?");
+		fault_advise(f, ADVICE(INSPECT),
+			     "make the pool move data, as this says: " RUN_HEALTH REPEAT);
+		return -EPERM;
+	}
 	if (v->risk == HEALTH_ERASURE_PREMATURE) {
 		(void)fault_plain(f, -EPERM,
 				  "pool %s also lacks ranks %s, which is more than its rd_fac "

@@ -16,6 +16,7 @@ enum health_erasing_step {
 	HEALTH_BY_FORMAT,
 	HEALTH_BY_DRIVE_REPLACEMENT,
 	HEALTH_BY_EXTENSION, /* which changes the layouts, so that no client finds that data again */
+	HEALTH_BY_DRAIN,     /* which leaves the data behind if the pool moves none */
 };
 
 /* All borrowed. */
@@ -35,6 +36,7 @@ enum health_erasure_risk {
 	/* The others are refused. */
 	HEALTH_ERASURE_PREMATURE, /* other ranks are down, and a rebuild needs them */
 	HEALTH_ERASURE_LAST_COPIES,
+	HEALTH_ERASURE_UNMOVED, /* a drain with reintegration:no_data_sync */
 };
 
 /* Zero it first. */

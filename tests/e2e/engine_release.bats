@@ -50,26 +50,41 @@ status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }
 	reports 2.8.0
 }
 
-# scrub_warnings ARGUMENT...: how many the command's JSON has.
-scrub_warnings() { dmg_json "$@" | jq '[(.response.warnings? // .warnings // [])[] | select(test("scrubber can crash"))] | length'; }
+refuses_scrubbing() {
+	run -1 dmg "$@"
+	echo "$output"
+	[[ $output == *'scrubber can crash'*allow_scrubber* ]]
+}
 
-@test "turning the scrubber on warns, unless the engine is embedded" {
+@test "turning the scrubber on needs a key, unless the engine is embedded" {
 	script_engine
 	use_uncorrected_engine
 	start_server --auto-format
 	await_ranks 1
-	[ "$(scrub_warnings pool create --scm-size 64M plain)" = 0 ]
-	[ "$(scrub_warnings pool create --scm-size 64M -P scrub:lazy tank)" = 1 ]
-	[ "$(scrub_warnings pool set-prop tank scrub:off)" = 0 ]
-	[ "$(scrub_warnings pool set-prop tank scrub:timed)" = 1 ]
-	[[ $(dmg pool set-prop plain scrub:lazy 2>&1) == *'scrubber can crash'* ]]
-	[ "$(scrub_warnings system set-prop pool_scrub_thresh:3)" = 0 ]
-	[ "$(scrub_warnings system set-prop pool_scrub_mode:lazy)" = 1 ]
-	[ "$(scrub_warnings pool create --scm-size 64M inherits)" = 1 ]
+	dmg pool create --scm-size 64M tank
+	refuses_scrubbing pool create --scm-size 64M -P scrub:lazy pond
+	refuses_scrubbing pool create --scm-size 64M -P scrub:lazy pond --dry-run
+	refuses_scrubbing pool set-prop tank scrub:timed
+	refuses_scrubbing system set-prop pool_scrub_mode:lazy
+	dmg system get-prop pool_scrub_mode | grep -w off
+	dmg pool set-prop tank scrub:off
+	dmg system set-prop pool_scrub_thresh:3
+
+	config_line 'allow_scrubber: true'
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	dmg pool create --scm-size 64M -P scrub:lazy pond
+	dmg pool set-prop tank scrub:timed
+	dmg system set-prop pool_scrub_mode:lazy
+
+	config_set '/allow_scrubber/d'
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	refuses_scrubbing pool create --scm-size 64M inherits
+	dmg system set-prop pool_scrub_mode:off
+	dmg pool create --scm-size 64M inherits
 
 	end_host
 	new_host
 	start_server --auto-format
 	await_ranks 1
-	[ "$(scrub_warnings pool create --scm-size 64M -P scrub:lazy tank)" = 0 ]
+	dmg pool create --scm-size 64M -P scrub:lazy tank
 }

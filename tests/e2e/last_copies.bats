@@ -73,6 +73,20 @@ returns() {
 	was_sent PoolExtend
 }
 
+@test "a drain is refused while the pool would move nothing" {
+	local refusal='tank has reintegration:no_data_sync, so a drain moves nothing, and rank 3 may have the only copy*dmg system health'
+	site 1
+	properties_are 1 1
+	ends 1 "$refusal" pool drain tank --ranks 3
+	ends 1 "$refusal" system drain --ranks 3 --dry-run
+	ends 1 "$refusal" system drain --ranks 3
+	[ "$(n_calls PoolDrain)" = 0 ]
+	properties_are 1 0
+	dmg system drain --ranks 3 --dry-run
+	dmg pool drain tank --ranks 3
+	was_sent PoolDrain
+}
+
 @test "an exclusion that no leader has seen counts as a failure" {
 	site 0
 	has_rebuilt

@@ -195,6 +195,15 @@ set_update_pools(void *arg)
 }
 
 static int
+set_check_scrubbing(void *arg)
+{
+	struct set_op *x = arg;
+
+	return srv_pool_check_scrubbing(x->s->pools, x->pool_req->properties,
+					x->pool_req->n_properties, &x->op.fault);
+}
+
+static int
 set_update_pools_done(void *arg, const struct srv_outcome *outcome)
 {
 	_cleanup_(strbuf_fini) struct strbuf missed = STRBUF_INIT;
@@ -216,14 +225,13 @@ set_reply(void *arg)
 {
 	struct set_op *x = arg;
 
-	if (concerns_pools(x))
-		srv_pool_warn_of_scrubbing(x->s->pools, x->pool_req->properties,
-					   x->pool_req->n_properties, &x->resp.base);
 	return srv_op_reply(&x->op, &x->resp.base);
 }
 
 static const struct srv_step set_steps[] = {
     {"read the request", SRV_NEEDS_NOTHING, .start = set_read_request},
+    {"check the scrubbing", SRV_NEEDS_LEADER, .start = set_check_scrubbing,
+     .only_if = concerns_pools},
     {"store the properties", SRV_NEEDS_LEADER, .start = set_store},
     {"update the pools", SRV_NEEDS_DATABASE, .start = set_update_pools,
      .done = set_update_pools_done, .only_if = concerns_pools},

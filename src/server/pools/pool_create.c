@@ -531,7 +531,6 @@ create_reply(void *arg)
 	struct srv_create *c = arg;
 
 	log_info("pool %s created", name_of(c).s);
-	srv_pool_warn_of_scrubbing(c->s, c->req->properties, c->req->n_properties, &c->resp->base);
 	return srv_op_reply(&c->op, &c->resp->base);
 }
 

@@ -11,6 +11,7 @@
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pool_private.h"
 #include "system/former_domains.h"
+#include "transport/message.h"
 
 #define CHECK_MS  300000 /* each request has a limit of its own */
 #define RECORD_MS 5000   /* for the history to get a failure that a map has just shown */
@@ -292,7 +293,7 @@ srv_pools_check_erasure(struct srv_pools *s, const struct srv_erasure *erasure)
 	return srv_op_post(&c->op);
 }
 
-/* ---- as a step of a reintegration or an extension ---- */
+/* ---- as a step of a move ---- */
 
 static void
 on_step_checked(int err, const struct fault *f, const char *notice, void *arg)
@@ -307,32 +308,26 @@ on_step_checked(int err, const struct fault *f, const char *notice, void *arg)
 	srv_op_on_status(&again, arg);
 }
 
-bool
-srv_pool_may_erase(const ProtobufCMessage *req)
-{
-	return req->descriptor == &mgmt__pool_reint_req__descriptor ||
-	       req->descriptor == &mgmt__pool_extend_req__descriptor;
-}
-
 int
-srv_pool_step_check_erasure(struct srv_pools *s, struct srv_op *op, const ProtobufCMessage *msg)
+srv_pool_step_check_erasure(struct srv_pools *s, struct srv_op *op, ProtobufCMessage *move)
 {
-	const Mgmt__PoolReintReq  *reint   = (const Mgmt__PoolReintReq *)msg;
-	const Mgmt__PoolExtendReq *extend  = (const Mgmt__PoolExtendReq *)msg;
-	bool                       extends = msg->descriptor == &mgmt__pool_extend_req__descriptor;
-	struct rank_range          range   = {0, DAOS_RANK_NIL - 1};
-	struct uuid                pool;
-	int r = srv_pool_resolve(s, extends ? extend->id : reint->id, &pool, &op->status);
+	struct rank_range  range = {0, DAOS_RANK_NIL - 1};
+	struct uuid        pool;
+	struct srv_erasure erasure = {.step  = HEALTH_BY_EXTENSION,
+				      .pool  = &pool,
+				      .ranks = &(struct rank_set){&range, 1, 1},
+				      .cb    = on_step_checked,
+				      .arg   = op};
+	uint32_t           rank    = srv_pool_rank_of(move);
+	int                r = srv_pool_resolve(s, *ctl_message_pool_id(move), &pool, &op->status);
 
 	if (r < 0)
 		return r;
-	if (!extends)
-		range = (struct rank_range){reint->rank, reint->rank};
-	return srv_op_wait(srv_pools_check_erasure(
-	    s,
-	    &(struct srv_erasure){.step  = extends ? HEALTH_BY_EXTENSION : HEALTH_BY_REINTEGRATION,
-				  .pool  = &pool,
-				  .ranks = &(struct rank_set){&range, 1, 1},
-				  .cb    = on_step_checked,
-				  .arg   = op}));
+	if (move->descriptor != &mgmt__pool_extend_req__descriptor) {
+		range        = (struct rank_range){rank, rank};
+		erasure.step = move->descriptor == &mgmt__pool_drain_req__descriptor
+				   ? HEALTH_BY_DRAIN
+				   : HEALTH_BY_REINTEGRATION;
+	}
+	return srv_op_wait(srv_pools_check_erasure(s, &erasure));
 }

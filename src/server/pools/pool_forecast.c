@@ -271,12 +271,6 @@ forecast_read_targets_done(void *arg, const struct srv_outcome *outcome)
 	return SRV_STEP_NEXT;
 }
 
-static bool
-may_erase(const void *arg)
-{
-	return srv_pool_may_erase(((const struct forecast *)arg)->req);
-}
-
 static int
 forecast_check_erasure(void *arg)
 {
@@ -295,7 +289,7 @@ static const struct srv_step forecast_steps[] = {
     {"read the rank's targets", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = forecast_read_targets,
      .done = forecast_read_targets_done, .only_if = may_be_draining},
     {"look for last copies", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = forecast_check_erasure,
-     .only_if = may_erase},
+     .only_if = is_move},
 };
 
 static void

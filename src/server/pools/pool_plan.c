@@ -343,7 +343,8 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *r
 	struct srv_size_env                                              env    = size_env(s->cfg);
 	int                                                              r;
 
-	r = add_system_properties(s, req);
+	r = add_system_properties(s, req)
+		?: srv_pool_check_scrubbing(s, req->properties, req->n_properties, f);
 	if (r < 0)
 		return r;
 	r = choose_ranks(s, req, ret_is_chosen, f);

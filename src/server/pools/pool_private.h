@@ -217,7 +217,9 @@ int srv_pool_step_fail_call(struct srv_pools *s, struct srv_op *op,
 			    const struct srv_outcome *outcome);
 /* Whether it is a drain, an extension or a reintegration. */
 bool srv_pool_is_move(const ProtobufCMessage *req);
-/* srv_releases_check() for such a request, which names a listed pool. */
+/* That of a drain, an exclusion or a reintegration; else DAOS_RANK_NIL. */
+uint32_t srv_pool_rank_of(const ProtobufCMessage *req);
+/* srv_releases_check() for a move, which names a listed pool. */
 int srv_pool_check_releases(struct srv_pools *s, const ProtobufCMessage *req, bool is_routine,
 			    sys_done_cb cb, void *arg);
 /* A srv_pool_strays_fn for those of these ranks that are up, or for all that are up if n is 0. */
@@ -238,11 +240,8 @@ Health__PoolHistory *srv_pool_history(const struct sys_db *db, const struct uuid
 
 /* ---- pool_erasure.c ---- */
 
-/* Whether it is a reintegration or an extension. */
-bool srv_pool_may_erase(const ProtobufCMessage *req);
-/* Starts a step that fails if such a request would lose last copies. */
-int srv_pool_step_check_erasure(struct srv_pools *s, struct srv_op *op,
-				const ProtobufCMessage *msg);
+/* Starts a step that fails if a request for which srv_pool_is_move() holds would lose last copies. */
+int srv_pool_step_check_erasure(struct srv_pools *s, struct srv_op *op, ProtobufCMessage *move);
 
 /* ---- pool_reintegrate.c ---- */
 

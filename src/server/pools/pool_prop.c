@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "common/engine_defects.h"
-#include "common/log.h"
 #include "common/names.h"
 #include "embedded/pool_ext.h"
 #include "harness/release.h"
@@ -42,27 +41,26 @@ srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolPr
 	return 0;
 }
 
-void
-srv_pool_warn_of_scrubbing(const struct srv_pools *s, Mgmt__PoolProperty *const *props, size_t n,
-			   ProtobufCMessage *resp)
+int
+srv_pool_check_scrubbing(const struct srv_pools *s, Mgmt__PoolProperty *const *props, size_t n,
+			 struct fault *f)
 {
-	char text[] = "the checksum scrubber can crash the engines of this release; turn scrubbing "
-		      "off again unless you accept that (docs/pools.md)";
-	char                   *warning = text;
-	Embedded__PoolExtension ext     = EMBEDDED__POOL_EXTENSION__INIT;
-	uint32_t                scrub   = pool_prop_find("scrub")->number;
-	bool                    is_on   = false;
+	uint32_t scrub = pool_prop_find("scrub")->number;
+	bool     is_on = false;
 
 	for (size_t i = 0; i < n; i++)
 		if (props[i]->number == scrub)
 			is_on = props[i]->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL &&
 				props[i]->numval != SCRUB_OFF;
-	if (!is_on || !engine_release_has(har_harness_release(s->harness), DEFECT_SCRUBBER))
-		return;
-	log_notice("%s", warning);
-	ext.warnings   = &warning;
-	ext.n_warnings = 1;
-	(void)pool_ext_add(resp, &ext); /* the answer matters more */
+	if (!is_on || s->cfg->allow_scrubber ||
+	    !engine_release_has(har_harness_release(s->harness), DEFECT_SCRUBBER))
+		return 0;
+	return fault_plain(
+	    f, -EPERM,
+	    "the checksum scrubber can crash the engines of this release: " MARK_FIX
+	    "leave the pool's scrub and the system's pool_scrub_mode off. " MARK_OR
+	    "To accept that risk, set allow_scrubber to true on each replica, and run " CMD(
+		"daos_server reexec"));
 }
 
 /* ---- PoolSetProp ---- */
@@ -133,7 +131,9 @@ set_prop_lock(void *arg)
 	r = srv_set_text(&x->req->id, x->pool.s); /* the label it came with may go */
 	if (r < 0)
 		return r;
-	r = check_self_heal(x, &x->op.fault);
+	r = check_self_heal(x, &x->op.fault)
+		?: srv_pool_check_scrubbing(x->s, x->req->properties, x->req->n_properties,
+					    &x->op.fault);
 	if (r < 0)
 		return r;
 	r = srv_pool_lock(x->s, &x->pool, &x->op.fault);
@@ -245,7 +245,6 @@ set_prop_reply(void *arg)
 {
 	struct set_prop *x = arg;
 
-	srv_pool_warn_of_scrubbing(x->s, x->req->properties, x->req->n_properties, &x->resp.base);
 	return srv_op_reply(&x->op, &x->resp.base);
 }
 

@@ -105,6 +105,18 @@ srv_pool_is_move(const ProtobufCMessage *req)
 	       req->descriptor == &mgmt__pool_reint_req__descriptor;
 }
 
+uint32_t
+srv_pool_rank_of(const ProtobufCMessage *req)
+{
+	if (req->descriptor == &mgmt__pool_drain_req__descriptor)
+		return ((const Mgmt__PoolDrainReq *)req)->rank;
+	if (req->descriptor == &mgmt__pool_exclude_req__descriptor)
+		return ((const Mgmt__PoolExcludeReq *)req)->rank;
+	if (req->descriptor == &mgmt__pool_reint_req__descriptor)
+		return ((const Mgmt__PoolReintReq *)req)->rank;
+	return DAOS_RANK_NIL;
+}
+
 int
 srv_pool_check_releases(struct srv_pools *s, const ProtobufCMessage *req, bool is_routine,
 			sys_done_cb cb, void *arg)

@@ -129,9 +129,9 @@ int srv_pool_relist(struct srv_pools *s, struct uuid pool, const struct srv_pool
 const struct pool_prop *srv_pool_prop_of(const char *sysprop);
 /* A property with a number, from the text of the system property. */
 int srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolProperty *ret);
-/* Adds a warning to the answer if these properties turn scrubbing on, and that can crash the engines. */
-void srv_pool_warn_of_scrubbing(const struct srv_pools *s, Mgmt__PoolProperty *const *props,
-				size_t n, ProtobufCMessage *resp);
+/* -EPERM if these properties turn scrubbing on, and that can crash the engines. */
+int srv_pool_check_scrubbing(const struct srv_pools *s, Mgmt__PoolProperty *const *props, size_t n,
+			     struct fault *f);
 
 /* ---- pool_lock.c: running creations and destructions ---- */
 

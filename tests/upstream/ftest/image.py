@@ -129,7 +129,7 @@ def make_etc(job: Job, etc: Path) -> None:
         "lab/machine.json": [json.dumps(job.machine)],
         "lab/meminfo": memory.host_meminfo(job.engines_per_host, job.ramdisk_gib).splitlines(),
     }
-    files["lab/daos_server.keys"] = ["telemetry_upstream_only: true"] if job.programs else []
+    files["lab/daos_server.keys"] = ["telemetry_upstream_only: true", "allow_scrubber: true"] if job.programs else []
     if job.programs and not job.corrections:
         files["lab/daos_server.keys"].append("disable_engine_corrections: true")
     if job.drives:
