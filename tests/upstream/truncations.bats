@@ -76,6 +76,7 @@ copies_whole_file() {
 @test "remedy: a file is restored from a snapshot if the reads end with it" {
 	shorten_after_snapshot
 	file=$H/snapshot/file copy=$H/restored block engine-faults restore-a-file-from-a-snapshot.1
+	file=$H/snapshot/file copy=$H/restored run ! block engine-faults restore-a-file-from-a-snapshot.1 # it overwrites nothing
 	is_restored
 	check_box
 
