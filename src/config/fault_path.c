@@ -8,7 +8,6 @@
 #include <libgen.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,6 +15,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "common/spawn.h"
 #include "config/config_private.h"
 
 #define MAX_OUTPUT 4096
@@ -123,20 +123,13 @@ check_script(const char *script, const char *required_dir, struct fault *f)
 static int
 start_script(const char *script, pid_t *ret_pid, int *ret_fd)
 {
-	posix_spawn_file_actions_t actions;
-	char                      *argv[] = {(char *)script, NULL};
-	int                        fds[2], r;
+	char *argv[] = {(char *)script, NULL};
+	int   fds[2], r;
 
 	if (pipe2(fds, O_CLOEXEC) < 0)
 		return -errno;
-	r = -posix_spawn_file_actions_init(&actions);
-	if (r == 0) {
-		(void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null",
-						       O_RDONLY, 0);
-		(void)posix_spawn_file_actions_adddup2(&actions, fds[1], STDOUT_FILENO);
-		r = -posix_spawn(ret_pid, script, &actions, NULL, argv, environ);
-		(void)posix_spawn_file_actions_destroy(&actions);
-	}
+	r = spawn_program(
+	    &(struct spawn_opts){script, argv, environ, {-EBADF, fds[1], STDERR_FILENO}}, ret_pid);
 	(void)close(fds[1]);
 	if (r < 0)
 		(void)close(fds[0]);

@@ -4,13 +4,13 @@
 #include "sysfs.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <time.h>
 
+#include "common/spawn.h"
 #include "common/str.h"
 
 #define OUTPUT_MAX (1 * MIB)
@@ -100,25 +100,18 @@ dev_sysfs_wait(bool (*fn)(void *arg), void *arg, unsigned ms)
 static int
 run_really(char *const *argv, char **ret_out)
 {
-	posix_spawn_file_actions_t fa;
-	_cleanup_(closep) int      read_fd = -EBADF;
-	struct strbuf              out     = STRBUF_INIT;
-	int                        fds[2], status = 0, r;
-	char                       buf[4096];
-	ssize_t                    n;
-	pid_t                      pid;
+	_cleanup_(closep) int read_fd = -EBADF;
+	struct strbuf         out     = STRBUF_INIT;
+	int                   fds[2], status = 0, r;
+	char                  buf[4096];
+	ssize_t               n;
+	pid_t                 pid;
 
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return -errno;
 	read_fd = fds[0];
-	r       = -posix_spawn_file_actions_init(&fa);
-	if (r == 0) {
-		r = -posix_spawn_file_actions_adddup2(&fa, fds[1], 1);
-		r = r < 0 ? r : -posix_spawn_file_actions_adddup2(&fa, fds[1], 2);
-		r = r < 0 ? r : -posix_spawnp(&pid, argv[0], &fa, NULL, argv, environ);
-		(void)posix_spawn_file_actions_destroy(
-		    &fa); /* cannot fail after a successful init */
-	}
+	r = spawn_program(&(struct spawn_opts){argv[0], argv, environ, {-EBADF, fds[1], fds[1]}},
+			  &pid);
 	(void)close(fds[1]);
 	if (r < 0)
 		return r;

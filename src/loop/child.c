@@ -11,6 +11,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "common/oom_score.h"
 #include "loop/adopt.h"
 #include "loop/loop_private.h"
 
@@ -221,6 +222,7 @@ child_main(const struct loop_child_opts *o, int out_fd, int err_fd, int status_f
 		(void)signal(s, SIG_DFL); /* SIGKILL and SIGSTOP refuse, rightly */
 	sigemptyset(&empty);
 	(void)sigprocmask(SIG_SETMASK, &empty, NULL);
+	oom_score_reset_in_child();
 	if (o->own_group && setpgid(0, 0) != 0)
 		goto fail;
 	if (o->real_ids && (setresgid(getgid(), getgid(), getgid()) != 0 ||

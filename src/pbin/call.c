@@ -7,7 +7,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -18,6 +17,7 @@
 #include "common/foreign_phrases.h"
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/spawn.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "envelope.h"
@@ -123,35 +123,11 @@ helper_environment(void)
 static int
 spawn(const char *program, const int fds[3], pid_t *ret)
 {
-	char                      *argv[] = {(char *)(uintptr_t)program, NULL};
-	_cleanup_(freep) char    **env    = helper_environment();
-	posix_spawn_file_actions_t fa;
-	posix_spawnattr_t          attr;
-	sigset_t                   none, all;
-	int                        r = env != NULL ? posix_spawn_file_actions_init(&fa) : ENOMEM;
+	char                   *argv[] = {(char *)(uintptr_t)program, NULL};
+	_cleanup_(freep) char **env    = helper_environment();
+	struct spawn_opts       opts   = {program, argv, env, {fds[0], fds[1], fds[2]}};
 
-	if (r != 0)
-		return -r;
-	r = posix_spawnattr_init(&attr);
-	if (r != 0) {
-		(void)posix_spawn_file_actions_destroy(&fa); /* r is the error that matters */
-		return -r;
-	}
-	(void)sigemptyset(&none); /* cannot fail on a valid set */
-	(void)sigfillset(&all);
-	for (int i = 0; r == 0 && i < 3; i++)
-		r = posix_spawn_file_actions_adddup2(&fa, fds[i], i);
-	if (r == 0)
-		r = posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-	if (r == 0)
-		r = posix_spawnattr_setsigmask(&attr, &none);
-	if (r == 0)
-		r = posix_spawnattr_setsigdefault(&attr, &all);
-	if (r == 0)
-		r = posix_spawn(ret, program, &fa, &attr, argv, env);
-	(void)posix_spawnattr_destroy(&attr); /* neither fails after a successful init */
-	(void)posix_spawn_file_actions_destroy(&fa);
-	return -r;
+	return env != NULL ? spawn_program(&opts, ret) : -ENOMEM;
 }
 
 static int

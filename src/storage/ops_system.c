@@ -6,7 +6,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <libmount/libmount.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -18,7 +17,7 @@
 
 #include "blockdev/blockdev.h"
 #include "common/fs.h"
-#include "common/spawn_unblocked.h"
+#include "common/spawn.h"
 #include "common/str.h"
 #include "ops.h"
 #include "path.h"
@@ -310,21 +309,10 @@ sys_read_file(const struct stor_ops *o, const char *path, size_t max_bytes, char
 static int
 spawn(char *const *argv, int err_fd, pid_t *ret)
 {
-	posix_spawn_file_actions_t fa;
 	char *envp[] = {(char *)"PATH=/usr/sbin:/sbin:/usr/bin:/bin", (char *)"LC_ALL=C", NULL};
-	int   r      = posix_spawn_file_actions_init(&fa);
 
-	if (r != 0)
-		return -r;
-	r = posix_spawn_file_actions_addopen(&fa, 0, "/dev/null", O_RDONLY, 0);
-	if (r == 0)
-		r = posix_spawn_file_actions_addopen(&fa, 1, "/dev/null", O_WRONLY, 0);
-	if (r == 0)
-		r = posix_spawn_file_actions_adddup2(&fa, err_fd, 2);
-	if (r == 0)
-		r = -spawn_unblocked(ret, argv[0], &fa, argv, envp);
-	(void)posix_spawn_file_actions_destroy(&fa); /* cannot fail after a successful init */
-	return -r;
+	return spawn_program(&(struct spawn_opts){argv[0], argv, envp, {-EBADF, -EBADF, err_fd}},
+			     ret);
 }
 
 /* Keeps the beginning of what a child prints; reads on to the end so that the child never blocks.

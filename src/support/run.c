@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -13,7 +12,7 @@
 #include <sys/wait.h>
 
 #include "common/fs.h"
-#include "common/spawn_unblocked.h"
+#include "common/spawn.h"
 #include "support_private.h"
 
 #define TIMEOUT_MS  120000
@@ -94,26 +93,21 @@ int
 sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, const char *file,
 	     struct fault *f)
 {
-	_cleanup_(closep) int      log = open_output(file, f);
-	posix_spawn_file_actions_t fa;
-	char                       words[LAST_WORDS + 1];
-	const char                *slash;
-	pid_t                      pid;
-	int                        status = 0;
-	int                        r      = log < 0 ? log : -posix_spawn_file_actions_init(&fa);
+	_cleanup_(closep) int log  = open_output(file, f);
+	struct spawn_opts     opts = {.program = program,
+				      .argv    = argv,
+				      .envp    = environ,
+				      .fds     = {-EBADF, fds.out >= 0 ? fds.out : log, log},
+				      .dir_fd  = fds.dir >= 0 ? &fds.dir : NULL};
+	char                  words[LAST_WORDS + 1];
+	const char           *slash;
+	pid_t                 pid;
+	int                   status = 0;
+	int                   r;
 
-	if (r < 0)
-		return r;
-	r = -posix_spawn_file_actions_addopen(&fa, 0, "/dev/null", O_RDONLY, 0);
-	if (r == 0)
-		r = -posix_spawn_file_actions_adddup2(&fa, fds.out >= 0 ? fds.out : log, 1);
-	if (r == 0)
-		r = -posix_spawn_file_actions_adddup2(&fa, log, 2);
-	if (r == 0 && fds.dir >= 0)
-		r = -posix_spawn_file_actions_addfchdir_np(&fa, fds.dir);
-	if (r == 0)
-		r = spawn_unblocked(&pid, program, &fa, argv, environ);
-	(void)posix_spawn_file_actions_destroy(&fa); /* cannot fail after a successful init */
+	if (log < 0)
+		return log;
+	r = spawn_program(&opts, &pid);
 	if (r == 0)
 		r = wait_for(pid, &status);
 	if (r < 0)

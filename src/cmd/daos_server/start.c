@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/log_queue.h"
 #include "common/names.h"
+#include "common/oom_score.h"
 #include "common/signal_mask.h"
 #include "common/str.h"
 #include "config/changed_keys.h"
@@ -356,6 +357,8 @@ ds_start(struct cli_call *call, void *args, struct cli_error *e)
 	if (a->check_fd != 0)
 		return check(a, e);
 	signal_set_blocked(SIGHUP, true); /* a reload must not end a server that is starting */
+	/* The engines would die with the server. A container or an ordinary user lacks the right. */
+	(void)oom_score_protect();
 	r = ds_image_init(&image);
 	if (r == 0)
 		r = srv_resume_begin(image.argv.v, &resume, &f);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/inherit.h"
+#include "common/oom_score.h"
 #include "common/thread_guard.h"
 #include "server/daemon/handover.h"
 #include "server/daemon/stop_signals.h"
@@ -62,6 +63,7 @@ prepare_dump(void)
 {
 	struct rlimit limit;
 
+	oom_score_reset_in_child();
 	if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) != 0)
 		for (int fd = STDERR_FILENO + 1; fd < CLOSE_MAX; fd++)
 			(void)close(fd);
