@@ -1,7 +1,11 @@
 /* Compares the configuration with what its paths and addresses lead to on this host. */
 #include "fitness.h"
 
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "common/advice.h"
 #include "common/str.h"
@@ -150,6 +154,71 @@ stor_check_metadata_persists(const struct stor_host *h, struct fault *f)
 		    "a reboot, remove control_metadata and bdev_roles");
 	}
 	return r;
+}
+
+/* ---- a ramdisk in the service's own mount namespace ---- */
+
+#define MOUNT_TABLE_MAX (64 * MIB)
+
+/* Unlike INVOCATION_ID, this does not hold for a service's descendants, such as a container. */
+static bool
+is_service(void)
+{
+	const char *text = getenv("SYSTEMD_EXEC_PID");
+	uint32_t    pid;
+
+	return text != NULL && str_to_u32(text, 10, &pid) == 0 && pid == (uint32_t)getpid();
+}
+
+static bool
+mounts_anew(const struct stor_plan *scm)
+{
+	vec_foreach (&scm->steps, s)
+		if (s->kind == STOR_STEP_SCM_MOUNT || s->kind == STOR_STEP_SCM_HELPER)
+			return true;
+	return false;
+}
+
+/* Whether the service manager will have the same mount. It needs no privilege, as ns/mnt would. */
+static bool
+manager_shares(const struct stor_host *h, const struct stor_engine *e, const struct stor_plan *scm)
+{
+	_cleanup_(freep) char *theirs = NULL, *ours = NULL;
+	struct stor_mount      m;
+	char                   path[PATH_MAX];
+	size_t                 len;
+
+	if (h->ops->read_mounts(h->ops, &ours) < 0)
+		return true;
+	(void)snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)getppid()); /* fits */
+	/* ProtectProc hides the manager. systemd makes this mount in each namespace of a service. */
+	if (h->ops->read_file(h->ops, path, MOUNT_TABLE_MAX, &theirs, &len) < 0)
+		return !stor_mountinfo_find(ours, "/run/systemd/incoming", &m);
+	/* A line begins with the ID of its mount, which is in only one namespace. */
+	if (strncmp(ours, theirs, strcspn(ours, " ") + 1) == 0)
+		return true;
+	return !mounts_anew(scm) &&
+	       stor_mountinfo_find(theirs, stor_path_resolve(e->scm_mount, path), &m);
+}
+
+int
+stor_check_ramdisk_outlives(const struct stor_host *h, const struct stor_engine *e,
+			    const struct stor_plan *scm, struct fault *f)
+{
+	/* With control metadata, upstream's engine refills its ramdisk from the drives. */
+	if (e->scm_class != STOR_CLASS_RAM || (h->meta_path != NULL && h->prep.spdk) ||
+	    !is_service() || manager_shares(h, e, scm))
+		return 0;
+	(void)fault_plain(f, -EINVAL,
+			  "the service has its own mount namespace, so its next stop would erase "
+			  "the ramdisk at %s and the pools of engine %u",
+			  e->scm_mount, e->idx);
+	fault_advise(
+	    f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
+	    "remove settings such as PrivateTmp, PrivateMounts, ProtectSystem and "
+	    "ProtectHome from the unit, and restart the service. This shows the unit: " CMD(
+		"systemctl cat daos_server"));
+	return -EINVAL;
 }
 
 /* ---- write caches ---- */

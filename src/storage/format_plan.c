@@ -272,10 +272,11 @@ lacks_only_cache(const struct stor_host *h, const struct stor_engine_plan *p)
 
 /* An engine that is formatted again, or replaced, has lived with its drives' caches. */
 static int
-check_fitness(const struct planner *x, const struct stor_engine *e, struct fault *f)
+check_fitness(const struct planner *x, const struct stor_engine_plan *p, struct fault *f)
 {
+	const struct stor_engine *e = p->e;
 	bool is_first = !x->req->replace && !fs_exists(e->superblock) && !stor_is_erased(e);
-	int  r        = stor_check_aliases(x->h, e, f);
+	int  r = stor_check_aliases(x->h, e, f) ?: stor_check_ramdisk_outlives(x->h, e, &p->scm, f);
 
 	if (r == 0 && is_first && !x->req->no_hugepages)
 		r = stor_check_write_caches(x->h, e, f);
@@ -311,7 +312,7 @@ plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	}
 	if (r == 0 && !x->req->no_hugepages)
 		r = plan_bdevs(x, p, f);
-	return r == 0 && p->is_unformatted ? check_fitness(x, e, f) : r;
+	return r == 0 && p->is_unformatted ? check_fitness(x, p, f) : r;
 }
 
 /* ---- the host ---- */

@@ -27,6 +27,43 @@ format_fails() { # TEXT
 	[ ! -e "$H/scm0/superblock" ]
 }
 
+# start_as_service [COMMAND...]: as systemd starts it, with this shell as the manager.
+start_as_service() {
+	mkdir -p "$H/service"
+	install /dev/stdin "$H/service/daos_server" <<-END
+		#!/bin/sh
+		SYSTEMD_EXEC_PID=\$\$ exec $* "$BIN/daos_server" "\$@"
+	END
+	BIN=$H/service start_server
+}
+
+@test "ram: a service with its own mount namespace formats no ramdisk that would end with it" {
+	needs_root
+	class_ram
+	MOUNTS="$H/scm0 $H/scm0"
+	start_as_service unshare --mount
+	format_fails 'its own mount namespace'
+	[[ $output == *PrivateTmp* ]]
+	run dmg storage format --force --dry-run
+	[[ $output == *'its own mount namespace'* ]]
+	stop_server
+
+	# The site's own ramdisk stays, unless a format mounts it anew.
+	mount -t tmpfs -o size=4g tmpfs "$H/scm0"
+	start_as_service unshare --mount
+	dmg storage format --wait
+	run dmg storage format --force -l 127.0.0.1
+	[[ $status = 1 && $output == *'its own mount namespace'* ]]
+	stop_server
+
+	start_as_service
+	dmg storage format --force -l 127.0.0.1 --wait
+	stop_server
+	# A container that a service runs.
+	start_as_service env SYSTEMD_EXEC_PID=$$ unshare --mount
+	dmg storage format --force -l 127.0.0.1 --wait
+}
+
 @test "ram: a tmpfs of the configured size is mounted, and mounted again after a restart of the server" {
 	needs_root
 	class_ram
