@@ -307,7 +307,10 @@ static const struct cfg_field server_fields[] = {
 	.flags = CFG_FIELD_OURS,
 	.help  = "true: pools may turn on the scrubber of an engine that it can crash"),
     ROW(cfg_server, disable_ms_backup, "disable_ms_backup", BOOL, .applies = CFG_LIVE,
-	.flags = CFG_FIELD_OURS, .help = "true: save no periodic backups of the system database"),
+	.flags = CFG_FIELD_OURS,
+	.help =
+	    "true: save no periodic backups of the system database, and let an erase or a format "
+	    "go on if it cannot save one"),
     ROW(cfg_server, ms_backup_dir, "ms_backup_dir", STRING, .applies = CFG_LIVE,
 	.flags = CFG_FIELD_OURS, .range = "an absolute path",
 	.unset = "backups in the service's state directory, if it has one",

@@ -117,7 +117,7 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	cmp "$H/1/damaged/control_raft/generation" "${BASH_REMATCH[1]}/generation"
 }
 
-@test "a save avoids the storage, is bounded, and does not stop the format if it fails" {
+@test "a save avoids the storage and is bounded" {
 	local i
 	start_system 2
 	on 1 stop_server
@@ -131,11 +131,52 @@ names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -
 	wipe 1 --wait
 	[[ $(saved_by 1) == "$H"/state/backups/*-n0000000050-* && $output == *"inside the storage"* ]]
 	[ "$(find "$H/state/backups" -name '*-final-*' | wc -l)" = 32 ]
+}
 
-	rm -r "$H/state/backups"
-	touch "$H/state/backups" "$H/1/run/backups"
+@test "a copy is not left only in memory: it goes to /var/tmp, or the command is refused" {
+	{ [ "$(id -u)" = 0 ] && unshare --mount true; } || skip "needs root and namespaces"
+	new_hosts 2 1
+	[[ $H:$BIN != */var/tmp/* && $(stat -f -c %T "$H") != tmpfs ]] || skip "needs a disk outside /var/tmp"
+	mkdir "$H"/{wrapper,var_tmp} "$H/1/run/backups"
+	install /dev/stdin "$H/wrapper/daos_server" <<-END
+		#!/bin/sh
+		exec unshare --mount sh -ec 'mount --bind "$H/var_tmp" /var/tmp; mount -t tmpfs none "$H/1/run/backups"; exec "\$@"' - "$BIN/daos_server" "\$@"
+	END
+	BIN=$H/wrapper on 1 start_server --auto-format
+	await_ranks 1
 	run -0 on 1 dmg storage format --force -l "$NET.1" --wait
-	[[ $output == *"could not save the system database"*"$H/state/backups: Not a directory"* ]]
+	[[ $(saved_by 1) == /var/tmp/daos_server-0/* && $output == *"run/backups: in memory"* ]]
+	"$BIN/daos_server" ms verify "$H"/var_tmp/daos_server-0/*.backup
+
+	is_refused() {
+		run -1 on 1 dmg "$@"
+		echo "$output"
+		[[ $output == *"cannot be saved"*"in memory"*"ms_backup_dir"*"disable_ms_backup: true"* ]]
+	}
+	chown 12345 "$H/var_tmp/daos_server-0"
+	on 1 wait_until 30 dmg system set-attr v:last
+	engines=$(on 1 engine_pids)
+	is_refused storage format --force -l "$NET.1" --dry-run
+	is_refused storage format --force -l "$NET.1"
+	[ "$(on 1 engine_pids)" = "$engines" ]
+	on 1 dmg system stop
+	is_refused storage format --force -l "$NET.1"
+	on 1 wait_until 30 dmg system set-attr w:again
+	is_refused system erase
+	[[ -e $H/1/scm0/superblock && $(on 1 attr v) = last ]]
+
+	on 1 config_line 'disable_ms_backup: true'
+	"$BIN/daos_server" reexec -o "$H/1/conf/server.yml"
+	run -0 on 1 dmg storage format --force -l "$NET.1" --wait
+	[[ $output == *"$H/1/run/backups/"*"which a reboot erases"* ]]
+
+	on 1 stop_server
+	rmdir "$H/1/run/backups"
+	touch "$H/1/run/backups"
+	sed -i 's/mount -t tmpfs [^;]*;//' "$H/wrapper/daos_server"
+	BIN=$H/wrapper on 1 start_server
+	run -0 on 1 dmg storage format --force -l "$NET.1" --wait
+	[[ $output == *"could not save the system database"*"$H/1/run/backups: Not a directory"* ]]
 }
 
 @test "an erase saves every copy, and a restore undoes it" {

@@ -6,6 +6,7 @@
 
 #include "common/fs_memory.h"
 
+struct fault;
 struct rpc_server;
 struct srv_backup;
 struct srv_db;
@@ -37,5 +38,10 @@ uint64_t srv_backup_interval_s(const struct srv_backup *s);
  * Saves every copy of the database on this host outside its storage, and logs the outcome. The
  * database must be closed. It blocks, and may run on any thread.
  * Returns a sentence that says where they are, or why not; the caller frees it. NULL: there was none.
+ * It sets *unsaved if the caller must not destroy the database.
  */
-char *srv_backup_save_copies(const struct srv_host *host, const struct stor_host *storage);
+char *srv_backup_save_copies(const struct srv_host *host, const struct stor_host *storage,
+			     struct fault *unsaved);
+/* Fails if that is to be expected. It changes nothing, blocks, and may run on any thread. */
+int srv_backup_check_places(const struct srv_host *host, const struct stor_host *storage,
+			    struct fault *f);

@@ -6,30 +6,26 @@
 #include <time.h>
 
 #include "common/fs.h"
-#include "common/fs_probe.h"
-#include "common/io_queue.h"
 #include "common/log.h"
 #include "common/private_file.h"
 #include "harness/superblock.h"
 #include "migrate/migrate.h"
 #include "server/backup/backup_private.h"
-#include "server/host/directory.h"
+#include "server/backup/places_private.h"
 #include "storage/storage.h"
 #include "system/backup.h"
 
 #define DIR_NAME "control_raft"
 #define KEEP     32
 #define FILE_MAX (256 * MIB)
-#define HANG_MS  10000
 
 struct saver {
-	const struct cfg_server *cfg;
-	const char              *system; /* its name */
-	struct srv_series        series;
-	const char              *places[3]; /* for the series, the best first; some may be NULL */
-	bool                     hangs[3];
-	int64_t                  n_saved;
-	struct strbuf            text;
+	const char       *system; /* its name */
+	struct srv_series series;
+	struct srv_places places;
+	int64_t           n_saved;
+	struct strbuf     text;
+	struct fault     *unsaved;
 };
 
 /* One directory that holds a database. */
@@ -41,76 +37,6 @@ struct copy {
 	uint64_t     identity; /* of its system; 0: not known */
 	bool         is_set_aside;
 };
-
-/* ---- where ---- */
-
-/* Resolves the part of the path that exists. */
-static char *
-resolve(const char *path)
-{
-	_cleanup_(freep) char *head = strdup(path);
-
-	for (size_t n = strlen(path); head != NULL && n > 0; n--) {
-		_cleanup_(freep) char *real = NULL;
-
-		if (path[n] != '/' && path[n] != '\0')
-			continue;
-		head[n] = '\0';
-		real    = realpath(head, NULL);
-		if (real != NULL)
-			return fs_join(real, path + n);
-	}
-	return fs_join("/", path);
-}
-
-static bool
-is_below(const char *path, const char *dir)
-{
-	_cleanup_(freep) char *p = resolve(path);
-	_cleanup_(freep) char *d = str_empty(dir) ? NULL : resolve(dir);
-
-	return p != NULL && d != NULL && str_starts(p, d) &&
-	       (p[strlen(d)] == '/' || p[strlen(d)] == '\0');
-}
-
-static const char *
-scm_mount(const struct cfg_server *cfg, size_t engine)
-{
-	const struct cfg_tier *scm = cfg_engine_scm(&cfg->engines[engine]);
-
-	return scm != NULL ? scm->scm_mount : NULL;
-}
-
-static bool
-is_in_storage(const struct cfg_server *cfg, const char *path)
-{
-	for (size_t i = 0; i < cfg->n_engines; i++)
-		if (is_below(path, scm_mount(cfg, i)))
-			return true;
-	return is_below(path, cfg->control_metadata.path);
-}
-
-static int
-flush_existing_part(const void *path)
-{
-	_cleanup_(freep) char *dir = NULL;
-
-	return srv_dir_find_existing(path, &dir) ?: fs_probe_flush(dir);
-}
-
-/* Why the place must not be tried, or NULL. One that hangs would hold the format for ever. */
-static const char *
-why_unfit(struct saver *s, size_t place)
-{
-	const char *dir = s->places[place];
-
-	if (!s->hangs[place])
-		s->hangs[place] = io_queue_run_once(flush_existing_part, dir, strlen(dir) + 1,
-						    HANG_MS) == -EINPROGRESS;
-	if (s->hangs[place])
-		return "its file system hangs";
-	return is_in_storage(s->cfg, dir) ? "inside the storage" : NULL;
-}
 
 /* ---- one copy ---- */
 
@@ -201,10 +127,32 @@ write_copy(struct saver *s, const struct copy *c, const char *what)
 	return 0;
 }
 
+/* Tries the places in their order. Appends to `why` what was wrong with each. */
+static int
+place_copy(struct saver *s, const struct copy *c, const char *what, bool accepts_memory,
+	   struct strbuf *why)
+{
+	int r = -ENOENT;
+
+	for (size_t i = 0; r < 0 && i < SRV_PLACES; i++) {
+		const char *unfit;
+
+		s->series.dir = s->places.dirs[i];
+		if (s->series.dir == NULL)
+			continue;
+		unfit = srv_places_why_unfit(&s->places, i, accepts_memory);
+		r = unfit != NULL ? -EINVAL : srv_places_create(&s->places, i) ?: write_copy(s, c, what);
+		if (r < 0)
+			strbuf_addf(why, "%s%s: %s", why->len > 0 ? ", " : "", s->series.dir,
+				    unfit ?: strerror(-r));
+	}
+	return r;
+}
+
 static void
 save_copy(struct saver *s, const char *dir, bool is_set_aside)
 {
-	_cleanup_(strbuf_fini) struct strbuf why  = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT, again = STRBUF_INIT;
 	_cleanup_(freep) char               *name = str_format("the older database %s", dir);
 	const char *what = is_set_aside && name != NULL ? name : "the system database";
 	struct copy c    = {.dir = dir, .is_set_aside = is_set_aside};
@@ -216,19 +164,12 @@ save_copy(struct saver *s, const char *dir, bool is_set_aside)
 		log_error("%s cannot be read: %s", dir,
 			  c.damage.set ? c.damage.description : strerror(-r));
 	strbuf_add(&s->text, s->text.len > 0 ? "; " : "");
-	r = -ENOENT;
-	for (size_t i = 0; r < 0 && i < ARRAY_SIZE(s->places); i++) {
-		const char *unfit;
-
-		s->series.dir = s->places[i];
-		if (str_empty(s->series.dir) || (i > 0 && str_eq(s->places[i], s->places[i - 1])))
-			continue;
-		unfit = why_unfit(s, i);
-		r     = unfit != NULL ? -EINVAL : write_copy(s, &c, what);
-		if (r < 0)
-			strbuf_addf(&why, "%s%s: %s", why.len > 0 ? ", " : "", s->series.dir,
-				    unfit ?: strerror(-r));
-	}
+	/* A copy in memory is as good as a database in memory. */
+	r = place_copy(s, &c, what, fs_backing_of(dir) == FS_BACKING_MEMORY, &why);
+	if (r < 0 && !is_set_aside && srv_places_are_required(&s->places, dir))
+		(void)srv_places_refuse(strbuf_str(&why), s->unsaved);
+	else if (r < 0 && (r = place_copy(s, &c, what, true, &again)) == 0)
+		strbuf_add(&s->text, ", which a reboot erases");
 	if (r < 0)
 		strbuf_addf(&s->text, "could not save %s (%s)", what, strbuf_str(&why));
 	else if (why.len > 0)
@@ -265,17 +206,17 @@ save_copies_in(struct saver *s, const char *parent)
 }
 
 char *
-srv_backup_save_copies(const struct srv_host *host, const struct stor_host *storage)
+srv_backup_save_copies(const struct srv_host *host, const struct stor_host *storage,
+		       struct fault *unsaved)
 {
 	const char              *raft_dir = stor_raft_dir(storage);
 	const struct cfg_server *cfg      = host->cfg;
-	_cleanup_(freep) char   *state    = srv_series_default_dir("");
-	_cleanup_(freep) char   *sockets  = fs_join(cfg->socket_dir, "backups");
 	_cleanup_(freep) char   *own      = raft_dir != NULL ? fs_join(raft_dir, "..") : NULL;
-	struct saver             s = {.cfg = cfg, .places = {cfg->ms_backup_dir, state, sockets}};
+	struct saver             s        = {.unsaved = unsaved};
 	struct har_superblock    sb;
 	char                    *text;
 
+	srv_places_init(&s.places, cfg);
 	/* A restore compares the name, and a changed one may be the reason for the format. */
 	s.system = cfg->n_engines > 0 &&
 			   har_superblock_read(stor_superblock_path(storage, 0), &sb, NULL) == 0
@@ -285,13 +226,15 @@ srv_backup_save_copies(const struct srv_host *host, const struct stor_host *stor
 		       host->hostname);
 	/* An edited configuration may have left a copy with any engine. */
 	for (size_t i = 0; i < cfg->n_engines; i++)
-		if (own == NULL || scm_mount(cfg, i) == NULL || !is_below(own, scm_mount(cfg, i)) ||
-		    !is_below(scm_mount(cfg, i), own))
-			save_copies_in(&s, scm_mount(cfg, i));
+		if (own == NULL || srv_scm_mount(cfg, i) == NULL ||
+		    !srv_path_is_below(own, srv_scm_mount(cfg, i)) ||
+		    !srv_path_is_below(srv_scm_mount(cfg, i), own))
+			save_copies_in(&s, srv_scm_mount(cfg, i));
 	save_copies_in(&s, own);
 	if (s.text.len > 0)
 		log_notice("%s", strbuf_str(&s.text));
 	text = s.text.len > 0 ? strdup(strbuf_str(&s.text)) : NULL;
 	strbuf_fini(&s.text);
+	srv_places_fini(&s.places);
 	return text;
 }

@@ -176,6 +176,8 @@ format_check_job(void *arg)
 	struct format_op *op = arg;
 
 	op->err = stor_format_precheck(op->s->storage, &op->req, &op->base.fault);
+	if (op->err == 0 && op->req.reformat)
+		op->err = srv_backup_check_places(op->s->host, op->s->storage, &op->base.fault);
 }
 
 static int
@@ -301,7 +303,13 @@ format_write_job(void *arg)
 		was_erased = stor_superblock_is_erased(s->storage, 0);
 	log_debug("the format begins%s", op->req.reformat ? " by saving the database" : "");
 	if (op->req.reformat)
-		op->report.saved = srv_backup_save_copies(s->host, s->storage);
+		op->report.saved = srv_backup_save_copies(s->host, s->storage, &op->base.fault);
+	if (op->base.fault.set) {
+		free(op->report.saved); /* The fault says the same. */
+		op->report.saved = NULL;
+		op->err          = -EIO;
+		return;
+	}
 	op->err = stor_format(s->storage, &op->req, &op->report.resp, &op->base.fault);
 	/* Also after a failure: the start then finds that it needs a format, and forgets the rank. */
 	if (op->req.empties_engine && !fs_exists(stor_superblock_path(s->storage, op->req.engine_idx)))

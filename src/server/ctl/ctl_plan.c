@@ -9,6 +9,7 @@
 #include "harness/launch.h"
 #include "loop/job.h"
 #include "plan/plan.pb-c.h"
+#include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/emptying.h"
 #include "server/ctl/probe.h"
@@ -105,6 +106,9 @@ plan_examine_job(void *arg)
 
 	op->err =
 	    stor_format_dry_run(op->probe.s->storage, &op->req, &op->text, &op->probe.base.fault);
+	if (op->err == 0 && op->req.reformat)
+		op->err = srv_backup_check_places(op->probe.s->host, op->probe.s->storage,
+						  &op->probe.base.fault);
 	if (op->err < 0 || !op->text.has_steps)
 		return;
 	op->err =

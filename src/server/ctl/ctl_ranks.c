@@ -566,7 +566,8 @@ reset_save_work(void *arg)
 {
 	struct ranks_op *op = arg;
 
-	op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
+	/* The leader has the current copy, and a reset leaves this one in place. */
+	op->saved = srv_backup_save_copies(op->s->host, op->s->storage, &(struct fault){0});
 }
 
 /* The start finds no superblock, and so awaits a format. */

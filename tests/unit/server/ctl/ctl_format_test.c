@@ -118,7 +118,14 @@ MOCK(void, srv_db_resume, struct srv_db *s, enum srv_db_format format)
 	note_step(format == SRV_DB_FORMAT_NONE ? "reopen" : "create");
 }
 
-MOCK(char *, srv_backup_save_copies, const struct srv_host *host, const struct stor_host *storage)
+MOCK(int, srv_backup_check_places, const struct srv_host *host, const struct stor_host *storage,
+     struct fault *why)
+{
+	return 0;
+}
+
+MOCK(char *, srv_backup_save_copies, const struct srv_host *host, const struct stor_host *storage,
+     struct fault *unsaved)
 {
 	note_step("save");
 	return strdup("saved a copy");

@@ -8,6 +8,7 @@ unit_tests = [
 unit_wraps += {'ctl_format': server_wraps + ['har_harness_count', 'har_harness_get', 'har_instance_request_start',
   'har_harness_start', 'har_instance_state', 'har_instance_stop', 'har_instance_storage_ready',
   'har_watch_add', 'loop_job_submit', 'srv_call_is_abandoned', 'srv_backup_save_copies',
+  'srv_backup_check_places',
   'srv_check_orphaned_helpers', 'srv_db_close', 'srv_db_resume', 'srv_release_ask', 'stor_format',
   'stor_format_precheck', 'stor_host_n_engines', 'stor_replacement_is_pending', 'stor_replacement_set',
   'stor_superblock_is_erased',
