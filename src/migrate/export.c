@@ -17,6 +17,12 @@
 
 #define TERMS_PER_MS 1000
 
+uint64_t
+mig_export_term(uint64_t admin_ns)
+{
+	return (admin_ns / MIG_NS_PER_MS + 1) * TERMS_PER_MS;
+}
+
 /*
  * Upstream's raft must prefer the copy that this server prefers: the one with the latest action of an
  * administrator. The term is that time in microseconds. Raft's counters rise more slowly than such a
@@ -25,11 +31,11 @@
 static struct mig_position
 position_of(const struct sys_image *img)
 {
-	uint64_t ms = img->admin_ns / MIG_NS_PER_MS + 1;
+	uint64_t term = mig_export_term(img->admin_ns);
 
-	return (struct mig_position){.term       = ms * TERMS_PER_MS,
-				     .index      = ms * TERMS_PER_MS + img->data_version,
-				     .written_ns = ms * MIG_NS_PER_MS};
+	return (struct mig_position){.term       = term,
+				     .index      = term + img->data_version,
+				     .written_ns = term / TERMS_PER_MS * MIG_NS_PER_MS};
 }
 
 static int

@@ -4,6 +4,7 @@ room_sources = files(
   'db.c',
   'election.c',
   'export.c',
+  'export_check.c',
   'json.c',
   'log.c',
   'records.c',

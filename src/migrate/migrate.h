@@ -68,3 +68,8 @@ struct mig_exported {
 };
 /* Writes this server's database in upstream's format. -EALREADY: dir is in that format. */
 int mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault *f);
+/*
+ * Fails if this server has run a system on this replica, and dir is not a current export of it, or
+ * what upstream's server has made of one. The flags tell what the superblocks show.
+ */
+int mig_check_exported(const char *dir, bool is_formatted, bool has_joined, struct fault *f);

@@ -78,3 +78,8 @@ mig_bytes_of(const char *text, size_t len)
 {
 	return (struct mig_bytes){(const uint8_t *)text, len};
 }
+
+/* ---- export.c ---- */
+
+/* The term of the export of a database whose last administrative action was at that time. */
+uint64_t mig_export_term(uint64_t admin_ns);

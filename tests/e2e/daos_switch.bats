@@ -10,6 +10,11 @@ setup() {
 	for name in daos_server daos_agent; do
 		echo "ExecStart=/opt/daos-control-plane/bin/$name" >opt/daos-control-plane/lib/systemd/system/$name.service
 	done
+	install /dev/stdin opt/daos-control-plane/bin/daos_server <<-'END'
+		#!/bin/sh
+		echo "$*" >>calls
+		[ ! -e unconverted ] || { echo 'not converted' >&2 && exit 1; }
+	END
 	cp "$SOURCE_DIR/packaging/rpm/daos_switch" path
 	install /dev/stdin path/systemctl <<-'END'
 		#!/bin/sh
@@ -68,6 +73,22 @@ selected() { find etc local ! -type d -printf '%f\n' | LC_ALL=C sort | xargs; }
 	[[ $output == *'systemctl stop daos_server'* && -z $(selected) ]]
 	rm daos_server.service.active
 	switch control-plane | grep 'daos_agent.service still runs the former program'
+}
+
+@test "upstream's server is selected only if the server finds its database exported, or by force" {
+	switch control-plane
+	before=$(selected)
+	touch unconverted
+	run -1 switch upstream
+	[[ $output == *'not converted'*'--force'* && $(selected) = "$before" ]]
+	switch upstream agent
+	mkdir etc/system/daos_server.service.d
+	echo 'ExecStart=/usr/bin/daos_server start -o /site/server.yml' >etc/system/daos_server.service.d/site.conf
+	run -1 switch upstream server
+	grep -x 'ms check-export -o /site/server.yml' calls
+	switch upstream server --force 2>&1 | grep 'not converted'
+	[ "$(switch status)" = upstream ]
+	switch upstream
 }
 
 @test "a site's own unit of the agent stays, and a copy of ours is taken over" {

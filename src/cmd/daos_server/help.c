@@ -246,10 +246,15 @@ static const struct cli_page pages[] = {
 	 "Use this to go back to upstream's server, as docs/migration.md describes. End all "
 	 "maintenance, stop all servers, and run it on every replica. The previous database "
 	 "is kept in control_raft.exported.\n"
-	 "Upstream's server has no maintenance or mutes, and accepts revoked certificates "
-	 "again.",
+	 "Upstream's server has no maintenance, mutes or revocations. So the command refuses "
+	 "while a CA is trusted that may have issued a revoked certificate.",
      .examples = "# Try it, and leave the database in place\n"
 		 "daos_server ms export --path /var/tmp/daos-export"},
+    {.path = "ms check-export",
+     .description =
+	 "Fails on a replica of a system that this server has run, unless its control_raft is "
+	 "a current export. Stop the server first. `daos_switch upstream` runs this command.",
+     .examples = "daos_server ms check-export"},
     {.path = "forget-system",
      .description =
 	 "Use this if the host is refused because it records the identity of another system, "

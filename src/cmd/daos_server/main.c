@@ -16,6 +16,7 @@
 #include "generate.h"
 #include "help.h"
 #include "ms_backup.h"
+#include "ms_export_check.h"
 #include "ms_rebuild.h"
 #include "ms_upstream.h"
 #include "reexec.h"
@@ -155,6 +156,12 @@ static const struct cli_command commands[] = {
      .options   = ds_ms_export_options,
      .args_size = sizeof(struct ds_ms_export_args),
      .run       = ds_ms_export,
+     .addition  = true},
+    {.path      = "ms check-export",
+     .help      = "Check that upstream's daos_server may start here",
+     .options   = ds_config_options,
+     .args_size = sizeof(struct ds_ms_status_args),
+     .run       = ds_ms_check_export,
      .addition  = true},
     {.path      = "ms rebuild",
      .help      = "Rebuild a lost database from what the hosts hold",

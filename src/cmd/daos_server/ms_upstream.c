@@ -9,6 +9,7 @@
 #include "common/pool_prop.h"
 #include "old_release.h"
 #include "server/host/preflight.h"
+#include "server/revocation/export.h"
 #include "storage/offline.h"
 #include "system/attr_message.h"
 #include "system/reservation.h"
@@ -23,6 +24,11 @@ const struct cli_option ds_ms_export_options[] = {
      .offset     = offsetof(struct ds_ms_export_args, path),
      .value_name = "DIR",
      .help       = "Write to this new directory and leave the database in place"},
+    {.short_name = 'f',
+     .long_name  = "force",
+     .type       = CLI_BOOL,
+     .offset     = offsetof(struct ds_ms_export_args, force),
+     .help       = "Export although revoked certificates may be accepted again"},
     CLI_OPTIONS_END,
 };
 
@@ -49,13 +55,15 @@ warn_of_overridden_pool(const char *pool, const char *attribute)
 	    pool, pool, setting != NULL ? setting : "self_heal:VALUE");
 }
 
-static void
-warn_of_held_pools(const char *dir)
+/* What upstream's server would not honour. */
+static int
+check_content(const struct ds_ms *ms, bool force, struct fault *f)
 {
 	struct sys_image image;
+	int              r;
 
-	if (mig_dir_kind(dir) != MIG_DIR_OWN || sys_image_load(dir, &image, NULL) < 0)
-		return; /* the export says why */
+	if (mig_dir_kind(ms->dir) == MIG_DIR_UPSTREAM || sys_image_load(ms->dir, &image, NULL) < 0)
+		return 0; /* the export says why */
 	vec_foreach (&image.pools, p)
 		if (sys_pool_is_held(*p))
 			log_notice(
@@ -66,7 +74,9 @@ warn_of_held_pools(const char *dir)
 	vec_foreach (&image.attrs, a)
 		if (str_starts(a->key, SYS_ATTR_POOL_POLICY))
 			warn_of_overridden_pool(a->key + strlen(SYS_ATTR_POOL_POLICY), a->value);
+	r = force ? 0 : srv_revocation_check_export(ms->cfg, &image, f);
 	sys_image_fini(&image);
+	return r;
 }
 
 static int
@@ -112,8 +122,7 @@ ds_ms_export(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r < 0)
 		return r;
-	warn_of_held_pools(ms.dir);
-	r = export_database(&ms, a->path, &f);
+	r = check_content(&ms, a->force, &f) ?: export_database(&ms, a->path, &f);
 	ds_ms_close(&ms);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }

@@ -7,6 +7,7 @@
 struct ds_ms_export_args {
 	struct ds_config_args config;
 	const char           *path;
+	bool                  force;
 };
 
 extern const struct cli_option ds_ms_export_options[];

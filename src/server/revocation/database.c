@@ -5,18 +5,19 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "security/trust.h"
 #include "server/eventlog/eventlog.h"
 #include "server/revocation/revocation_private.h"
 
-#define ENTRY_PREFIX SYS_ATTR_MGMT "revoked."
-#define STAMP_KEY    SYS_ATTR_MGMT "revoked_stamp"
-#define KEY_SIZE     80
-#define BATCH_MAX    1000 /* attributes that fit one command of the raft log */
+#define STAMP_KEY SYS_ATTR_MGMT "revoked_stamp"
+#define KEY_SIZE  80
+#define BATCH_MAX 1000 /* attributes that fit one command of the raft log */
 
 struct batch {
 	const struct sec_revocations *list;
 	VEC(struct sys_attr) attrs; /* it owns their texts */
-	int error;
+	bool revokes;
+	int  error;
 };
 
 static void
@@ -34,7 +35,7 @@ srv_stored_list_read(struct srv_revocation *s)
 
 	if (stamp == NULL || s->stored.busy || str_eq(stamp, s->stored.stamp))
 		return;
-	sys_db_attrs(db, ENTRY_PREFIX, add_line, &text);
+	sys_db_attrs(db, SRV_ATTR_REVOKED, add_line, &text);
 	if (strbuf_error(&text) < 0)
 		return;
 	(void)snprintf(s->stored.stamp, sizeof(s->stored.stamp), "%s", stamp);
@@ -78,14 +79,33 @@ add_missing(struct batch *b, const struct sys_db *db)
 		const struct sec_revocation *e      = &b->list->entries.v[i];
 		bool                         by_key = !str_empty(e->key_id);
 
-		(void)snprintf(key, sizeof(key), ENTRY_PREFIX "%s.%s", by_key ? "key" : "serial",
-			       by_key ? e->key_id : e->serial);
+		(void)snprintf(key, sizeof(key), SRV_ATTR_REVOKED "%s.%s",
+			       by_key ? "key" : "serial", by_key ? e->key_id : e->serial);
 		strbuf_reset(&line);
 		sec_revocation_format(e, &line);
 		if (strbuf_error(&line) < 0)
 			b->error = -ENOMEM;
-		else if (!str_eq(sys_db_attr(db, key), line.s))
+		else if (!str_eq(sys_db_attr(db, key), line.s)) {
 			batch_add(b, key, line.s);
+			b->revokes |= !e->undone;
+		}
+	}
+}
+
+/* An export is safe once none of them is trusted any more. */
+static void
+add_trusted_cas(struct batch *b, struct sec_tls *tls)
+{
+	_cleanup_(sec_trust_fini) struct sec_trust trust = {0};
+	char                                       key[KEY_SIZE];
+
+	if (sec_trust_init(&trust, tls) == -ENOMEM)
+		b->error = -ENOMEM;
+	vec_foreach (&trust.list, t) {
+		if (t->use != SEC_TRUST_CA)
+			continue;
+		(void)snprintf(key, sizeof(key), SRV_ATTR_REVOKED_CA "%s", t->info.key_id);
+		batch_add(b, key, "1");
 	}
 }
 
@@ -138,12 +158,14 @@ srv_stored_list_advance(struct srv_revocation *s)
 		return;
 	add_missing(&b, db);
 	if (s->list.entries.n == SEC_REVOCATIONS_MAX)
-		sys_db_attrs(db, ENTRY_PREFIX, add_dropped, &b);
+		sys_db_attrs(db, SRV_ATTR_REVOKED, add_dropped, &b);
 	if (b.attrs.n == 0 && b.error == 0) {
 		note_complete(s);
 		return;
 	}
 	s->stored.n_written += b.attrs.n;
+	if (b.revokes && s->deps.tls != NULL)
+		add_trusted_cas(&b, s->deps.tls);
 	(void)snprintf(s->stored.stamp, sizeof(s->stored.stamp), "%" PRIx64,
 		       s->digest + sys_db_data_version(db));
 	batch_add(&b, STAMP_KEY, s->stored.stamp);

@@ -1,6 +1,7 @@
 room_sources = files(
   'copies.c',
   'database.c',
+  'export.c',
   'local.c',
   'module.c',
   'requests.c',

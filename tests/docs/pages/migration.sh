@@ -7,6 +7,7 @@ systemctl stop daos_server
 block go-back
 printed '1 ranks, 1 pools'
 shown migration '^(Exported|The previous)'
+daos_server ms check-export
 
 block take-over 3
 printed tank
