@@ -32,3 +32,6 @@ activate_logrotate() {
 		rmdir "$stage/$component$1/share/$name"
 	done
 }
+
+# A filter for the packages' scripts, which inserts the function that they share.
+with_removal_check() { sed -e "/^#REFUSE_REMOVAL#$/{r $top/packaging/refuse-removal.sh" -e 'd}'; }

@@ -93,7 +93,7 @@ build_deb() {
 		server | agent)
 			echo "/etc/logrotate.d/$name-$component" >"$root/DEBIAN/conffiles"
 			for script in postinst prerm postrm; do
-				install "$top/packaging/debian/$component.$script" "$root/DEBIAN/$script"
+				with_removal_check <"$top/packaging/debian/$component.$script" | install /dev/stdin "$root/DEBIAN/$script"
 			done
 			;;
 		esac

@@ -71,7 +71,7 @@ rpm_subpackage() {
 	for required in $2; do
 		echo "Requires: $name-$required = %{epoch}:%{version}-%{release}"
 	done
-	[ ! -e "$part" ] || sed -e "/^@SYSUSERS@$/{r $top/packaging/systemd/sysusers.conf" -e 'd}' "$part"
+	[ ! -e "$part" ] || sed -e "/^@SYSUSERS@$/{r $top/packaging/systemd/sysusers.conf" -e 'd}' "$part" | with_removal_check
 	rpm_triggers "$1"
 	printf '%%description %s\n%s\nContents: %s.\n\n' "$package" "$description" "$3"
 	printf '%%files %s -f %%{lists}/%s.files\n%%defattr(-,root,root)\n' "$package" "$1"

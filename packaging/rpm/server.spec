@@ -34,10 +34,13 @@ if [ "$(/usr/sbin/daos_switch status server)" = control-plane ] && [ -S /run/dao
 fi
 
 %preun server
+#REFUSE_REMOVAL#
 if [ "$1" = 0 ] && [ "$(/usr/sbin/daos_switch status server)" = control-plane ]; then
+	refuse_while_engines_run %{name}-server
 	systemctl disable daos_server.service || :
 	[ ! -d /run/systemd/system ] || systemctl stop daos_server.service
-	/usr/sbin/daos_switch upstream server
+	# The service is disabled, so upstream's server does not start on a database that was not exported.
+	/usr/sbin/daos_switch upstream server --force
 	/usr/sbin/daos_switch upstream admin
 fi
 
