@@ -9,7 +9,7 @@
 #include "common/pool_prop.h"
 #include "old_release.h"
 #include "server/host/preflight.h"
-#include "server/revocation/export.h"
+#include "server/revocation/local.h"
 #include "storage/offline.h"
 #include "system/attr_message.h"
 #include "system/reservation.h"

@@ -2,8 +2,6 @@
  * An entry covers a key with all its renewals, so it has no date and no issuer. But no certificate
  * outlives its CA, and the database names the CAs that were trusted at a revocation.
  */
-#include "server/revocation/export.h"
-
 #include <string.h>
 
 #include "common/advice.h"

@@ -8,6 +8,7 @@
 #include "security/revocation.h"
 
 struct cfg_server;
+struct sys_image;
 
 /* A method of DRPC_MODULE_SECURITY_SERVER, beyond upstream's numbers. It takes admin.RevokeReq. */
 #define SRV_DRPC_REVOKE 1401
@@ -19,3 +20,6 @@ int srv_revocation_change_locally(const char *socket_dir, const struct sec_ident
 void srv_revocation_read_copies(const struct cfg_server *cfg, struct sec_revocations *list);
 /* Fails if those lists cover the file that is to be the server's own certificate. */
 int srv_revocation_check_file(const struct cfg_server *cfg, const char *path, struct fault *f);
+/* Fails if upstream's server, which has no such list, could accept what this host or database has revoked. */
+int srv_revocation_check_export(const struct cfg_server *cfg, const struct sys_image *image,
+				struct fault *f);
