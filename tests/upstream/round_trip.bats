@@ -56,6 +56,7 @@ everything_reads_back() {
 switch_to() {
 	stop_site
 	[ "$1" = ours ] || export_site
+	ms_on 1 check-export # also after upstream's server has run
 	start_site "$1"
 	everything_reads_back
 }
