@@ -1,5 +1,5 @@
 /*
- * The effects on the real system: libmount for mounts, libblkid for probing, posix_spawn for mkfs,
+ * The effects on the real system: libmount for mounts, libblkid for probing, fork for mkfs,
  * plain calls for the rest. No policy and no messages here.
  */
 #include <blkid/blkid.h>
