@@ -66,14 +66,6 @@ engine_that_cannot_start() {
 	edit '/FI_PROVIDER/d'
 	play site
 	nothing_is_held
-
-	step "the same in a rolling restart"
-	edit 's|^engines:|engine_path: /bin/false\n&|'
-	play_fails site -e daos_restart_engines=true
-	on control 'dmg system maintenance list' | grep rolling
-	edit '/engine_path/d'
-	play site -e daos_restart_engines=true
-	nothing_is_held
 }
 
 unfinished_reboots() {

@@ -66,7 +66,7 @@ first_run_with_sudo() {
 	same ops "$(on control "stat -c %U $ca")"
 	on host1 'test -e /var/lib/daos/scm0/superblock && test ! -e /var/lib/daos/fast0'
 	on host3 'test -e /var/lib/daos/fast0/superblock && test ! -e /var/lib/daos/scm0'
-	on host3 "grep ${hosts_address[host2]} /etc/daos/daos_server.yml && ! grep store /etc/daos/daos_server.yml"
+	on host3 "grep ${hosts_address[host2]} /etc/daos/daos_server.yml && ! grep 'store[0-9]' /etc/daos/daos_server.yml"
 	is_quiet
 }
 

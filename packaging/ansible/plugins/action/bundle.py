@@ -15,7 +15,7 @@ class ActionModule(Action):
         if certify and params["sets_up"] and self._task.check_mode:
             return {"changed": True}  # host_info has tried what can be tried
         if certify:
-            self.carries_key = True
+            self.carry_key()
             bundles = read_bundles(ca_directory(system)) if self._task.check_mode else update_bundles(system)[1]
             arguments["certificates"] = select(bundles, certify)
         if configure:

@@ -21,7 +21,8 @@ class ActionModule(Action):
             return
         # The programs that a new host still lacks can be what its configuration names.
         trials = select(make_trials(params["system"]), tried) if tried and not host["missing_packages"] else {}
-        self.carries_key = bool(trials)
+        if trials:
+            self.carry_key()
         drift = self.call("bundle", task_vars, configurations=select(configurations, compared), trials=trials)
         host.update(differs=drift["differs"], causes=drift["causes"])
         host["needs"] = {role: sorted({*needs, *drift["needs"][role]}) for role, needs in host["needs"].items()}

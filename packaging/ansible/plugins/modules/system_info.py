@@ -1,10 +1,11 @@
 """Reports what the system knows of the inventory's servers."""
+import re
 import socket
 from typing import Dict, List, Optional
 
 from ..module_utils.programs import Failure, Host, Json, find, run_module
 from ..module_utils.roles import read_settings
-from ..module_utils.system import Health, Members, resolve, show_health
+from ..module_utils.system import Health, Members, resolve, show_health, unfold
 
 DOCUMENTATION = """
 module: system_info
@@ -19,6 +20,11 @@ options:
 """
 
 
+def names_in_use() -> List[str]:
+    words = re.findall(r"\w[\w.-]*(?:\[[\d,-]+\][\w.-]*)*", read_settings("admin"))
+    return [name for word in words for name in unfold(word)]
+
+
 def choose_name(name: str, ansible_host: str) -> str:
     """The name for the files and commands of DAOS. An alias is an inventory name that only Ansible knows."""
     try:
@@ -26,7 +32,7 @@ def choose_name(name: str, ansible_host: str) -> str:
         if name == ansible_host or any(not ip.startswith("127.") for ip in socket.gethostbyname_ex(name)[2]):
             return name
     except OSError as error:
-        if error.errno == socket.EAI_AGAIN and name in read_settings("admin"):
+        if error.errno == socket.EAI_AGAIN and name in names_in_use():
             raise Failure(f"DNS does not answer for {name}. Repeat the run when it does.") from error
     return ansible_host
 

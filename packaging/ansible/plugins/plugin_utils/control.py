@@ -1,4 +1,5 @@
 """The base of the action plugins."""
+from contextlib import suppress
 from typing import Any, Optional
 
 from ansible.errors import AnsibleError  # type: ignore
@@ -37,6 +38,12 @@ class Action(ActionBase):  # type: ignore
         if result.get("failed"):
             raise ModuleFailure(result)
         return result
+
+    def carry_key(self) -> None:
+        """Pipes the modules from now on. A local connection reads the option itself, or gives sudo a terminal."""
+        self.carries_key = True
+        with suppress(KeyError, AnsibleError):
+            self._connection.set_option("pipelining", True)
 
     def _is_pipelining_enabled(self, *arguments: Any, **options: Any) -> bool:
         """Otherwise Ansible copies a module with its arguments into the home directory of the SSH user."""

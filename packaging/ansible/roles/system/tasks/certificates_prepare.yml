@@ -47,3 +47,6 @@
 - name: Install the issued certificates
   ansible.builtin.import_tasks: certificates_issued.yml
   when: daos_roles | length > 0
+
+- name: End the plan
+  ansible.builtin.import_tasks: plan_done.yml

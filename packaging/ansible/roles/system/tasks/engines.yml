@@ -19,4 +19,4 @@
   vars:
     daos_report: "{{ daos_engines.report | default([]) + daos_plan.afterwards | default([]) }}"
     daos_expected_errors: "{{ daos_engines.expected | default([]) }}"
-    daos_may_cure: "{{ daos_engines is changed or daos_plan.may_cure | default(false) }}"
+    daos_may_cure: "{{ daos_engines.changed | default(false) or daos_plan.may_cure | default(false) }}"

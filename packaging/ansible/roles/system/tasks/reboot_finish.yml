@@ -8,3 +8,6 @@
   vars:
     daos_report: []
     daos_may_cure: "{{ not daos_plan.all_in_service }}"
+
+- name: End the plan
+  ansible.builtin.import_tasks: plan_done.yml
