@@ -45,6 +45,7 @@ struct agent {
 	struct agent_metrics     *metrics;
 	struct drpc_server       *server;
 	struct loop_timer        *stop_deadline;
+	struct loop_timer        *heartbeat;
 	bool                      stopping;
 };
 
@@ -186,6 +187,23 @@ on_stop_deadline(struct loop_timer *timer, void *arg)
 	loop_stop(a->connection.loop);
 }
 
+/* It comes from the loop that serves the clients, so the manager replaces an agent that hangs. */
+static void
+on_heartbeat(struct loop_timer *timer, void *arg)
+{
+	service_notify("WATCHDOG=1");
+}
+
+static void
+report_ready(const struct agent *a)
+{
+	uint64_t period_ms = service_watchdog_period_ms();
+
+	service_notify("READY=1");
+	if (period_ms > 0)
+		loop_timer_start(a->heartbeat, period_ms, period_ms);
+}
+
 static int
 create_parts(struct agent *a, struct fault *f)
 {
@@ -200,6 +218,8 @@ create_parts(struct agent *a, struct fault *f)
 		r = agent_attach_new(a->cfg, a->connection.client, a->handles, &a->attach, f);
 	if (r == 0)
 		r = loop_timer_new(loop, on_stop_deadline, a, &a->stop_deadline);
+	if (r == 0)
+		r = loop_timer_new(loop, on_heartbeat, NULL, &a->heartbeat);
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(handled_signals); i++)
 		r = loop_signal_new(loop, handled_signals[i], on_signal, a, &a->signals[i]);
 	return r;
@@ -257,6 +277,7 @@ agent_fini(struct agent *a)
 	for (size_t i = 0; i < ARRAY_SIZE(a->signals); i++)
 		(void)loop_signal_free(a->signals[i]);
 	(void)loop_timer_free(a->stop_deadline);
+	(void)loop_timer_free(a->heartbeat);
 	(void)agent_metrics_free(a->metrics);
 	(void)agent_handles_free(a->handles);
 	(void)agent_evictor_free(a->evictor);
@@ -291,7 +312,7 @@ agent_run(const struct cfg_agent *cfg, const char *config_path, struct sec_tls *
 	if (r < 0)
 		return r;
 	log_info(AGENT_NAME " version " DAOS_VERSION " (pid %d) listening on %s", getpid(), path);
-	service_notify("READY=1");
+	report_ready(&a);
 	agent_hold_signals(false);
 	while (!a.stopping)
 		(void)loop_run_once(a.connection.loop, true);

@@ -13,10 +13,12 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/marks.h"
+#include "common/str.h"
 
 /* The manager's queue can be full while the host boots. */
 #define SEND_TIMEOUT_S 5
@@ -70,4 +72,17 @@ service_notify_status(const char *what, const char *why)
 		if (*c < ' ' || *c > '~')
 			*c = ' ';
 	service_notify(text);
+}
+
+uint64_t
+service_watchdog_period_ms(void)
+{
+	const char *owner = getenv("WATCHDOG_PID");
+	uint64_t    limit_us, pid;
+
+	if (owner != NULL && (str_to_u64(owner, 10, &pid) < 0 || pid != (uint64_t)getpid()))
+		return 0;
+	if (str_to_u64(getenv("WATCHDOG_USEC") ?: "", 10, &limit_us) < 0)
+		return 0;
+	return limit_us / 1000 / 3;
 }

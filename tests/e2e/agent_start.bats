@@ -120,6 +120,20 @@ signal_during_read() {
 	wait_until 20 grep -q 'certificates reloaded' out
 }
 
+@test "the service manager hears from a ready agent again and again" {
+	NOTIFY_SOCKET=$PWD/notify WATCHDOG_USEC=300000 python3 - <<'END'
+import os, socket, subprocess
+manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+manager.bind(os.environ["NOTIFY_SOCKET"])
+manager.settimeout(20)
+agent = subprocess.Popen("WATCHDOG_PID=$$ exec daos_agent -o agent.yml -s .", shell=True)
+try:
+    assert [manager.recv(1000) for _ in range(4)] == [b"READY=1"] + 3 * [b"WATCHDOG=1"]
+finally:
+    agent.kill()
+END
+}
+
 @test "a start without TLS is logged" {
 	run daos_agent -i -o agent.yml -s none
 	[[ $output == *"TLS is off"* ]]

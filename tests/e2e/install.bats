@@ -37,6 +37,10 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	[ "$(grep -cE '^(Private|Protect|DynamicUser|MountFlags|[A-Za-z]+Paths)' daos_agent_guard.service)" = 0 ]
 }
 
+@test "the agent's unit replaces an agent that hangs, and leaves the handles of running jobs open" {
+	[ "$(grep -cxE 'WatchdogSec=[1-9][0-9]*|WatchdogSignal=SIGKILL|Restart=always' "$INSTALLED/lib/systemd/system/daos_agent.service")" = 3 ]
+}
+
 @test "the documentation and a valid sample configuration are installed" {
 	[ -s "$INSTALLED/share/doc/daos/install.md" ]
 	sed '1i transport_config: {allow_insecure: true}' "$INSTALLED/share/doc/daos/examples/daos_server.yml" >"$BATS_TEST_TMPDIR/server.yml"
