@@ -51,6 +51,30 @@ await withBrowser(new URL(link).origin, async (context) => {
     await see(page, '#devices .summary', /on [01] of 1,025 hosts/);
   });
 
+  await step('the drives of all hosts are sorted and searched', async () => {
+    const drive = (n) => ({
+      rank: Math.floor(n / 4),
+      uuid: `drive-${n}`,
+      total_bytes: 1e12 + (n === 5000) * 7e12,
+      ctrlr: { dev_state: n === 7000 ? 'EVICTED' : 'NORMAL', pci_addr: `0000:8${n % 8}:00.0`, model: 'Fast SSD', health_stats: null },
+    });
+    const host = (i) => ({ hosts: `storm${i}`, storage: { smd_info: { devices: Array.from({ length: 8 }, (_, k) => drive(8 * i + k)) } } });
+    const hosts = Array.from({ length: 1024 }, (_, i) => host(i));
+    await page.route(/api\/devices/, async (route) => {
+      const json = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...json, hosts_read: hosts.length, result: { host_storage_map: hosts } } });
+    });
+    await page.reload();
+    await see(page, '#devices .summary', '8,192 on 1,024 of 1,025 hosts');
+    await see(page, '#devices tbody tr:first-child', /Evicted.*drive-7000/);
+    await page.getByLabel('Order of devices').selectOption('Largest');
+    await see(page, '#devices tbody tr:first-child', /drive-5000.*8\.0 TB/);
+    await page.getByLabel('Filter devices').fill('rank 204');
+    await see(page, '#devices .found', '4 of 8,192 found');
+    await checkLayout(page, 'large-drives');
+    await page.unrouteAll({ behavior: 'wait' });
+  });
+
   await step('the search finds ranks by number and by state', async () => {
     await page.getByLabel('Find ranks').fill('2048');
     await see(page, '#rank-detail strong', 'Rank 2048');

@@ -54,7 +54,7 @@ export async function withBrowser(origin, body) {
     args: ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
   });
   try {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce' });
+    const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce', timezoneId: 'Asia/Kolkata' });
     const findings = [];
     context.setDefaultTimeout(DEADLINE_MS);
     context.on('request', (request) => request.url().startsWith(`${origin}/`) || findings.push(request.url()));
@@ -72,6 +72,17 @@ export async function withBrowser(origin, body) {
 
 /** Waits until a visible element that matches the selector contains the text. */
 export const see = (page, selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
+
+/** Holds the page's requests for the data of a section back, until the returned function is called. */
+export async function hold(page, section) {
+  let release;
+  const held = new Promise((resolve) => { release = resolve; });
+  await page.route(`**/api/${section}`, (route) => held.then(() => route.continue()));
+  return () => {
+    release();
+    return page.unrouteAll({ behavior: 'wait' });
+  };
+}
 
 /** Checks that the page fits a phone and a desktop, and with $SCREENSHOTS saves pictures of both. */
 export async function checkLayout(page, name) {

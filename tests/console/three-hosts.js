@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { checkLayout, dmg, see, startConsole, step, until, withBrowser } from './lib.js';
+import { checkLayout, dmg, hold, see, startConsole, step, until, withBrowser } from './lib.js';
 
 const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
 const servers = process.env.SERVER_PIDS.split(' ').map(Number);
@@ -88,9 +88,10 @@ await withBrowser(origin, async (context) => {
     const event = (kind, id, i) => ({ kind, id, severity: 'notice', subject: `pool p${i}`, time: new Date(1e12 + i).toISOString() });
     const burst = Array.from({ length: 20 }, (_, i) => event('ras', i % 2 ? 'swim_rank_dead' : 'pool_replicas_updated', i + 2));
     const events = [event('admin', 'system_stop', 0), event('admin', 'system_stop', 1), ...burst];
-    await page.route(/api\/events/, (route) => route.fulfill({ body: JSON.stringify({ events }) }));
+    await page.route(/api\/events/, (route) => route.fulfill({ body: JSON.stringify({ events, has_older: true, complete_since: events[0].time }) }));
     await page.reload();
     await see(page, '.events li', '9 more events of this kind');
+    await see(page, '.extent', 'the newest 22 events; dmg system events shows older ones');
     assert.deepEqual(await page.locator('.events code').allInnerTexts(), ['swim_rank_dead', 'pool_replicas_updated', 'system_stop', 'system_stop']);
     await page.locator('.events button').first().click();
     assert.equal(await page.locator('.events li').count(), 13);
@@ -128,21 +129,93 @@ await withBrowser(origin, async (context) => {
     await page.goto(origin);
   });
 
+  await step('problems are sorted and searched, have local times, and leave the focus where it is', async () => {
+    const ids = () => page.locator('.problems .subject code').allInnerTexts();
+    const command = 'dmg system events --since 2031-01-02T20:00:00Z';
+    let problems = [
+      { id: 'STORAGE_FAILED', severity: 'ERROR', ranks: '0-2', summary: 'a disk (noticed at 2031-01-02T20:00:00Z)' },
+      { id: 'CERT_EXPIRING', severity: 'WARN', summary: '/ca/2031-01-02T20:00:00Z expires on 2031-01-02 10:00 UTC' },
+    ];
+    let version = 1e6;
+    await page.route(/api\/status/, async (route) => {
+      const json = await (await route.fetch()).json();
+      json.sections.health.version = version;
+      await route.fulfill({ json });
+    });
+    await page.route(/api\/health/, async (route) => {
+      const json = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...json, status: 'ERROR', problems, fixes: [[{ text: command, is_command: true }]] } });
+    });
+    await see(page, '.problems li', '(noticed at 2031-01-03 01:30:00)');
+    await see(page, '.problems li', '/ca/2031-01-02T20:00:00Z expires on 2031-01-02 15:30:00');
+    await see(page, '.problems .command', command);
+    await page.getByLabel('Order of problems').selectOption('Check');
+    assert.deepEqual(await ids(), ['CERT_EXPIRING', 'STORAGE_FAILED']);
+    await page.getByLabel('Filter problems').fill('rank 1 01:30');
+    assert.deepEqual(await ids(), ['STORAGE_FAILED']);
+    await page.getByLabel('Filter problems').fill('');
+
+    await page.getByRole('button', { name: 'Copy' }).focus();
+    problems = problems.slice(0, 1);
+    version++;
+    await until(async () => (await ids()).length === 1);
+    assert.equal(await page.evaluate(() => document.activeElement.textContent), 'Copy');
+    await page.unrouteAll({ behavior: 'wait' });
+    await page.reload();
+  });
+
+  await step('a new pool has the free storage read early', async () => {
+    await see(page, '.pool-title', 'scratch');
+    await Promise.all([
+      page.waitForRequest(/api\/status\?.*capacity=/),
+      dmg('pool', 'create', '--scm-size=64MiB', '--nvme-size=0', '--ranks=0', 'brief'),
+    ]);
+    await dmg('pool', 'destroy', 'brief');
+  });
+
+  await step('no verdict stands beside a pool or a device that has changed since', async () => {
+    for (const [section, change, row, text] of [
+      ['pools', (value) => (value?.label ? { ...value, condition: 'Degraded' } : value), '.pools li', 'Degraded'],
+      ['devices', (value) => (value === 'NORMAL' ? 'EVICTED' : value), '#devices tr', 'Evicted'],
+    ]) {
+      await page.reload();
+      await see(page, '#verdict strong', /^OK$/);
+      await page.locator(row).first().waitFor();
+      await page.route(/api\/status/, async (route) => {
+        const json = await (await route.fetch()).json();
+        json.sections[section].version += 1e6;
+        json.sections.health.reading = true; // so the page cannot ask for a report
+        await route.fulfill({ json });
+      });
+      await page.route(`**/api/${section}`, async (route) => {
+        await route.fulfill({ body: JSON.stringify(await (await route.fetch()).json(), (name, value) => change(value)) });
+      });
+      await see(page, row, text);
+      assert.match(await page.innerText('#verdict strong'), /^(Checking|Unknown)$/);
+      await page.unrouteAll({ behavior: 'wait' });
+    }
+    await page.reload();
+  });
+
   await step('a maintenance is found by its reason, and no OK stands beside its stopped rank', async () => {
     const host = JSON.parse((await dmg('-j', 'system', 'query', '--ranks=2')).stdout).response.members[0].addr;
     await see(page, '#verdict strong', /^OK$/);
-    let release;
-    const held = new Promise((resolve) => { release = resolve; });
-    await page.route(/api\/health/, (route) => held.then(() => route.continue()));
+    let release = await hold(page, 'health');
     await dmg('system', 'maintenance', 'enter', host, '--force', '--reason', 'new fan');
     await page.locator('#rank-2:not(.ok)').waitFor();
-    assert.equal(await page.innerText('#verdict strong'), 'Checking');
+    assert.match(await page.innerText('#verdict strong'), /^(Checking|Unknown)$/);
     assert.equal(await page.locator('#connection .ok').count(), 0);
-    release();
-    await page.unrouteAll({ behavior: 'wait' });
+    await release();
     await page.getByLabel('Find ranks').fill('fan');
     await see(page, '#ranks .summary', '1 of 3 ranks found');
+
+    const [end] = (await dmg('-j', 'system', 'health').catch((failure) => failure)).stdout.match(/(?<=until )\S+Z/);
+    await see(page, '.problems li', new Date(end).toLocaleString('sv', { timeZone: 'Asia/Kolkata' }));
+    await see(page, '#verdict strong', /^(WARN|ERROR)$/);
+    release = await hold(page, 'health');
     await dmg('system', 'maintenance', 'exit', host);
+    await see(page, '#verdict strong', /^(Checking|Unknown)$/);
+    await release();
     await page.getByLabel('Filter events').fill('maintenance');
     await see(page, '.events li', 'reservation_release');
     await page.reload();
@@ -227,6 +300,7 @@ await withBrowser(origin, async (context) => {
     await server.stop();
     await see(page, '#banner', 'dmg has exited');
     await until(async () => await page.locator('section[data-state=old]').count() === 7);
+    await see(page, '#verdict strong', /^Unknown$/);
     await checkLayout(page, 'exited');
     const next = startConsole('--port', new URL(link).port);
     await see(page, '#sign-in', 'The session has ended');

@@ -1,7 +1,7 @@
 // The devices section. dmg reads the devices of a large system only when the user asks.
 
 import { badge, button, el, fill } from './dom.js';
-import { compareNames, count, number, plainError, share, size } from './format.js';
+import { compareNames, count, number, prose, share, size } from './format.js';
 import { List } from './list.js';
 
 const STATES = {
@@ -79,7 +79,7 @@ const NO_ENGINE = 'instance not started or not responding on dRPC';
 function renderHostError([text, hosts]) {
   return text.includes(NO_ENGINE)
     ? el('li', badge('none', 'Not read'), el('strong', hosts), 'No engine is ready there, and only an engine lists its devices.')
-    : el('li', badge('warn', 'Not read'), el('strong', hosts), plainError(text));
+    : el('li', badge('warn', 'Not read'), el('strong', hosts), prose(text));
 }
 
 function renderHostErrors(hostErrors) {
@@ -101,6 +101,7 @@ export function createDevices(root, request) {
     render: renderTable,
   });
 
+  /** Returns the devices whose state is a matter for health. */
   function show(data) {
     const hostErrors = data.result?.host_errors ?? {};
     const devices = Object.values(data.result?.host_storage_map ?? {})
@@ -117,6 +118,7 @@ export function createDevices(root, request) {
     ]);
     fill(root.querySelector('#device-errors'), renderHostErrors(hostErrors));
     list.show(devices, data.result && Object.keys(hostErrors).length === 0 && 'No engine here uses NVMe devices.');
+    return devices.filter(urgency).map(({ uuid, state, warnings }) => [uuid, state, warnings]).sort();
   }
 
   function showHost(member) {

@@ -1,7 +1,7 @@
 // The events section: the newest entries of the system's history, newest first.
 
 import { badge, button, el } from './dom.js';
-import { compareNames, count, time } from './format.js';
+import { compareNames, count, prose, time } from './format.js';
 import { List } from './list.js';
 
 const TONES = { error: 'bad', warning: 'warn' };
@@ -43,7 +43,7 @@ function renderEvent(event, remark) {
     el('p.event-title', el('code', event.id), event.id.startsWith('reservation_') && badge('planned', 'maintenance'),
       (tone || event.result === 'failed') && badge(tone ?? 'warn', event.result === 'failed' ? 'failed' : event.severity),
       el('time', { datetime: event.time, title: event.time }, time(event.time))),
-    event.message && el('p', event.message),
+    event.message && el('p', prose(event.message)),
     el('p.muted', context(event)),
     remark);
 }

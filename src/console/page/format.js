@@ -23,14 +23,23 @@ export function duration(ms) {
   return `${Math.floor(seconds / 3600)} h`;
 }
 
+const pad = (n) => String(n).padStart(2, '0');
+const clock = (date) => [date.getHours(), date.getMinutes(), date.getSeconds()].map(pad).join(':');
+const dayAndClock = (date) => `${date.getFullYear()}-${pad(date.getMonth() + 1)}-${pad(date.getDate())} ${clock(date)}`;
+
 /** An RFC 3339 time in the browser's time zone; the date is left out for today. */
 export function time(text) {
   const date = new Date(text);
   if (!(date.getTime() > 0)) return '';
-  const pad = (n) => String(n).padStart(2, '0');
-  const clock = [date.getHours(), date.getMinutes(), date.getSeconds()].map(pad).join(':');
-  if (date.toDateString() === new Date().toDateString()) return clock;
-  return `${date.getFullYear()}-${pad(date.getMonth() + 1)}-${pad(date.getDate())} ${clock}`;
+  return date.toDateString() === new Date().toDateString() ? clock(date) : dayAndClock(date);
+}
+
+// A word of its own, and so no part of a path or an option.
+const UTC_TIME = /(?<![^\s(])(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z| UTC)(?=[.,;:)"]*(?:\s|$))/g;
+
+function localTime(text, day, hour) {
+  const date = new Date(`${day}T${hour}Z`);
+  return date.getTime() > 0 ? dayAndClock(date) : text;
 }
 
 /** [0, 1, 2, 7] as "0-2,7" */
@@ -43,10 +52,11 @@ export function rankSet(ranks) {
   return ranges.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(',');
 }
 
-/** A fault's text without its domain and code, which mean nothing on the page. */
-export const plainError = (text) => text
+/** A sentence of the system, with local times, and without a fault's domain and code, which mean nothing on the page. */
+export const prose = (text) => text
   .replace(/rpc error: code = \w+ desc = /g, '')
-  .replace(/\w+: code = \d+ description = "((?:[^"\\]|\\.)*)"/g, '$1');
+  .replace(/\w+: code = \d+ description = "((?:[^"\\]|\\.)*)"/g, '$1')
+  .replace(UTC_TIME, localTime);
 
 /** "rank 2" or "ranks 0-3" */
 export const namedRanks = (set) => `${/\D/.test(set) ? 'ranks' : 'rank'} ${set}`;

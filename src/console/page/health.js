@@ -1,10 +1,10 @@
 // The health section: the report of `dmg system health`, with the same folding.
 
 import { badge, button, el, fill, visible } from './dom.js';
-import { count, namedRanks, plainError, time } from './format.js';
+import { compareNames, count, namedRanks, prose, time } from './format.js';
 import { List } from './list.js';
 
-const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad', Checking: 'none' };
+const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad', Checking: 'none', Unknown: 'none' };
 const COPIED_MS = 1500;
 
 export const toneOf = (severity) => TONES[severity] ?? 'bad';
@@ -29,7 +29,7 @@ function renderCommand(command) {
 }
 
 function renderFix(lines, remark) {
-  return el('div.fix', lines.map(({ text, is_command: isCommand }) => (isCommand ? renderCommand(text) : el('p.advice', text))), remark);
+  return el('div.fix', lines.map(({ text, is_command: isCommand }) => (isCommand ? renderCommand(text) : el('p.advice', prose(text)))), remark);
 }
 
 const POOLS_NAMED = 20;
@@ -52,6 +52,12 @@ function fold(problems, fixes) {
   return [...causes].sort((a, b) => Boolean(a.muted_until) - Boolean(b.muted_until));
 }
 
+const ORDERS = {
+  Gravest: () => 0, // as fold() has them
+  Check: (a, b) => compareNames(a.id, b.id),
+  Subject: (a, b) => compareNames(subjectOf(a), subjectOf(b)),
+};
+
 function renderSimilar(similar) {
   const names = similar.slice(0, POOLS_NAMED).map(({ pool }) => pool).join(', ');
   return similar.length > 0
@@ -70,7 +76,7 @@ function renderProblem(problem, isEffect, remark) {
     until ? badge('none', 'Muted') : badge(toneOf(severity), severity),
     el('div',
       el('p.subject', renderCheck(problem), ' ', el('span.muted', subjectOf(problem))),
-      el('p', plainError(problem.summary)),
+      el('p', prose(problem.summary)),
       renderSimilar(problem.similar),
       until && el('p.muted', `${severity}, muted until ${time(until)}`)),
     fix && renderFix(fix, remark));
@@ -78,12 +84,14 @@ function renderProblem(problem, isEffect, remark) {
 
 export function createHealth(root) {
   const expanded = new Set(); // the keys of the buttons that show more
-  let causes = [];
+  let report;
+
+  const draw = () => list.show(fold(report.problems, report.fixes), '');
 
   function renderToggle(key) {
     return button(key, expanded.has(key) ? 'Hide' : 'Show', () => {
       if (!expanded.delete(key)) expanded.add(key);
-      list.show(causes, '');
+      draw();
     });
   }
 
@@ -111,12 +119,14 @@ export function createHealth(root) {
     ];
   }
 
-  const list = new List(root, { rows: 6, render: (shown) => el('ul.problems', shown.map(renderCause)) });
-  return ({ status, count: counted, problems, fixes }) => {
+  const render = (causes) => el('ul.problems', causes.map(renderCause));
+  const list = new List(root, { rows: 6, describe: (cause) => render([cause]), orders: ORDERS, render });
+  return (data) => {
+    const { status, count: counted } = data;
     fill(root.querySelector('#verdict'), el(`div.verdict.${toneOf(status)}`,
       el('span.emblem', el('span.mark')),
       el('p', el('strong', status), ' ', el('span.muted', counted || 'No check found a problem'))));
-    causes = fold(problems, fixes);
-    list.show(causes, '');
+    report = data;
+    draw();
   };
 }

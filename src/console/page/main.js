@@ -4,6 +4,7 @@ import { getStatus, hasSession, signIn, Unauthorized } from './api.js';
 import { createDevices } from './devices.js';
 import { badge, el, fill } from './dom.js';
 import { createEvents } from './events.js';
+import { prose } from './format.js';
 import { createHealth, toneOf } from './health.js';
 import { createCapacity, createOverview } from './overview.js';
 import { createPools } from './pools.js';
@@ -31,13 +32,32 @@ let pollTimer;
 let outageTime = 0; // since when the ranks cannot be read
 let report = { status: '', problems: [] };
 let doubtTime = 0; // the report counts only if it is newer; Infinity until a new one is requested
-let poolUuids; // only a new or a destroyed pool changes the free storage
 let hasScrolled = false;
 
 function request(section, text = '') {
   requests[section] = text;
   poll();
 }
+
+/** Returns a function that calls `changed` when it gets another value than the last time. */
+function watch(changed) {
+  let last;
+  return (value) => {
+    const text = JSON.stringify(value);
+    if (text !== (last ?? text)) changed();
+    last = text;
+  };
+}
+
+/** The page knows of a change that the last report may have missed. */
+function doubtHealth() {
+  doubtTime = Infinity;
+  outdated.add(health);
+}
+
+const notePoolStorage = watch(() => outdated.add(capacity));
+const notePoolTrouble = watch(doubtHealth);
+const noteDeviceTrouble = watch(doubtHealth);
 
 const deviceView = createDevices(byId('devices'), (text) => request('devices', text));
 const showHealth = createHealth(byId('health'));
@@ -50,12 +70,10 @@ const health = new Section('health', (data) => {
 });
 const ranks = new Section('ranks', rankView.show);
 const pools = new Section('pools', (data) => {
-  const uuids = data.map(({ pool }) => pool.uuid).join();
-  if (uuids !== (poolUuids ?? uuids)) outdated.add(capacity);
-  poolUuids = uuids;
-  poolView.show(data);
+  notePoolStorage(data.map(({ pool }) => [pool.uuid, pool.state, pool.total_targets]));
+  notePoolTrouble(poolView.show(data));
 });
-const devices = new Section('devices', deviceView.show);
+const devices = new Section('devices', (data) => noteDeviceTrouble(deviceView.show(data)));
 const overview = new Section('overview', systemView.show);
 const capacity = new Section('capacity', createCapacity(byId('capacity')));
 const sections = [overview, capacity, health, ranks, pools, devices, new Section('events', createEvents(byId('events')))];
@@ -64,8 +82,13 @@ const sections = [overview, capacity, health, ranks, pools, devices, new Section
 const followers = new Map([[ranks, [health, pools, capacity]], [health, [ranks, pools, devices, overview]]]);
 const outdated = new Set();
 
-/** The ranks have changed since the last report, so its OK may be untrue. */
-const isInDoubt = () => report.status === 'OK' && !health.isNewerThan(doubtTime);
+const isInDoubt = () => !health.isNewerThan(doubtTime);
+
+/** What stands in the place of a verdict that may be untrue. */
+function replacementOfVerdict() {
+  if (health.root.dataset.state === 'old') return { status: 'Unknown', count: 'The last report is old' };
+  return isInDoubt() ? { status: 'Checking', count: 'The system has changed' } : {};
+}
 
 function pageState() {
   if (disconnected) {
@@ -92,10 +115,10 @@ function pageState() {
 
 let drawn = {};
 function drawHealth() {
-  const inDoubt = isInDoubt();
-  if (report.status === '' || (drawn.report === report && drawn.inDoubt === inDoubt)) return;
-  showHealth(inDoubt ? { ...report, status: 'Checking', count: 'The ranks have changed' } : report);
-  drawn = { report, inDoubt };
+  const replacement = replacementOfVerdict();
+  if (report.status === '' || (drawn.report === report && drawn.status === replacement.status)) return;
+  showHealth({ ...report, ...replacement });
+  drawn = { report, status: replacement.status };
 }
 
 function drawState() {
@@ -104,7 +127,7 @@ function drawState() {
   drawHealth();
   const { tone, name, title, text } = pageState();
   fill(byId('connection'), badge(tone, name));
-  fill(byId('banner'), title && [el('strong', title), el('p', text)]);
+  fill(byId('banner'), title && [el('strong', title), el('p', prose(text))]);
   const known = !document.hidden && !title && health.root.dataset.state === 'current' && !isInDoubt();
   document.title = `${known ? report.status : name} · DAOS console`;
   // The browser has looked for the section before the page showed it.
@@ -135,7 +158,7 @@ async function updateSection(section, status) {
   if (section === ranks && Boolean(status.error) !== Boolean(ranks.status.error)) outdated.add(health);
   if (!await section.update(status) || !signedIn) return;
   if (status.version > 1) followers.get(section)?.forEach((follower) => outdated.add(follower));
-  if (status.version > 1 && section === ranks && !wasEmpty) doubtTime = Infinity;
+  if (status.version > 1 && section === ranks && !wasEmpty) doubtHealth();
   drawState();
 }
 

@@ -1,7 +1,7 @@
 // The pools section: state and space of each pool.
 
 import { badge, el, facts, fill } from './dom.js';
-import { compareNames, count, namedRanks, number, plainError, rankSet, size } from './format.js';
+import { compareNames, count, namedRanks, number, prose, rankSet, size } from './format.js';
 import { List } from './list.js';
 
 const TIER_NAMES = { SCM: 'SCM', NVME: 'NVMe' };
@@ -50,7 +50,7 @@ function renderPool(pool) {
       el('p.pool-title', el('strong', { title: pool.uuid }, pool.label || pool.uuid),
         badges(pool).map(([tone, text]) => badge(tone, text))),
       el('p.muted', details.filter(Boolean).join(' · '))),
-    el('div', pool.error && el('p.muted', plainError(pool.error)),
+    el('div', pool.error && el('p.muted', prose(pool.error)),
       (pool.usage ?? []).map((tier, i) => tier.size > 0 && renderTier(pool, tier, i))));
 }
 
@@ -88,9 +88,11 @@ export function createPools(root) {
   }
 
   return {
+    /** Returns the pools whose condition is a matter for health. */
     show(data) {
       entries = data;
       draw();
+      return data.filter(({ pool }) => !['ok', 'busy'].includes(TONES[pool.condition])).map(({ pool }) => [pool.uuid, pool.condition]);
     },
     /** Health decides which pools are full, and which are impaired by their ranks. */
     showHealth({ problems, pools, capacity }) {

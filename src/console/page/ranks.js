@@ -1,7 +1,7 @@
 // The ranks section: counts by state, the map, the search and the details of the selected rank.
 
 import { badge, button, el, facts, fill } from './dom.js';
-import { count, matcher, number, plainError, time } from './format.js';
+import { count, matcher, number, prose, time } from './format.js';
 import { groupBy, RankMap, stateOf } from './rank-map.js';
 
 /** A number finds that rank; other text searches hosts, fault domains, states and reasons. */
@@ -24,7 +24,7 @@ export function createRanks(root, showDevices) {
     fill(root.querySelector('#rank-detail'), member && [
       el('p.detail-title', el('strong', `Rank ${member.rank}`), badge(state.tone, state.name),
         button(`devices-${member.rank}`, 'Devices of this host', () => showDevices(member))),
-      member.info && el('p.reason', plainError(member.info)),
+      member.info && el('p.reason', prose(member.info)),
       facts({
         Host: member.addr,
         'Fault domain': member.fault_domain,

@@ -2,7 +2,7 @@
 
 import { getData } from './api.js';
 import { el, fill } from './dom.js';
-import { duration } from './format.js';
+import { duration, prose } from './format.js';
 
 // Data counts as old when its next read is overdue by this much.
 const OVERDUE_MS = 8000;
@@ -64,7 +64,7 @@ export class Section {
   drawState({ disconnected, outageTime }) {
     const { error, notice, reading, reading_ms: readingMs, interval_ms: intervalMs } = this.status;
     const hasData = this.#version > 0;
-    const failure = error || this.#fetchError;
+    const failure = prose(error || this.#fetchError);
     const overdue = intervalMs > 0 && this.ageMs > intervalMs + OVERDUE_MS;
     const old = disconnected || Boolean(failure) || overdue || this.#dataTime < outageTime;
     const waiting = !disconnected && reading && readingMs >= 2000 && `Waiting for an answer for ${duration(readingMs)}.`;
