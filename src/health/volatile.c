@@ -4,6 +4,7 @@
  */
 #include <assert.h>
 
+#include "common/engine_faults.h"
 #include "health/health_private.h"
 
 #define REASON "STOP_VOLATILE_STORAGE"
@@ -172,20 +173,41 @@ check_unreachable_hosts(struct health_run *run, const struct health_stop *stop)
 						 "reboot: " HARM_MAINTENANCE_ENTER_RANK_HOSTS)});
 }
 
+/* The hosts are asked, because a pool without these ranks may not answer. */
+static bool
+can_drain(const struct health_run *run, const struct rank_set *ranks)
+{
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank   *rank = run->facts->ranks[i];
+		const Health__Engine *engine =
+		    rank_set_has(ranks, rank->rank) ? health_rank_engine(run, rank) : NULL;
+
+		if (engine != NULL && engine->version != NULL &&
+		    str_eq(engine->version->text, ENGINE_VERSION_EMBEDDED))
+			return false;
+	}
+	return true;
+}
+
+#define START_AGAIN                                                                                \
+	"before a reboot, start the ranks (outside maintenance, with " NAME_START                  \
+	"): " RUN_MAINTENANCE_EXIT_RANK_HOSTS
+
 void
 health_check_reboot(struct health_run *run, const struct health_stop *stop)
 {
+	struct health_finding finding = {
+	    .summary = "these ranks store pools on a ramdisk, so a reboot erases their "
+		       "data and destroys containers without redundancy",
+	    .ranks   = &stop->volatile_ranks,
+	    .fix     = FIX(EXIT_MAINTENANCE,
+			   START_AGAIN "; then drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)};
+
+	if (!can_drain(run, &stop->volatile_ranks))
+		finding.fix =
+		    FIX(EXIT_MAINTENANCE, START_AGAIN "; then copy the pools' values elsewhere");
 	if (pools_may_use(run, &stop->volatile_ranks))
-		health_add_condition(
-		    run, HEALTH_STOP_CONTAINERS,
-		    (struct health_finding){
-			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
-				   "data and destroys containers without redundancy",
-			.ranks   = &stop->volatile_ranks,
-			.fix     = FIX(EXIT_MAINTENANCE,
-				       "before a reboot, start the ranks (outside maintenance, "
-					   "with " NAME_START "): " RUN_MAINTENANCE_EXIT_RANK_HOSTS
-				       "; then drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)});
+		health_add_condition(run, HEALTH_STOP_CONTAINERS, finding);
 	check_unreachable_hosts(run, stop);
 }
 

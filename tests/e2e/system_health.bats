@@ -476,9 +476,12 @@ corrupt_memory() {
 	dmg pool create --scm-size 16MiB --ranks "$rank" tank
 	refuses "$NET.2" STOP_POOL_REDUNDANCY STOP_POOL_SERVICE STOP_VOLATILE_STORAGE
 	[ "$(field STOP_VOLATILE_STORAGE pool) $(field STOP_VOLATILE_STORAGE ranks)" = "tank $rank" ]
+	# This engine drains no values.
+	[[ $(field STOP_VOLATILE_STORAGE fix) == *'values elsewhere'*--force && $(<"$BATS_TEST_TMPDIR/report") != *--drain* ]]
 	for _ in first repeated; do
 		output=$(dmg system maintenance enter "$NET.2" --force)
-		[[ $output == *"Ramdisk warning (ranks $rank)"*--drain*"do not reboot a host whose pools are only on a ramdisk"* && $output != *"may be shut down"* ]]
+		[[ $output == *"Ramdisk warning (ranks $rank)"*copy*"do not reboot a host whose pools are only on a ramdisk"* ]]
+		[[ $output != *"may be shut down"* && $output != *--drain* ]]
 	done
 	dmg_json system maintenance enter "$NET.2" | jq -e '.response | .reasons == [] and .conditions[0].id == "STOP_CONTAINER_REDUNDANCY"'
 }
