@@ -49,6 +49,34 @@ in_maintenance() { [ "$(reservations host)" = "$NET.$1:$PORT" ]; }
 	[ "$(dmg_json system query | jq -c '[.response.members[].rank]')" = '[0,1,2,3]' ]
 }
 
+is_reserved() { ! unreserved; }
+
+# A pool that does not answer holds the removal, and a full pipe holds the undo, once that has read the reservation.
+@test "an undo that comes too late does not call the host back in service" {
+	local engine removal undo pipe both
+	new_hosts_system 2 1
+	dmg pool create --scm-size 32M --ranks "$(member 1 rank)" tank
+	engine=$(pgrep -P "${HOSTS[1]}" -x daos_engine)
+	kill -STOP "$engine"
+	dmg system remove "$NET.2" 3>&- &
+	removal=$!
+	wait_until 60 is_reserved
+	mkfifo "$H/pipe"
+	exec {both}<>"$H/pipe"
+	run ! dd if=/dev/zero of="$H/pipe" oflag=nonblock
+	"$DMG" -o "$H/conf/control.yml" system maintenance exit "$NET.2" >"$H/pipe" 2>&1 3>&- &
+	undo=$!
+	wait_until 60 grep -q pipe_write "/proc/$undo/wchan"
+	is_reserved
+	kill -CONT "$engine"
+	wait $removal
+	exec {pipe}<"$H/pipe" {both}>&-
+	output=$(tr -d '\0' <&"$pipe")
+	echo "$output"
+	wait $undo
+	[[ $output == *'had finished'* && $output != *'back in service'* ]]
+}
+
 @test "a removed host is added again by following the messages" {
 	new_hosts_system 2 1
 	dmg system remove "$NET.2"

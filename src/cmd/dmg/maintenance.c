@@ -311,6 +311,8 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 static const char *
 describe_exit(const struct ctl_exit_result *result)
 {
+	if (result->has_removed)
+		return "out of maintenance, but the hosts whose removal had finished are gone";
 	if (!result->has_excluded)
 		return result->has_redundancy
 			   ? "back in service, and the pools have their full redundancy"

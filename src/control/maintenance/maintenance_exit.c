@@ -348,7 +348,7 @@ remove_ranks(struct exit_work *x, const char *text)
 
 /* The last step of a removal cannot be cancelled once it has begun. */
 static int
-check_still_members(struct exit_work *x)
+check_still_members(struct exit_work *x, struct ctl_exit_result *result)
 {
 	int r = 0;
 
@@ -368,7 +368,8 @@ check_still_members(struct exit_work *x)
 		ctl_work_warn(&x->w,
 			      "The removal of %s had finished; only a forced format adds it again",
 			      (*reserved)->name);
-		r = remove_ranks(x, (*reserved)->ranks);
+		result->has_removed = true;
+		r                   = remove_ranks(x, (*reserved)->ranks);
 	}
 	return r;
 }
@@ -509,7 +510,7 @@ ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *re
 		r = check_unreserved_run(&x);
 	if (r != 0 || req->force)
 		return r;
-	r = check_still_members(&x)
+	r = check_still_members(&x, ret)
 ?: ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
 	if (r != 0)
 		ctl_work_explain(

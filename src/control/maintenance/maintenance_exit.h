@@ -5,6 +5,7 @@
 
 struct ctl_exit_result {
 	bool has_excluded;   /* an administrator has excluded ranks of these hosts */
+	bool has_removed;    /* the removal of some of them had finished */
 	bool has_redundancy; /* all pools have it by default, and the fault domains for it */
 };
 
