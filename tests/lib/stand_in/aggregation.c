@@ -2,11 +2,13 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "stand_in.h"
 
 #define STRIPE     UINT64_C(100)
 #define UUID_WORDS 2
+#define NEIGHBOURS 2000
 #define LEADER     (UINT64_C(1) << 32) /* of a stripe's parity shards */
 
 enum { OWN_POOL = 1, OTHER_POOL };
@@ -48,6 +50,47 @@ aggregates_after(struct aggregation *a, unsigned seconds)
 	/* Success would count as a complete pass. */
 	assert(!was_written || (rc == 0) == a->container->aggregated);
 	return a->container->aggregated;
+}
+
+/* Each starts within the one before it, so all exist at once. */
+static struct {
+	struct aggregation *first, *others;
+	struct container    containers[NEIGHBOURS];
+	size_t              n;
+} crowd;
+
+static bool
+add_neighbour(struct aggregation *a)
+{
+	const size_t bytes = NEIGHBOURS * sizeof(*a);
+
+	if (crowd.n < NEIGHBOURS) {
+		struct aggregation *next = &crowd.others[crowd.n];
+
+		*next = (struct aggregation){.state     = a->state,
+					     .container = &crowd.containers[crowd.n++],
+					     .scenario  = add_neighbour};
+		(void)cont_aggregate_interval(next->container, run_pass, next, 1, 2, 3);
+	} else {
+		assert(mprotect(crowd.others, bytes, PROT_NONE) == 0);
+		(void)aggregates_after(crowd.first, LAG_S);
+		assert(mprotect(crowd.others, bytes, PROT_READ | PROT_WRITE) == 0);
+	}
+	a->container->written = true;
+	return !aggregates_after(a, LAG_S);
+}
+
+/* A pass must find its own container among many, without looking at the others. */
+bool
+fails_in_a_crowd(struct aggregation *a)
+{
+	crowd.first  = a;
+	crowd.n      = 0;
+	crowd.others = mmap(NULL, NEIGHBOURS * sizeof(*a), PROT_READ | PROT_WRITE,
+			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	assert(crowd.others != MAP_FAILED);
+	a->container->words[container_layout()->limit] = UINT64_MAX; /* so it is recognized */
+	return add_neighbour(a);
 }
 
 bool

@@ -175,6 +175,7 @@ print_faults(void)
 	(void)printf("%s", lists_an_epoch_twice() ? " twice" : "");
 	(void)printf("%s", merges_stale_parity() ? " merged" : "");
 	(void)printf("%s", shows_in_aggregation(trusts_old_reports) ? " lagging" : "");
+	(void)printf("%s", shows_in_aggregation(fails_in_a_crowd) ? " crowd" : "");
 	(void)printf("%s", opens_overlap() || misses_reopened_handle() ? " opens" : "");
 	(void)printf("%s", discard_gives_up() ? " discard" : "");
 	(void)printf("%s", keeps_moved_writes() ? " moved" : "");

@@ -345,7 +345,7 @@ bool keeps_orphaned_reclaim(void);
 /* aggregation.c: each returns whether the fault shows. */
 bool        shows_in_aggregation(scenario_fn *scenario);
 scenario_fn trusts_old_reports, skips_after_restart, skips_after_rebuild, aggregates_early,
-    stops_at_snapshot, encodes_before_rebuild, removes_needed_parity;
+    stops_at_snapshot, encodes_before_rebuild, removes_needed_parity, fails_in_a_crowd;
 
 /* batches.c: the same */
 bool changes_holes(void);
