@@ -8,12 +8,13 @@ bats_require_minimum_version 1.5.0
 export pool=tank
 PATH=$PATH:$UPSTREAM_BIN
 
+# start_pool HOSTS
 start_pool() {
-	new_site 3 upstream 1
+	new_site "$1" upstream 1
 	write_control "'$(address 1)'"
 	start_site ours
 	start_agent
-	create_pool -P rd_fac:1 tank
+	create_pool -P "rd_fac:$(($1 > 1))" tank
 }
 
 # inspect STATUS COMMAND...
@@ -26,7 +27,7 @@ has_row() { tr -s ' ' <<<"$output" | sed 's/ $//' | grep -Fx -- "$1"; }
 as_nobody() { env -u D_LOG_FILE setpriv --reuid nobody --regid nogroup --clear-groups "$H/daos_inspect" "$@"; }
 
 @test "it finds closed, less redundant and foreign containers, beside a writer" {
-	start_pool
+	start_pool 3
 	daos container create tank busy
 	fill tank box RP_2G1
 	start_load tank busy
@@ -80,22 +81,33 @@ as_nobody() { env -u D_LOG_FILE setpriv --reuid nobody --regid nogroup --clear-g
 # Through the library, because daos would take much longer than the check.
 create_containers() {
 	python3 - "${LIBDAOS:-$UPSTREAM_BIN/../lib64/libdaos.so.2}" "$1" <<-'END'
-		import ctypes, sys
+		import concurrent.futures, ctypes, sys
 		daos, pool = ctypes.CDLL(sys.argv[1], ctypes.RTLD_GLOBAL), ctypes.c_uint64()
 		assert daos.daos_init() == 0 and daos.daos_pool_connect2(b"tank", None, 2, ctypes.byref(pool), None, None) == 0
-		for n in range(int(sys.argv[2])): assert daos.daos_cont_create_with_label(pool, b"c%d" % n, None, None, None) == 0
+		def create(n): return daos.daos_cont_create_with_label(pool, b"c%d" % n, None, None, None)
+		assert not any(concurrent.futures.ThreadPoolExecutor(8).map(create, range(int(sys.argv[2]))))
 		assert daos.daos_pool_disconnect(pool, None) == 0
 	END
 }
 has_child() { pgrep -P "$1" -f 'ask-libdaos -- [^ ]+ [^ ]+ ' >/dev/null; }
 
+# A pool's leader opens and closes one container at a time, and waits for every target in each. With idle.so alone,
+# the time would be that of the targets' sleep.
+wake_idle_engines() {
+	"${CC:-cc}" -O2 -shared -fPIC -o "$BATS_TEST_TMPDIR/wake_idle.so" "$BATS_TEST_DIRNAME/wake_idle.c" -ldl
+	ENGINE_PRELOAD=${ENGINE_PRELOAD:+$ENGINE_PRELOAD:$BATS_TEST_TMPDIR/wake_idle.so}
+}
+
 @test "it checks a thousand containers, and leaves no handle after an interruption" {
-	local n=${CONTAINERS:-1000} TIMEFORMAT='%R s, and %U + %S s of CPU'
-	start_pool
+	local n=${CONTAINERS:-1000} TIMEFORMAT='%R s, and %U + %S s of CPU' kind
+	wake_idle_engines
+	start_pool "${SERVERS:-3}"
 	create_containers "$n"
-	{ time daos_inspect containers >"$H/out"; } 2>"$H/time"
-	echo "# $n containers: $(<"$H/time"); load $(cut -d' ' -f1 /proc/loadavg)" >&3
-	grep "^OK: $n containers" "$H/out"
+	for kind in new used; do # the targets create a container when it is first opened
+		{ time daos_inspect containers >"$H/out"; } 2>"$H/time"
+		echo "# $n $kind containers: $(<"$H/time"); load $(cut -d' ' -f1 /proc/loadavg)" >&3
+		grep "^OK: $n containers" "$H/out"
+	done
 
 	for signal in TERM INT; do # to the process group, as a terminal sends it
 		setsid env --default-signal=INT daos_inspect containers >"$H/out" 2>&1 3>&- &
