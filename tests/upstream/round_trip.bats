@@ -132,6 +132,8 @@ stale_host3_is_overwritten() {
 	our_dmg system set-prop pool_scrub_thresh:7
 	DMG=$BIN/dmg quietly create_pool plain
 	diff <(dmg_json pool get-prop tank rd_fac) <(dmg_json pool get-prop plain rd_fac)
+	each_host config_line 'allow_scrubber: true'
+	for host in 1 2 3; do server_command $host reexec; done
 	DMG=$BIN/dmg quietly create_pool -P rd_fac:1,scrub:lazy redundant
 	quietly our_dmg pool query redundant
 	quietly our_dmg pool drain redundant --ranks 2
