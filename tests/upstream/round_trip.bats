@@ -32,7 +32,8 @@ describe() {
 	dmg_json system query | jq -c '.response.members | map([.rank, .uuid, .addr, .state, .fault_domain]) | sort'
 	dmg_json pool list -n | jq -c '.response.pools | map([.uuid, .label, .state]) | sort'
 	dmg_json system get-attr | jq -cS .response
-	dmg_json system get-prop | jq -c '.response | map([.key, .value]) | sort'
+	# The version is not stored: this server gives that of its engine.
+	dmg_json system get-prop | jq -c '.response | map(select(.key != "daos_version") | [.key, .value]) | sort'
 }
 
 everything_reads_back() {
