@@ -87,20 +87,21 @@ dead_client() {
 	play site
 }
 
-# The hosts lose their network while the module that has the key is at work.
+# A host loses its network while the module that has the key is at work.
 key_and_cut_network() {
 	step "a renewal that loses a host while it installs the key, and has a dead client"
+	on control 'dmg pool destroy --recursive --force tank' # which would exclude the host
 	pause_at host2 unused.service ''
-	on host2 "cat >/usr/local/bin/daos_server && chmod +x /usr/local/bin/daos_server" <<-'END'
+	on host2 'install /dev/stdin /usr/local/bin/systemctl' <<-'END'
 		#!/bin/sh
-		[ "$2" != bundle ] || /check/pause </dev/null
-		exec /usr/bin/daos_server "$@"
+		grep -q host_info /proc/$PPID/cmdline || /check/pause
+		exec /usr/bin/systemctl "$@"
 	END
 	play_fails certificates -e daos_certificate_days=2000 &
 	while_paused cut_and_search host2
 	said 'store2.*UNREACHABLE'
 	hosts_reconnect host2
-	on host2 'rm /usr/local/bin/daos_server'
+	on host2 'rm /usr/local/bin/systemctl'
 	play_fails certificates -e daos_certificate_days=2000
 	said 'Not done: client2\.'
 	each_server "openssl x509 -noout -checkend $((1900 * 86400)) -in /etc/daos/certs/server.crt"
@@ -144,8 +145,8 @@ part_site() {
 	local user=ops
 	first_run_with_sudo
 	dead_client
-	key_and_cut_network
 	second_administrator
+	key_and_cut_network
 }
 
 # Prints the seconds of each run. They are figures, and decide nothing.
