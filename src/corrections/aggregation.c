@@ -3,11 +3,10 @@
  * be told what a rebuild has written and a restart has made it forget. And a rebuilt shard is right only
  * from the rebuild's end on: it lacks overwritten versions, and its extents can have later epochs.
  */
-#include "common/util.h"
 #include "corrections/aggregation_private.h"
 
 #define STATE_SIZE 1024 /* more than the engine's state of a pass, which contains the stripe */
-#define BUCKETS    1021 /* a prime, because addresses are aligned */
+#define BUCKET(c)  (&by_container[(uintptr_t)(c) % ARRAY_SIZE(by_container)])
 
 typedef int pass_fn(void *container, uint64_t *range, word flags, struct parameters *parameters,
 		    word r5, word r6);
@@ -19,24 +18,16 @@ struct aggregator {
 	pass_fn                 *pass;
 	uint64_t                 safe_epoch;
 	bool                     must_scan;
-	uint64_t sound_boundary, reached; /* before the last rebuilds; by the passes since */
-	LIST_ENTRY(aggregator) link, in_bucket;
+	uint64_t sound_boundary, reached;  /* before the last rebuilds; by the passes since */
+	LIST_ENTRY(aggregator) link, peer; /* among all; in its bucket */
 };
 
 static void (*record_write)(void *container);
 static uint64_t (*from_ns)(uint64_t ns);
 static uint32_t (*lag_s)(void); /* of a pass behind the clock */
 
-LIST_HEAD(aggregators, aggregator);
-static PER_TARGET struct aggregators aggregators, buckets[BUCKETS];
-static PER_TARGET uint64_t           rebuild_epoch; /* of any pool */
-
-/* Every container has a pass every few seconds, so a search among all would take quadratic time. */
-static struct aggregators *
-bucket_of(const void *container)
-{
-	return &buckets[(uintptr_t)container % BUCKETS];
-}
+static PER_TARGET          LIST_HEAD(, aggregator) aggregators, by_container[1021]; /* a prime */
+static PER_TARGET uint64_t rebuild_epoch; /* of any pool */
 
 /*
  * A drained rank stops counting for the boundary, which can then pass the overwrites that it has
@@ -45,10 +36,9 @@ bucket_of(const void *container)
 uint64_t
 early_boundary_since(void *state)
 {
-	const struct container  *c = epochs_of(state);
-	const struct aggregator *a = LIST_FIRST(bucket_of(state));
+	const struct container *c = epochs_of(state);
 
-	for (; a != NULL && c != NULL; a = LIST_NEXT(a, in_bucket))
+	for (struct aggregator *a = LIST_FIRST(BUCKET(state)); a && c; a = LIST_NEXT(a, peer))
 		if (a->container == state && c->parity_complete > a->sound_boundary)
 			return c->parity_complete < a->safe_epoch ? a->sound_boundary : 0;
 	return 0;
@@ -59,13 +49,13 @@ static int
 run_pass(void *container, uint64_t *range, word flags, struct parameters *parameters, word r5,
 	 word r6)
 {
-	struct aggregator *a     = LIST_FIRST(bucket_of(container));
+	struct aggregator *a     = LIST_FIRST(BUCKET(container));
 	struct container  *c     = epochs_of(container);
 	uint64_t           since = early_boundary_since(container);
 	int                rc;
 
 	while (a->parameters != parameters)
-		a = LIST_NEXT(a, in_bucket);
+		a = LIST_NEXT(a, peer);
 	if (since != 0 && c->scanned > MAX(since, a->reached) && c->scanned <= c->parity_complete) {
 		c->scanned = MAX(since, a->reached); /* a new map has set it to the boundary */
 		return IN_PROGRESS;
@@ -93,9 +83,9 @@ aggregate(void *container, pass_fn *pass, struct parameters *p, word r4, word r5
 		return ORIGINAL(aggregation_import, aggregate)(container, pass, p, r4, r5, r6);
 	}
 	LIST_INSERT_HEAD(&aggregators, &self, link);
-	LIST_INSERT_HEAD(bucket_of(container), &self, in_bucket);
+	LIST_INSERT_HEAD(BUCKET(container), &self, peer);
 	rc = ORIGINAL(aggregation_import, aggregate)(container, run_pass, p, r4, r5, r6);
-	LIST_REMOVE(&self, in_bucket);
+	LIST_REMOVE(&self, peer);
 	LIST_REMOVE(&self, link);
 	return rc;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "common/util.h"
 #include "corrections/import_private.h"
 #include "engine_defect_ids.h" /* generated from common/engine_releases.tsv */
 

@@ -5,7 +5,6 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
 #include "corrections/correction_private.h"
 
 /* The engine's circular list of extents. probe() confirms the layout. */

@@ -9,7 +9,6 @@
 
 #include "common/corrections_file.h"
 #include "common/engine_program.h"
-#include "common/util.h"
 #include "corrections/correction_private.h"
 
 #define BIT(defect)  (UINT64_C(1) << (defect))

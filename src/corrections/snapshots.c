@@ -1,7 +1,6 @@
 /* What rebuilds and aggregation do wrong at the epochs of snapshots. */
 #include <stdlib.h>
 
-#include "common/util.h"
 #include "corrections/aggregation_private.h"
 
 #define FULL_SCAN   1U

@@ -3,7 +3,6 @@
  * writes new parity at the epoch of the stripe's last write. A truncated stripe gets copies of
  * its data instead. This corrects the lookup, that epoch, and the removal of the parity.
  */
-#include "common/util.h"
 #include "corrections/aggregation_private.h"
 
 #define EXTENTS      6   /* the type of an iteration */
