@@ -289,3 +289,28 @@ retire() { dmg system exclude --ranks "$(member "$1" rank)"; }
 	[ "$(<"$H/requests")" = "${address%:*}" ]
 	[[ $output != *'not safe to stop'* ]]
 }
+
+@test "health for maintenance passes what a restart cures, and the absence of the named hosts alone" {
+	fit() { dmg system health --refresh --for-maintenance "$@"; }
+	add_host
+	dmg storage format -l "$NET.4" --wait
+	on 4 config_set 's/log_mask: INFO/log_mask: ERR/'
+	"$BIN/daos_server" reexec -o "$H/4/conf/server.yml"
+	wait_until 30 fit
+	run -1 dmg system health --refresh
+	[[ $output == *ENGINE_SETTINGS_OUTDATED* ]]
+
+	dmg system maintenance enter "$NET.4"
+	on 4 stop_server
+	run -1 fit
+	[[ $output == *HOST_MAINTENANCE* && $output != *ENGINE_SETTINGS_OUTDATED* ]]
+	wait_until 30 fit --without "$NET.4"
+	run -1 fit --without "$NET.3"
+	dmg system stop --ranks "$(member 3 rank)"
+	run -1 fit --without "$NET.4"
+	[[ $output == *RANK_NOT_JOINED* && $output != *HOST_MAINTENANCE* ]]
+	fit --without "$NET.[3-4]"
+	run -1 fit --without "$NET.5"
+	run -1 dmg system health --without "$NET.4"
+	[[ $output == *'needs --for-maintenance'* ]]
+}

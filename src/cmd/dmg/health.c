@@ -11,6 +11,7 @@
 #include "admin/reports.pb-c.h"
 #include "common/error_cause.h"
 #include "common/escape.h"
+#include "control/health/health_fitness.h"
 #include "control/health/health_notes.h"
 #include "control/pool/pool_acknowledge.h"
 #include "control/request.h"
@@ -26,6 +27,11 @@ const struct cli_option dmg_health_options[] = {
     {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
      .help = "Leave out these checks (ids, separated by commas) and the warnings that they cause",
      .complete = dmg_complete_checks},
+    {0, "for-maintenance", CLI_BOOL, offsetof(struct dmg_health_args, for_maintenance),
+     .help = "Report only what stops a reboot or an upgrade of the hosts"},
+    {0, "without", CLI_STRING, offsetof(struct dmg_health_args, without),
+     .help       = "With --for-maintenance: these hosts may be down or in maintenance",
+     .value_name = "HOSTS"},
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
      .help =
 	 "Print each problem in full; in an outage, also how to start over with a blank system"},
@@ -226,22 +232,32 @@ print_change(struct cli_call *call, const struct daosctl_health_report *report, 
 	return r;
 }
 
+static int
+ask_health(struct cli_call *call, const struct dmg_health_args *a,
+	   struct daosctl_health_report *ret, struct cli_error *e)
+{
+	struct daosctl_health_req req     = {.refresh = a->refresh, .ignore = a->ignore};
+	struct ctl_health_purpose purpose = {a->for_maintenance, a->without};
+	struct daosctl_error      error;
+	int r = ctl_system_health(dmg_control(call), &req, purpose, ret, &error);
+
+	return r < 0 ? request_failed(call, r, &error, e) : 0;
+}
+
 /* Runs until the process is interrupted or its output is closed. */
 static int
-watch(struct cli_call *call, const struct daosctl_health_req *req, bool verbose,
-      struct cli_error *e)
+watch(struct cli_call *call, const struct dmg_health_args *a, struct cli_error *e)
 {
 	_cleanup_(freep) char *last = NULL;
 
 	for (;;) {
 		_cleanup_(daosctl_health_report_fini) struct daosctl_health_report report = {0};
 		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT, full = STRBUF_INIT;
-		struct daosctl_error                 error;
-		int r = daosctl_system_health(dmg_control(call), req, &report, &error);
+		int                                  r = ask_health(call, a, &report, e);
 
 		if (r < 0)
-			return request_failed(call, r, &error, e);
-		add_report(&text, &report, verbose);
+			return r;
+		add_report(&text, &report, a->verbose);
 		add_report(&full, &report, true); /* folding could hide a change */
 		if (last == NULL || !str_eq(last, strbuf_str(&full)))
 			r = print_change(call, &report, strbuf_str(&text), e);
@@ -256,20 +272,20 @@ watch(struct cli_call *call, const struct daosctl_health_req *req, bool verbose,
 int
 dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_health_args *a   = args;
-	struct daosctl_health_req     req = {.refresh = a->refresh, .ignore = a->ignore};
+	const struct dmg_health_args                                      *a      = args;
 	_cleanup_(daosctl_health_report_fini) struct daosctl_health_report report = {0};
 	_cleanup_(strbuf_fini) struct strbuf                               out    = STRBUF_INIT;
-	struct daosctl_error                                               error;
 	int r = cli_refuse_extra(call, e);
 
 	if (r < 0)
 		return r;
+	if (a->without != NULL && !a->for_maintenance)
+		return cli_error_set(e, -EINVAL, "--without needs --for-maintenance");
 	if (a->watch)
-		return watch(call, &req, a->verbose, e);
-	r = daosctl_system_health(dmg_control(call), &req, &report, &error);
+		return watch(call, a, e);
+	r = ask_health(call, a, &report, e);
 	if (r < 0)
-		return request_failed(call, r, &error, e);
+		return r;
 	add_report(&out, &report, a->verbose);
 	r = dmg_print_text(call, &out, e);
 	if (r == 0 && report.status != DAOSCTL_HEALTH_OK) {

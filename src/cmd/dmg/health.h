@@ -8,8 +8,8 @@
 #include "dmg.h"
 
 struct dmg_health_args {
-	bool        watch, refresh, verbose;
-	const char *ignore;
+	bool        watch, refresh, verbose, for_maintenance;
+	const char *ignore, *without;
 };
 
 struct dmg_ok_to_stop_args {

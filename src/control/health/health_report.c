@@ -5,8 +5,10 @@
 
 #include "config/config.h"
 #include "control/health/health_collect.h"
+#include "control/health/health_fitness.h"
 #include "control/health/health_notes.h"
 #include "health/conditions.h"
+#include "health/fitness.h"
 #include "health/health.h"
 #include "health/upstream.h"
 #include "security/expiry.h"
@@ -149,11 +151,26 @@ place_of(const size_t *places, size_t problem)
 	return problem != HEALTH_NO_PROBLEM ? places[problem] : DAOSCTL_HEALTH_NONE;
 }
 
+/* What a report leaves out. */
+struct filter {
+	const char                *ignore;          /* may be NULL */
+	const Health__SystemFacts *for_maintenance; /* NULL: for no purpose */
+	const bool                *away;
+};
+
+static bool
+is_filtered(const struct health_item *item, const struct filter *f)
+{
+	return list_has(f->ignore, item->id) ||
+	       (f->for_maintenance != NULL &&
+		health_permits_maintenance(item, f->for_maintenance, f->away));
+}
+
 /* As with a mute, a warning goes with its cause, and an error never does. */
 static bool
-is_ignored(const struct health_item *item, const char *ignore)
+is_ignored(const struct health_item *item, const struct filter *f)
 {
-	while (!list_has(ignore, item->id)) {
+	while (!is_filtered(item, f)) {
 		if (item->cause == NULL || item->severity != HEALTH_WARN)
 			return false;
 		item = item->cause;
@@ -163,14 +180,15 @@ is_ignored(const struct health_item *item, const char *ignore)
 
 /* Numbers the problems that have a finding which is not ignored. Returns how many there are. */
 static size_t
-place_problems(const struct health_report *report, const char *ignore, size_t *places)
+place_problems(const struct health_report *report, const struct filter *f, size_t *places)
 {
-	size_t n = 0;
+	bool   filters = f->ignore != NULL || f->for_maintenance != NULL;
+	size_t n       = 0;
 
 	for (size_t i = 0; i < report->problems.n; i++)
-		places[i] = ignore != NULL ? DAOSCTL_HEALTH_NONE : 0;
+		places[i] = filters ? DAOSCTL_HEALTH_NONE : 0;
 	vec_foreach (&report->items, item)
-		if (!is_ignored(item, ignore))
+		if (!is_ignored(item, f))
 			places[item->problem] = 0;
 	for (size_t i = 0; i < report->problems.n; i++)
 		if (places[i] != DAOSCTL_HEALTH_NONE)
@@ -178,9 +196,9 @@ place_problems(const struct health_report *report, const char *ignore, size_t *p
 	return n;
 }
 
-int
-ctl_export_report(const struct health_report *report, const char *ignore,
-		  struct daosctl_health_report *ret)
+static int
+export_filtered(const struct health_report *report, const struct filter *filter,
+		struct daosctl_health_report *ret)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	struct daosctl_health_report                 out    = {0};
@@ -196,7 +214,7 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 		rows->relations = ctl_arena_alloc(memory, n + 1, sizeof(*rows->relations));
 	if (rows == NULL || places == NULL || rows->relations == NULL)
 		return -ENOMEM;
-	out.n_problems = place_problems(report, ignore, places);
+	out.n_problems = place_problems(report, filter, places);
 	for (size_t i = 0; i < n; i++) {
 		const struct health_problem *p        = &report->problems.v[i];
 		enum daosctl_health_status   severity = (enum daosctl_health_status)p->severity;
@@ -228,6 +246,13 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 	out.memory   = TAKE_PTR(memory);
 	*ret         = out;
 	return 0;
+}
+
+int
+ctl_export_report(const struct health_report *report, const char *ignore,
+		  struct daosctl_health_report *ret)
+{
+	return export_filtered(report, &(struct filter){.ignore = ignore}, ret);
 }
 
 /* ---- health ---- */
@@ -293,9 +318,29 @@ ctl_judge_facts(struct daosctl *c, const Health__SystemFacts *facts, const char 
 	return r < 0 ? evaluation_error(e, r) : 0;
 }
 
+static int
+judge_for_maintenance(struct ctl_collection *x, const Health__SystemFacts *facts,
+		      const char *ignore, const char *without, struct daosctl_health_report *ret,
+		      struct daosctl_error *e)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	bool                                              *away   = NULL;
+	int                                                r      = 0;
+
+	/* Without the database the hosts are not known, and the report has an error anyway. */
+	if (without != NULL && facts->has_database)
+		r = ctl_select_hosts(x->context, x->memory, without, facts, &away, e);
+	if (r != 0)
+		return r;
+	r = evaluate_with_own_certificates(x->context, *facts, &report)
+		?: export_filtered(&report, &(struct filter){ignore, facts, away}, ret);
+	return r < 0 ? evaluation_error(e, r) : 0;
+}
+
 int
-daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
-		      struct daosctl_health_report *ret, struct daosctl_error *e)
+ctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
+		  struct ctl_health_purpose purpose, struct daosctl_health_report *ret,
+		  struct daosctl_error *e)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	const char           *ignore = req != NULL && !str_empty(req->ignore) ? req->ignore : NULL;
@@ -311,7 +356,18 @@ daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 	x.memory = memory;
 	if (r == 0)
 		r = ctl_collect_facts(&x, &facts);
-	return r != 0 ? evaluation_error(e, r) : ctl_judge_facts(c, facts, ignore, ret, NULL, e);
+	if (r != 0)
+		return evaluation_error(e, r);
+	return purpose.for_maintenance
+		   ? judge_for_maintenance(&x, facts, ignore, purpose.without, ret, e)
+		   : ctl_judge_facts(c, facts, ignore, ret, NULL, e);
+}
+
+int
+daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
+		      struct daosctl_health_report *ret, struct daosctl_error *e)
+{
+	return ctl_system_health(c, req, (struct ctl_health_purpose){0}, ret, e);
 }
 
 /* ---- ok-to-stop ---- */
