@@ -290,6 +290,36 @@ retire() { dmg system exclude --ranks "$(member "$1" rank)"; }
 	[[ $output != *'not safe to stop'* ]]
 }
 
+# in_container BOOT_ID OPTION... COMMAND...: the options are those of unshare.
+in_container() {
+	[ -e "$H/in_container" ] || install /dev/stdin "$H/in_container" <<-'END'
+		#!/bin/sh
+		echo "$1" >"$0.$1"
+		exec unshare --mount sh -c 'mount --bind "$0.$1" /proc/sys/kernel/random/boot_id && shift && exec unshare "$@"' "$0" "$@"
+	END
+	"$H/in_container" "$@"
+}
+
+@test "in a container, the script recognizes its machine by the kernel" {
+	in_container other --time --boottime 100 true || skip 'needs mount and time namespaces'
+	run -0 "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
+	[[ $output != *'Leaving out'* ]]
+
+	mkdir "$H/bin"
+	install /dev/stdin "$H/bin/daos_server" <<<"#!/bin/sh"$'\n'"exec '$H/in_container' third '$BIN/daos_server' \"\$@\""
+	on 3 stop_server
+	BIN=$H/bin on 3 start_server
+	wait_until 30 dmg system health
+	run -0 in_container third "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
+	[[ $output == *'[2/2] Would reboot'*$'hosts:\n'"  $NET.3: this script runs on it"$'\n'OK ]]
+
+	# A container with a boot ID of its own: on the kernel of the hosts, and on one that has booted earlier.
+	run -0 in_container other "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
+	[[ $output == *"  $NET.2: this script runs on it"* ]]
+	run -0 in_container other --time --boottime 100 "${SCRIPT[@]}" --dry-run "${REQUEST[@]}"
+	[[ $output != *'Leaving out'* ]]
+}
+
 @test "health for maintenance passes what a restart cures, and the absence of the named hosts alone" {
 	fit() { dmg system health --refresh --for-maintenance "$@"; }
 	add_host

@@ -44,6 +44,8 @@ new_row(struct ctl_host_view *v, const Health__Host *host, size_t n_ranks, bool 
 	if (host->facts != NULL) {
 		row->hostname        = host->facts->hostname;
 		row->project_version = host->facts->release;
+		row->boot_id         = host->facts->boot_id;
+		row->boot_time       = host->facts->boot_time;
 		if (!str_empty(host->facts->version))
 			row->version = host->facts->version;
 	}

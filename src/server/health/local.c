@@ -3,9 +3,11 @@
  * arrive during a probe share it.
  */
 #include <stdio.h>
+#include <time.h>
 
 #include "build_id.h"
 #include "common/der.h"
+#include "common/fs.h"
 #include "common/str.h"
 #include "ctl/smd.pb-c.h"
 #include "harness/settings.h"
@@ -21,6 +23,7 @@
 #include "server/host/crashes.h"
 #include "system/stats.h"
 
+#define BOOT_ID_MAX    64
 #define PROBE_MS       1000
 #define BUSY_MS        10000 /* an engine that is silent for longer counts as hung */
 #define LATE_PING_MS   600000
@@ -444,6 +447,27 @@ add_failures(struct host_message *m)
 	}
 }
 
+/* In fresh memory, or NULL. */
+static char *
+read_boot_id(void)
+{
+	char *id = NULL;
+
+	if (fs_read_file("/proc/sys/kernel/random/boot_id", BOOT_ID_MAX, &id, NULL) == 0)
+		id[strcspn(id, "\n")] = '\0';
+	return id;
+}
+
+static uint64_t
+boot_time(uint64_t now_ms)
+{
+	struct timespec up;
+
+	if (clock_gettime(CLOCK_BOOTTIME, &up) < 0)
+		return 0;
+	return (now_ms - (uint64_t)up.tv_nsec / 1000000) / 1000 - (uint64_t)up.tv_sec;
+}
+
 static void
 answer_waiters(const Health__HostStatusResp *status, void *arg)
 {
@@ -453,6 +477,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	struct sys_db          *db    = srv_health_db(s);
 	struct host_message     m     = {.facts = HEALTH__HOST_FACTS__INIT};
 	_cleanup_(freep) char  *named = srv_host_present_domain(s->deps.host);
+	_cleanup_(freep) char  *boot  = read_boot_id();
 
 	m.facts.hostname           = TEXT(s->deps.host->hostname);
 	m.facts.named_domain       = TEXT(named ?: "");
@@ -491,7 +516,9 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		add_copy(s, db, probe->pools != NULL, &m);
 		m.facts.backup_gap = backup_gap(s);
 	}
-	m.facts.time_ms = loop_wall_ms(s->loop);
+	m.facts.time_ms   = loop_wall_ms(s->loop);
+	m.facts.boot_id   = TEXT(boot ?: "");
+	m.facts.boot_time = boot_time(m.facts.time_ms);
 	report_certificates(s, add_certificate, &m);
 	add_trust(s, &m.facts);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
