@@ -59,6 +59,9 @@ class Answer:
         self.response: Json = envelope.get("response") or {}
         self.warnings: List[str] = self.response.get("warnings") or envelope.get("warnings") or []
         self.error = f"`{' '.join(argv)}` has failed:\n{stderr.strip() or envelope.get('error') or stdout.strip()}"
+        # With --json, the causes are in the response alone.
+        for cause, hosts in (self.response.get("host_errors") or {}).items():
+            self.error += f"\n{hosts}: {cause.split(' desc = ', 1)[-1]}"
 
     def checked(self) -> "Answer":
         if not self.ok:
