@@ -21,5 +21,8 @@
 - name: Return the host to service
   ansible.builtin.import_tasks: exit.yml
 
-- name: Check the system
-  ansible.builtin.import_tasks: gate.yml
+- name: Wait until the system is fit for maintenance again
+  daos.control_plane.health:
+    serving: "{{ daos_selected_addresses }}"
+  delegate_to: "{{ daos_dmg_host }}"
+  when: not ansible_check_mode

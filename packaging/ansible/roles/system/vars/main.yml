@@ -7,6 +7,7 @@ daos_roles: >-
 daos_packages: >-
   {{ daos_server_packages * ('server' in daos_roles) + daos_client_packages * ('client' in daos_roles)
      + daos_roles | map('replace', 'client', 'agent') | map('regex_replace', '^', 'daos-control-plane-') | list }}
+daos_upstream_packages: "{{ daos_packages | reject('match', 'daos-control-plane-') | unique | list }}"
 daos_description:
   servers: "{{ daos_system.names }}"
   replicas: "{{ daos_system.replicas }}"
@@ -17,8 +18,9 @@ daos_description:
 daos_dmg_host: "{{ (query('daos.control_plane.selected', 'daos_admins') + groups.daos_admins | default([]) + ['localhost']) | first }}"
 daos_reason: ansible {{ daos_playbook }}
 
-# This follows --limit, and is meant for plays without `serial`.
+# These follow --limit. The first is meant for plays without `serial`.
 daos_selected_servers: "{{ groups.daos_servers | select('in', ansible_play_hosts_all) | list }}"
+daos_selected_addresses: "{{ daos_system.hosts.values() | map(attribute='address') | list }}"
 
 # Of a server.
 daos_member: "{{ daos_system.hosts[inventory_hostname] }}"
