@@ -8,6 +8,8 @@ daos_keep_config: false
 
 daos_server_packages: []
 daos_client_packages: []
+daos_version: ""
+daos_upgrade_engines: false
 
 daos_format: false
 daos_restart_engines: false

@@ -1,6 +1,8 @@
 ---
-- name: Upgrade the host
-  ansible.builtin.import_tasks: upgrade_packages.yml
+- name: Install the packages of the control plane
+  daos.control_plane.packages:
+    installed: "{{ daos_host.packages }}"
+    release: "{{ daos_version }}"
 
 # The package tries that too, but only warns if it fails.
 - name: Make the server run the new program, and keep its engines
@@ -9,4 +11,4 @@
     allow: [reexec]
 
 - name: Check the system
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: upgrade_gate.yml

@@ -1,0 +1,177 @@
+"""Installs named versions of packages with apt, dnf or zypper, and previews that from the present repositories."""
+import os
+import re
+import subprocess
+import tempfile
+from typing import List, Sequence, Tuple
+
+from ..module_utils.programs import Answer, Failure, Host, Json, find, run_module
+
+DOCUMENTATION = """
+module: packages
+short_description: Upgrade or downgrade packages
+description:
+  - Returns what changes in C(changes). Check mode reads the repositories anew too, and fails where a run would.
+  - The package manager finishes its work even if the connection to the host is lost.
+options:
+  installed: {description: Our packages on this host., type: list, elements: str, default: []}
+  release: {description: The release that they get; the newest one if this is empty., default: ''}
+  names: {description: Or else packages as the package manager names them., type: list, elements: str}
+  download: {description: Only download them., type: bool, default: false}
+"""
+
+
+def run(*argv: str) -> Answer:
+    """Neither a hang-up nor a closed pipe reaches the program."""
+    with tempfile.TemporaryFile() as output:
+        status = subprocess.call(argv, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
+                                 env=dict(os.environ, LC_ALL="C", DEBIAN_FRONTEND="noninteractive"))
+        output.seek(0)
+        return Answer(argv, status, output.read().decode(errors="replace"), "")
+
+
+class Manager:
+    separator = "="  # between a name and a version
+    download_option = "--download-only"
+
+    def versions(self, name: str) -> List[str]:
+        """The offered ones and the installed one."""
+        raise NotImplementedError
+
+    def command(self, newest: bool) -> List[str]:
+        raise NotImplementedError
+
+    def preview(self, argv: Sequence[str]) -> List[str]:
+        """A line for each package that the command would change."""
+        raise NotImplementedError
+
+    def install(self, argv: Sequence[str]) -> None:
+        run(*argv).checked()
+
+    def unmet(self, names: Sequence[str]) -> List[str]:
+        """What those of the packages that are installed need and lack. A transaction of rpm can fail in part."""
+        checked = run("rpm", "--verify", "--nofiles", "--noscripts", *(name.replace("=", "-") for name in names))
+        return sorted(set(re.findall(r"(?m)^\s+(.+) is needed by ", checked.text)))
+
+
+class Apt(Manager):
+    def __init__(self, lists: str) -> None:
+        """`lists` is a directory that stands in for apt's own, or is empty."""
+        self.options = ["-q", "-oDPkg::Lock::Timeout=600"]
+        if lists:
+            os.chmod(lists, 0o755)
+            self.options += [f"-oDir::State::Lists={lists}", "-oDir::Cache::pkgcache=", "-oDir::Cache::srcpkgcache="]
+        run("apt-get", *self.options, "update", "-oAPT::Update::Error-Mode=any").checked()
+
+    def versions(self, name: str) -> List[str]:
+        return re.findall(r"(?m)^Version: (\S+)", run("apt-cache", *self.options, "show", name).checked().text)
+
+    def command(self, newest: bool) -> List[str]:
+        return ["apt-get", *self.options, "install", "-y", "--no-remove", *["--allow-downgrades"] * (not newest),
+                "-oDPkg::Options::=--force-confdef", "-oDPkg::Options::=--force-confold"]
+
+    def preview(self, argv: Sequence[str]) -> List[str]:
+        return [" ".join(found) for found in
+                re.findall(r"(?m)^Conf (\S+) \((\S+)", run(*argv, "--simulate").checked().text)]
+
+    def install(self, argv: Sequence[str]) -> None:
+        # After an interruption of dpkg, apt refuses to work before this. What fails here is left to apt.
+        run("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
+        super().install(argv)
+
+    def unmet(self, names: Sequence[str]) -> List[str]:
+        return []  # apt itself leaves none
+
+
+def installed_rpms(name: str) -> List[str]:
+    return run("rpm", "-q", "--qf", "%{EVR}\n", name).checked().text.split()
+
+
+class Dnf(Manager):
+    separator = "-"
+    download_option = "--downloadonly"
+
+    def __init__(self) -> None:
+        run("dnf", "makecache", "--refresh").checked()
+
+    def versions(self, name: str) -> List[str]:
+        offered = run("dnf", "repoquery", "--qf", "version %{evr}\n", name).checked().text
+        return re.findall(r"(?m)^version (\S+)", offered) + installed_rpms(name)
+
+    def command(self, newest: bool) -> List[str]:
+        return ["dnf", "upgrade" if newest else "install", "-y", "--best"]
+
+    def preview(self, argv: Sequence[str]) -> List[str]:
+        answer = run(*argv, "--assumeno")
+        if answer.ok:
+            return []
+        if "Operation aborted" not in answer.text:
+            raise Failure(answer.error)
+        return [" ".join(found) for found in re.findall(r"(?m)^ (\S+)\s+\w+\s+(\d\S*-\S+)\s", answer.text)]
+
+
+class Zypper(Manager):
+    def __init__(self) -> None:
+        run("zypper", "--non-interactive", "refresh").checked()
+
+    def versions(self, name: str) -> List[str]:
+        offered = run("zypper", "--xmlout", "search", "--details", "--match-exact", "--type", "package", name)
+        return re.findall(r' edition="([^"]+)"', offered.checked().text) + installed_rpms(name)
+
+    def command(self, newest: bool) -> List[str]:
+        return ["zypper", "--non-interactive", "--xmlout", "install", *["--oldpackage"] * (not newest)]
+
+    def preview(self, argv: Sequence[str]) -> List[str]:
+        summary = run(*argv[:4], "--dry-run", *argv[4:]).checked().text
+        return [" ".join(found) for found in re.findall(r'<solvable [^>]*?name="([^"]+)" edition="([^"]+)"', summary)]
+
+
+def find_manager(lists: str) -> Manager:
+    if find("apt-get") and find("dpkg"):
+        return Apt(lists)
+    if find("zypper"):
+        return Zypper()
+    if find("dnf"):
+        return Dnf()
+    raise Failure("This host has neither apt, dnf nor zypper. Upgrade it as docs/upgrade.md describes.")
+
+
+def age(version: str) -> List[Tuple[int, str]]:
+    return [(int(digits or -1), text) for digits, text in re.findall(r"(\d+)|(\D+)", version)]
+
+
+def choose_version(offered: List[str], release: str) -> str:
+    """0.12.0 names 1:0.12.0+git20270110.abcdef0-1, and so does the version itself, with or without its epoch."""
+    matching = [version for version in offered if re.match(rf"(\d+:)?{re.escape(release)}([+-]|$)", version)]
+    if not matching:
+        raise Failure(f"No repository of this host has release {release} of the control plane, only: "
+                      f"{', '.join(sorted(set(offered), key=age))}. Add it, or correct daos_version.")
+    return max(matching, key=age)
+
+
+def apply(host: Host, manager: Manager, command: List[str], names: List[str]) -> List[str]:
+    changes = manager.preview([*command, *names]) if names else []
+    if changes and not host.dry_run:
+        manager.install([*command, *[manager.download_option] * host.params["download"], *names])
+    return changes
+
+
+def converge(host: Host) -> Json:
+    installed, release = host.params["installed"], host.params["release"]
+    names = host.params["names"] or installed
+    if not names:
+        return {"changed": False, "changes": []}
+    with tempfile.TemporaryDirectory() as lists:
+        manager = find_manager(lists if host.dry_run else "")
+        if installed and release:
+            version = choose_version(manager.versions(installed[0]), release)
+            names = [f"{name}{manager.separator}{version}" for name in installed]
+        changes = apply(host, manager, manager.command(newest=bool(installed) and not release), names)
+        if not changes or not (host.dry_run or host.params["download"]):
+            changes += apply(host, manager, manager.command(newest=False), manager.unmet(names))
+    return {"changed": bool(changes) and not host.params["download"], "changes": changes}
+
+
+if __name__ == "__main__":
+    run_module(converge, installed={"type": "list", "elements": "str", "default": []}, release={"default": ""},
+               names={"type": "list", "elements": "str"}, download={"type": "bool", "default": False})
