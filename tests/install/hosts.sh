@@ -117,13 +117,8 @@ describe_set() (
 	copy_repositories
 )
 
-# hosts_up SUITE [HOST...]: boots empty hosts in place of the set's earlier ones. SUITE is the Debian of the control host.
-hosts_up() {
+start_hosts() {
 	local host deadline
-	[[ ${1:-} = "$hosts_suite" || ${1:-} = trixie ]] || die "the control host runs this machine's Debian, $hosts_suite, or trixie"
-	hosts_down
-	name_further_hosts "${@:2}"
-	describe_set "$1"
 	step "containers"
 	setsid --fork unshare --net --mount "$top/tests/install/hosts-keeper" "$hosts_set" </dev/null >"$hosts_set/log" 2>&1
 	deadline=$((SECONDS + 300))
@@ -134,6 +129,15 @@ hosts_up() {
 	for host in "${!hosts_address[@]}"; do
 		hosts_on "$host" systemctl start ssh
 	done
+}
+
+# hosts_up SUITE [HOST...]: boots empty hosts in place of the set's earlier ones. SUITE is the Debian of the control host.
+hosts_up() {
+	[[ ${1:-} = "$hosts_suite" || ${1:-} = trixie ]] || die "the control host runs this machine's Debian, $hosts_suite, or trixie"
+	hosts_down
+	name_further_hosts "${@:2}"
+	describe_set "$1"
+	start_hosts
 	hosts_offer current
 }
 
