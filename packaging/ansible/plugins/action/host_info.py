@@ -3,6 +3,8 @@ from ..module_utils.programs import Failure, Json
 from ..plugin_utils.bundles import ca_directory, list_certificates, make_configurations, make_trials, select
 from ..plugin_utils.control import Action
 
+REPLACING = {"client": "daos-control-plane-agent", "admin": "daos-control-plane-admin"}
+
 
 class ActionModule(Action):
     ARGUMENTS = {"roles": {"type": "list", "elements": "str", "required": True}, "system": {"type": "dict"},
@@ -11,7 +13,10 @@ class ActionModule(Action):
 
     def compare(self, host: Json, params: Json, task_vars: Json) -> None:
         host.update(managed=[] if params["keep_config"] else host["roles"], differs=[], causes={}, identity=None)
-        compared = [role for role in host["managed"] if role not in host["new"]]
+        # Upstream's agent and dmg cannot compare, so their files count as different until our package is there.
+        host["differs"] = [role for role in host["managed"]
+                           if role not in host["new"] and REPLACING.get(role) in host["missing_packages"]]
+        compared = [role for role in host["managed"] if role not in host["new"] + host["differs"]]
         tried = [role for role in host["new"] if role in host["programs"]]
         if not host["managed"] and not host["new"]:
             return
@@ -24,7 +29,7 @@ class ActionModule(Action):
         if trials:
             self.carry_key()
         drift = self.call("bundle", task_vars, configurations=select(configurations, compared), trials=trials)
-        host.update(differs=drift["differs"], causes=drift["causes"])
+        host.update(differs=host["differs"] + drift["differs"], causes=drift["causes"])
         host["needs"] = {role: sorted({*needs, *drift["needs"][role]}) for role, needs in host["needs"].items()}
         if task_vars["ansible_check_mode"]:
             host.update(changed=drift["changed"], diff=drift["diff"])
