@@ -38,9 +38,10 @@ name_release() { as_deployer "sed -i 's/\(daos-[a-z]*\)-2[0-9.]*/\1-$1/' invento
 
 client() { hosts_on "$1" env "${client_vars[@]}" bash -ec "$2"; }
 
+# create_container OPTION...: the options give the size of the pool.
 # With one target on each host, libdaos would assert for a class such as RP_2GX while a host is out.
 create_container() {
-	on control 'dmg pool create tank --size 50% --properties rd_fac:1 --user root@ --group root@'
+	on control "dmg pool create tank $* --properties rd_fac:1 --user root@ --group root@"
 	client client1 'daos container create tank box --type POSIX --file-oclass RP_2G1'
 }
 
@@ -110,7 +111,7 @@ set_up() {
 	play site -e daos_format=true
 	play clients
 	runs "$old"
-	create_container
+	create_container --size 50%
 	start_writer
 	is_healthy
 }
@@ -184,6 +185,23 @@ take_upgrade_back() {
 	writer_goes_on
 }
 
+pass_host_that_is_off() {
+	local before
+	step "an upgrade without a host that is off, which gets the release later"
+	on control 'dmg system maintenance enter host3'
+	on host3 'systemctl stop daos_server'
+	name_release "$new"
+	play upgrade -e daos_upgrade_engines=true --limit '!host3'
+	before=$(describe 'pgrep -x daos_engine' host1 host2)
+	on host3 'systemctl start daos_server'
+	play_fails upgrade -e daos_upgrade_engines=true
+	said 'maintenance exit'
+	on control 'dmg system maintenance exit host3'
+	same "$before" "$(describe 'pgrep -x daos_engine' host1 host2)"
+	runs "$new"
+	is_healthy
+}
+
 upgrade_engines() {
 	local map
 	step "the upgrade of the control plane and to $new, while another client is down"
@@ -218,6 +236,7 @@ part_mishaps() {
 	upgrade_servers
 	refuse_upgrades
 	take_upgrade_back
+	pass_host_that_is_off
 	stop_writer
 	compare_on host1
 }
@@ -249,7 +268,7 @@ set_up_upstream() {
 	on control 'dmg storage format'
 	await 'the ranks' all_have_joined
 	each_server "test /proc/\$(pgrep -x daos_server)/exe -ef /usr/bin/daos_server"
-	create_container
+	create_container --scm-size 1GiB --nvme-size 3GiB
 	start_writer
 	stop_writer
 	on client1 'fusermount3 -u /mnt/box'
@@ -263,7 +282,7 @@ part_adoption() {
 	step "the playbook leaves upstream's servers alone"
 	before=$(processes)
 	play_fails site
-	said 'Take the system over first'
+	said migration.md
 	same "$before" "$(processes)"
 
 	step "the takeover of docs/migration.md"

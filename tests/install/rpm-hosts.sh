@@ -104,6 +104,7 @@ make_upstream_repository() (
 		%description
 		%install
 		cp -a %{payload}/. %{buildroot}
+		%post -p /sbin/ldconfig
 		%postun -p /sbin/ldconfig
 		%files
 		/etc/ld.so.conf.d/daos.conf
