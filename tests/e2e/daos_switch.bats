@@ -5,7 +5,7 @@ bats_require_minimum_version 1.5.0
 setup() {
 	{ [ "$(id -u)" = 0 ] && [ -d /etc/systemd ] && [ -d /usr/lib/systemd ] && unshare --mount true; } || skip "needs root and namespaces"
 	cd "$BATS_TEST_TMPDIR" || return
-	mkdir -p opt/daos-control-plane/{bin,lib/systemd/system} local etc/system lib/system run/systemd/system path
+	mkdir -p opt/daos-control-plane/{bin,lib/systemd/system} local etc/system lib/system run/systemd/system path var/daos_server
 	touch opt/daos-control-plane/bin/{daos_server,daos_agent,daos_inspect,dmg} lib/system/daos_{server,agent}.service
 	for name in daos_server daos_agent; do
 		echo "ExecStart=/opt/daos-control-plane/bin/$name" >opt/daos-control-plane/lib/systemd/system/$name.service
@@ -28,7 +28,7 @@ setup() {
 
 switch() {
 	# shellcheck disable=SC2016
-	unshare --mount sh -ec 'for pair in opt:/opt local:/usr/local etc:/etc/systemd lib:/usr/lib/systemd run:/run; do
+	unshare --mount sh -ec 'for pair in opt:/opt local:/usr/local etc:/etc/systemd lib:/usr/lib/systemd run:/run var:/var/lib; do
 			mount --no-mtab --bind "${pair%:*}" "${pair#*:}"
 		done
 		PATH=$PWD/path:/usr/bin:/bin exec daos_switch "$@"' - "$@"
@@ -88,6 +88,41 @@ selected() { find etc local ! -type d -printf '%f\n' | LC_ALL=C sort | xargs; }
 	grep -x 'ms check-export -o /site/server.yml' calls
 	switch upstream server --force 2>&1 | grep 'not converted'
 	[ "$(switch status)" = upstream ]
+	switch upstream
+}
+
+@test "the check reads the configuration that the service would, or the one that is named" {
+	mkdir etc/system/daos_server.service.d
+	# drop_in ARGUMENTS [SETTING]
+	drop_in() {
+		rm -f etc/system/*.d/* calls
+		switch control-plane
+		printf '[Service]\nEnvironment=A=1 "CONF=/site/c.yml"\n%s\nExecStart=\nExecStart=/usr/bin/daos_server start %s\n' "${2:-}" "$1" \
+			>etc/system/daos_server.service.d/site.conf
+	}
+	reads() { switch upstream "${@:2}" && grep -xF "ms check-export -o $1" calls; }
+	drop_in '-o /site/%H.yml'
+	reads "/site/$HOSTNAME.yml"
+	# shellcheck disable=SC2016
+	variable='--config=${CONF}'
+	drop_in "$variable"
+	reads /site/c.yml
+	drop_in $'\\\n  -o \\\n  "/site/a b.yml"'
+	reads '/site/a b.yml'
+	drop_in --auto-format
+	reads /etc/daos/daos_server.yml
+	drop_in "$variable" EnvironmentFile=/site/env
+	run -1 switch upstream
+	[[ $output == *'name it with --config'* && $(switch status) = control-plane ]]
+	reads /site/named.yml server --config /site/named.yml
+}
+
+@test "a service without a configuration is switched back only if it never ran" {
+	[ ! -e /etc/daos/daos_server.yml ] || skip "this host has a configuration"
+	switch control-plane
+	touch unconverted
+	run -1 switch upstream
+	rmdir var/daos_server
 	switch upstream
 }
 
