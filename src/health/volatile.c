@@ -8,6 +8,10 @@
 #include "health/health_private.h"
 
 #define REASON "STOP_VOLATILE_STORAGE"
+/* The facts do not tell whether a host's service has one. */
+#define RESTART_ERASES                                                                             \
+	"a restart of daos_server erases them too if its unit has a mount namespace, as with "     \
+	"PrivateTmp or ProtectSystem"
 
 /* Unrebuilt data is gone too, while a rank that is merely down may return. */
 static bool
@@ -48,14 +52,17 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	struct health_finding finding = {
 	    .pool  = pool,
 	    .ranks = erased,
-	    .fix   = FIX(ENTER_MAINTENANCE,
-			 "do not reboot these hosts together or with the pool on them. Copy the data "
-			   "elsewhere, or drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)};
+	    .fix =
+		FIX(ENTER_MAINTENANCE,
+		    "do not reboot these hosts together or with the pool on them; " RESTART_ERASES
+		    ". Copy the data "
+		    "elsewhere, or drain them: " HARM_MAINTENANCE_ENTER_RANK_HOSTS_DRAIN)};
 
 	if (pool->status != NULL && pool->status->single_copy) /* that engine drains no values */
 		finding.fix =
-		    FIX(INSPECT, "copy the pool's values elsewhere before a reboot. If only "
-				 "the server restarts, or the values may be lost, add --force");
+		    FIX(INSPECT, "copy the pool's values elsewhere before a reboot; " RESTART_ERASES
+				 ". If only a server without one restarts, or the values may be "
+				 "lost, add --force");
 	if (loses_data(run, pool, erased))
 		finding.summary =
 		    "these ranks store pools on a ramdisk, so a reboot erases data that "

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/advice.h"
+#include "common/fs.h"
 #include "common/str.h"
 #include "contents.h"
 #include "path.h"
@@ -170,9 +171,12 @@ is_service(void)
 	return text != NULL && str_to_u32(text, 10, &pid) == 0 && pid == (uint32_t)getpid();
 }
 
+/* scm may be NULL: the engine is left as it is. */
 static bool
 mounts_anew(const struct stor_plan *scm)
 {
+	if (scm == NULL)
+		return false;
 	vec_foreach (&scm->steps, s)
 		if (s->kind == STOR_STEP_SCM_MOUNT || s->kind == STOR_STEP_SCM_HELPER)
 			return true;
@@ -201,23 +205,49 @@ manager_shares(const struct stor_host *h, const struct stor_engine *e, const str
 	       stor_mountinfo_find(theirs, stor_path_resolve(e->scm_mount, path), &m);
 }
 
+static bool
+ends_with_service(const struct stor_host *h, const struct stor_engine *e,
+		  const struct stor_plan *scm)
+{
+	/* With control metadata, upstream's engine refills its ramdisk from the drives. */
+	return e->scm_class == STOR_CLASS_RAM && (h->meta_path == NULL || !h->prep.spdk) &&
+	       is_service() && !manager_shares(h, e, scm);
+}
+
+/* An earlier release has formatted such ramdisks. */
+static bool
+restart_erases_pools(const struct stor_host *h)
+{
+	for (unsigned i = 0; i < h->n_engines; i++)
+		if (fs_exists(h->engines[i].superblock) &&
+		    ends_with_service(h, &h->engines[i], NULL))
+			return true;
+	return false;
+}
+
+#define REMOVE_SANDBOX                                                                             \
+	"remove settings such as PrivateTmp, PrivateMounts, ProtectSystem and ProtectHome from "   \
+	"the unit, and restart the service. This shows the unit: " CMD(                            \
+	    "systemctl cat daos_server")
+
 int
 stor_check_ramdisk_outlives(const struct stor_host *h, const struct stor_engine *e,
 			    const struct stor_plan *scm, struct fault *f)
 {
-	/* With control metadata, upstream's engine refills its ramdisk from the drives. */
-	if (e->scm_class != STOR_CLASS_RAM || (h->meta_path != NULL && h->prep.spdk) ||
-	    !is_service() || manager_shares(h, e, scm))
+	if (!ends_with_service(h, e, scm))
 		return 0;
 	(void)fault_plain(f, -EINVAL,
 			  "the service has its own mount namespace, so its next stop would erase "
 			  "the ramdisk at %s and the pools of engine %u",
 			  e->scm_mount, e->idx);
-	fault_advise(
-	    f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST),
-	    "remove settings such as PrivateTmp, PrivateMounts, ProtectSystem and "
-	    "ProtectHome from the unit, and restart the service. This shows the unit: " CMD(
-		"systemctl cat daos_server"));
+	if (restart_erases_pools(h))
+		fault_advise(f, ADVICE(INSPECT),
+			     "a restart erases the pools and any system database that this host's "
+			     "ramdisks hold already. First drain the host or copy the data "
+			     "elsewhere (docs/ramdisks.md), and back up the database. Only "
+			     "then " REMOVE_SANDBOX);
+	else
+		fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = ADVICE_THIS_HOST), REMOVE_SANDBOX);
 	return -EINVAL;
 }
 

@@ -64,6 +64,19 @@ start_as_service() {
 	dmg storage format --force -l 127.0.0.1 --wait
 }
 
+@test "ram: the refusal names the drain first if a restart would erase what a ramdisk holds" {
+	needs_root
+	class_ram
+	start_as_service unshare --mount
+	format_fails 'its own mount namespace'
+	[[ $output != *drain* ]]
+	# As an earlier release has left it.
+	# shellcheck disable=SC2016
+	nsenter --target "$SERVER_PID" --mount sh -ec 'mkdir -p "$1"; mount -t tmpfs -o size=4g tmpfs "$1"; touch "$1/superblock"' - "$H/scm0"
+	run dmg storage format --force -l 127.0.0.1
+	[[ $status = 1 && $(tr -s ' \n' ' ' <<<"$output") == *'a restart erases the pools'*'First drain'*'restart the service'* ]]
+}
+
 @test "ram: a tmpfs of the configured size is mounted, and mounted again after a restart of the server" {
 	needs_root
 	class_ram

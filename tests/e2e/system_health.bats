@@ -478,6 +478,7 @@ corrupt_memory() {
 	[ "$(field STOP_VOLATILE_STORAGE pool) $(field STOP_VOLATILE_STORAGE ranks)" = "tank $rank" ]
 	# This engine drains no values.
 	[[ $(field STOP_VOLATILE_STORAGE fix) == *'values elsewhere'*--force && $(<"$BATS_TEST_TMPDIR/report") != *--drain* ]]
+	[[ $(field STOP_VOLATILE_STORAGE fix) == *'a restart of daos_server erases them too'*'mount namespace'*--force ]]
 	for _ in first repeated; do
 		output=$(dmg system maintenance enter "$NET.2" --force)
 		[[ $output == *"Ramdisk warning (ranks $rank)"*copy*"do not reboot a host whose pools are only on a ramdisk"* ]]
