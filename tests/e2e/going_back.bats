@@ -135,6 +135,31 @@ change() {
 	ms export
 }
 
+@test "a revocation keeps its CA through an export and a takeover" {
+	new_system
+	"$BIN/daos_server" cert issue "$H/certs" --role admin --name bob --key ec:P-256
+	dmg system revoke "$H/certs/bob.crt"
+	stop_server
+	cp "$H/certs/daosCA.crt" "$H/old.crt"
+	"$BIN/daos_server" cert create "$H/new" --key ec:P-256
+	cp "$H"/new/{daosCA.crt,{server,admin,agent}.{crt,key}} "$H/certs"
+	cp "$H/new/agent.crt" "$H/certs/clients"
+	ms export
+	start_server
+	wait_until 30 dmg system set-attr v:again
+	stop_server
+	ms export --path "$H/second"
+
+	cat "$H/old.crt" >>"$H/certs/daosCA.crt"
+	refuses '(bob)' ms export
+	cat "$H/new/daosCA.crt" >"$H/certs/daosCA.crt"
+	"$BIN/daos_server" cert issue "$H/new" --role admin --name eve --key ec:P-256
+	start_server
+	wait_until 30 dmg system revoke "$H/new/eve.crt"
+	stop_server
+	refuses '1 revoked certificate again (eve)' ms export
+}
+
 @test "the stored record of a revocation's CA counts, and without one every CA does" {
 	local key
 	new_system
