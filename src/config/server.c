@@ -14,6 +14,7 @@
 #include "common/version.h"
 #include "config/config_private.h"
 #include "config/fault_path.h"
+#include "config/partial.h"
 
 #define FILE_NAME "daos_server.yml"
 
@@ -317,6 +318,18 @@ cfg_server_load(const char *path, struct cfg_server **ret, struct cfg_problems *
 	int                r      = decode_file(path, &cfg, problems);
 
 	return finish(r, before, problems, cfg, ret);
+}
+
+int
+cfg_server_load_partial(const char *path, struct cfg_server **ret)
+{
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_server  *cfg      = NULL;
+	int                 r        = decode_file(path, &cfg, &problems);
+
+	r = finish(r, problems.n_errors, &problems, cfg, ret);
+	cfg_problems_fini(&problems);
+	return r;
 }
 
 /* Whether a problem of decoding stands at `key`, around it or inside it, or suggests it. */

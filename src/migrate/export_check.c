@@ -1,7 +1,7 @@
 /*
  * Whether upstream's server would start from the current database. The term of an export is a time,
  * and upstream's server only raises it. So a database with a lower term than what this server has
- * left beside it lacks changes.
+ * left beside it lacks changes, unless it belongs to a system that was formatted since.
  */
 #include <glob.h>
 #include <limits.h>
@@ -66,13 +66,49 @@ find_traces(const char *dir, struct traces *t)
 	return 0;
 }
 
-static void
-advise_replacement(const struct traces *t, struct fault *f)
+static size_t
+count_engines(const struct sys_image *img, const struct mig_storage *storage)
 {
-	fault_advise(
-	    f, ADVICE(INSPECT),
-	    "move that directory away, and put the newest export of another replica in its "
-	    "place, with cp -a");
+	struct sys_members members = sys_image_members(img);
+	size_t             n       = 0;
+
+	for (size_t i = 0; i < storage->n_engines; i++)
+		n += sys_members_by_uuid(&members, &storage->engines[i]) != NULL;
+	return n;
+}
+
+/* Upstream's files have no identity, but a format gives each engine a new UUID. */
+static bool
+is_later_system(const struct sys_image *img, const struct traces *t,
+		const struct mig_storage *storage)
+{
+	_cleanup_(sys_image_fini) struct sys_image own     = {0};
+	struct sys_members                         members = sys_image_members(img);
+
+	if (storage->has_joined || count_engines(img, storage) == 0 || str_empty(t->own) ||
+	    sys_image_load(t->own, &own, NULL) < 0 || own.members.n == 0)
+		return false;
+	vec_foreach (&own.members, m)
+		if (sys_members_by_uuid(&members, &(*m)->uuid) != NULL)
+			return false;
+	return true;
+}
+
+static void
+advise_replacement(const struct traces *t, const struct mig_storage *storage, struct fault *f)
+{
+	/* is_later_system() needs a copy and a rank. */
+	bool is_uncertain = !storage->has_joined && (str_empty(t->own) || storage->n_engines == 0);
+
+	if (is_uncertain)
+		fault_advise(
+		    f, ADVICE(INSPECT),
+		    "if upstream's server has formatted a new system since, change nothing, "
+		    "and add --force to daos_switch");
+	fault_advise(f, ADVICE(INSPECT),
+		     "%s that directory away, and put the newest export of another replica in its "
+		     "place, with cp -a",
+		     is_uncertain ? "Otherwise move" : "move");
 	if (!str_empty(t->own))
 		fault_advise(f, ADVICE(INSPECT),
 			     "If no replica has one, put %s in its place, and run " CMD(
@@ -86,12 +122,13 @@ advise_replacement(const struct traces *t, struct fault *f)
 }
 
 static int
-check_upstream_files(const char *dir, const struct traces *t, struct fault *f)
+check_upstream_files(const char *dir, const struct traces *t, const struct mig_storage *storage,
+		     struct fault *f)
 {
 	_cleanup_(mig_db_freep) struct mig_db *db = NULL;
 	int                                    r  = mig_db_read(dir, &db, f);
 
-	if (r == 0 && db->position.term < t->term)
+	if (r == 0 && db->position.term < t->term && !is_later_system(&db->image, t, storage))
 		return fault_plain(
 		    f, -ESTALE,
 		    "the database in %s is outdated: it lacks changes that were made "
@@ -101,7 +138,7 @@ check_upstream_files(const char *dir, const struct traces *t, struct fault *f)
 }
 
 int
-mig_check_exported(const char *dir, bool is_formatted, bool has_joined, struct fault *f)
+mig_check_exported(const char *dir, const struct mig_storage *storage, struct fault *f)
 {
 	struct traces t = {0};
 	int           r;
@@ -114,13 +151,13 @@ mig_check_exported(const char *dir, bool is_formatted, bool has_joined, struct f
 		return -EINVAL;
 	}
 	r = find_traces(dir, &t);
-	if (r < 0 || !(t.exist || has_joined))
+	if (r < 0 || !(t.exist || storage->has_joined))
 		return r;
 	if (rep_dir_has_upstream_files(dir))
-		r = check_upstream_files(dir, &t, f);
-	else if (is_formatted) /* Otherwise upstream's server waits for a format. */
+		r = check_upstream_files(dir, &t, storage, f);
+	else if (storage->is_formatted) /* Otherwise upstream's server waits for a format. */
 		r = fault_plain(f, -ENOENT, "%s holds no database", dir);
 	if (r < 0 && f->set && r != -EBUSY)
-		advise_replacement(&t, f);
+		advise_replacement(&t, storage, f);
 	return r;
 }

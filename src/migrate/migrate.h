@@ -68,8 +68,16 @@ struct mig_exported {
 };
 /* Writes this server's database in upstream's format. -EALREADY: dir is in that format. */
 int mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault *f);
+
+/* What the superblocks of this host show. */
+struct mig_storage {
+	bool               is_formatted;
+	bool               has_joined; /* under this server */
+	const struct uuid *engines;    /* those with a rank */
+	size_t             n_engines;
+};
 /*
  * Fails if this server has run a system on this replica, and dir is not a current export of it, or
- * what upstream's server has made of one. The flags tell what the superblocks show.
+ * what upstream's server has made of one. A system that was formatted since passes.
  */
-int mig_check_exported(const char *dir, bool is_formatted, bool has_joined, struct fault *f);
+int mig_check_exported(const char *dir, const struct mig_storage *storage, struct fault *f);

@@ -61,6 +61,21 @@ change() {
 	ms check-export
 }
 
+@test "a system that upstream's server has formatted after the way back is not outdated" {
+	new_system
+	stop_server
+	ms export
+	rm -r "${H:?}/$DB"
+	"$TOP/tests/lib/upstream_db.py" "$H/$DB" --members 1
+	refuses 'is outdated' ms check-export
+	rm "$H/scm0/superblock"
+	printf '%s\n' 'version: 1' 'uuid: 00000000-0000-4000-8000-000000000001' 'system: daos_server' 'rank: 1' \
+		'uri: ""' 'validrank: true' 'hostfaultdomain: /host' >"$H/scm0/superblock"
+	ms check-export
+	rm -r "${H:?}/$DB.exported"
+	refuses 'is outdated*a new system*--force*Otherwise' ms check-export
+}
+
 @test "a replica that was down passes with another's export, and a host that is no replica without one" {
 	new_hosts_system 4
 	kill_host 1
@@ -100,6 +115,18 @@ change() {
 	wait_until 20 await_format
 	stop_server
 	ms check-export
+}
+
+@test "a host does not pass on a configuration that was not read, also without a state directory" {
+	new_system
+	stop_server
+	check() { STATE_DIRECTORY=$H/none "$BIN/daos_server" ms check-export "$@"; }
+	refuses typo.yml check -o "$H/typo.yml"
+	[ -e /etc/daos/daos_server.yml ] || refuses --config check
+	echo 'engines: [' >"$H/broken.yml"
+	refuses broken.yml check -o "$H/broken.yml"
+	config_line 'unknown_key: 1'
+	refuses unknown_key check -o "$H/conf/server.yml"
 }
 
 @test "an export is refused while the CA of a revoked certificate is trusted and valid" {
