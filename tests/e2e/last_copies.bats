@@ -73,6 +73,8 @@ returns() {
 	was_sent PoolExtend
 }
 
+has_logged_silence() { grep -q 'pool_drain.*DER_AGAIN' "$H"/*/log/server.out; }
+
 @test "a drain is refused while the pool would move nothing" {
 	local refusal='tank has reintegration:no_data_sync, so a drain moves nothing, and rank 3 may have the only copy*dmg system health'
 	site 1
@@ -80,11 +82,14 @@ returns() {
 	ends 1 "$refusal" pool drain tank --ranks 3
 	ends 1 "$refusal" system drain --ranks 3 --dry-run
 	ends 1 "$refusal" system drain --ranks 3
+	says PoolGetProp '{"status": -1011}'
+	dmg pool drain tank --ranks 3 3>&- &
+	wait_until 60 has_logged_silence
 	[ "$(n_calls PoolDrain)" = 0 ]
 	properties_are 1 0
-	dmg system drain --ranks 3 --dry-run
-	dmg pool drain tank --ranks 3
+	wait $!
 	was_sent PoolDrain
+	dmg system drain --ranks 3 --dry-run
 }
 
 @test "an exclusion that no leader has seen counts as a failure" {

@@ -160,11 +160,21 @@ check_await_record(void *arg)
 	return SRV_STEP_NEXT;
 }
 
-/* The request would wait for the same service, and might reach it after a failure that nobody has seen. */
+/*
+ * The request would wait for the same service, and might reach it after a failure that nobody has seen.
+ * No history has the property on which a drain depends.
+ */
 static bool
 must_have_answered(const struct asked_pool *p)
 {
-	return p->check->o.step == HEALTH_BY_REINTEGRATION && p->query.answered_ms == 0;
+	Health__Pool pool = HEALTH__POOL__INIT;
+
+	if (p->check->o.step != HEALTH_BY_DRAIN)
+		return p->check->o.step == HEALTH_BY_REINTEGRATION && p->query.answered_ms == 0;
+	if (p->query.answered_ms == 0)
+		return true;
+	health_pool_probe_result(p->query.probe, &pool);
+	return pool.status != NULL && !str_empty(pool.error);
 }
 
 static int

@@ -14,7 +14,7 @@ struct srv_erasure {
 	int (*limit)(const struct uuid *pool, struct rank_set *ranks, void *arg);
 	/*
 	 * err is 0, -EPERM with the refusal in f, -ECANCELED if this server does not lead any more, or
-	 * -ETIMEDOUT if the pool of a reintegration is silent. notice is "" if there is none.
+	 * -ETIMEDOUT if the pool of a reintegration or a drain is silent. notice is "" if there is none.
 	 */
 	void (*cb)(int err, const struct fault *f, const char *notice, void *arg);
 	void *arg;
