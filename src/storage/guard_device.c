@@ -64,12 +64,8 @@ contents_allow(const struct stor_guard *g)
 {
 	struct stor_fs_probe probe = {0};
 
-	if (stor_ops_system.fs_probe(&stor_ops_system, g->device, &probe) < 0)
-		return false;
-	if (str_eq(probe.type, "ext4"))
-		return str_eq(probe.label, "daos") || holds_only_daos(g);
-	/* Only ext4 is ever mounted, so a mount cannot harm or expose anything else. */
-	return g->use == STOR_GUARD_MOUNT;
+	return stor_ops_system.fs_probe(&stor_ops_system, g->device, &probe) >= 0 &&
+	       str_eq(probe.type, "ext4") && (str_eq(probe.label, "daos") || holds_only_daos(g));
 }
 
 /* The directory was approved, and the providers refuse a device that is also mounted elsewhere. */
@@ -97,5 +93,9 @@ stor_guard_check_device(struct stor_guard *g)
 		return 0;
 	if (is_mounted_at_dir(g, st.st_rdev) || contents_allow(g))
 		return 0;
-	return stor_guard_refuse(g, g->device, "it is in use, or is not DAOS's");
+	/* The cure is in the description too: the result of a format has no resolution. */
+	return stor_guard_refuse(
+	    g, g->device,
+	    "it is not DAOS's. If it is the right device, let only root change "
+	    "the server's configuration file, and restart the server");
 }

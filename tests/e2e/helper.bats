@@ -61,6 +61,8 @@ without_iommu() {
 
 @test "a metadata device that only the helper can read is formatted, and found after a boot" {
 	use_metadata_device
+	chown root "$H" "$H/conf" "$H/conf/server.yml" # a blank device needs root's word
+	chmod 1777 "$H"
 	start_as_nobody
 	wait_until 20 await_format
 	run dmg storage format --dry-run

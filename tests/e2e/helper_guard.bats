@@ -123,6 +123,7 @@ metadata() { ask "Metadata$1" "\"RootPath\":\"$2\",\"Device\":\"${3:-}\",\"DataP
 
 	wipefs -qa "$LOOP" # raw data has no signature either
 	refused "not DAOS's" metadata Format /mnt/meta "$LOOP"
+	refused "only root change" metadata NeedsFormat /mnt/meta "$LOOP" # which a dry run asks
 
 	echo "control_metadata: {path: /mnt/meta, device: $LOOP}" >"$M/server.yml"
 	DAOS_HELPER_SERVER_CONFIG=/mnt/server.yml metadata Format /mnt/meta "$LOOP"
