@@ -395,8 +395,8 @@ set_system_property(void)
 
 	system_begin();
 	mgmt__system_set_prop_req__properties_entry__init(&entry);
-	entry.key        = TEXT("pool_scrub_mode");
-	entry.value      = TEXT("lazy");
+	entry.key        = TEXT("pool_scrub_thresh");
+	entry.value      = TEXT("3");
 	req.properties   = &list;
 	req.n_properties = 1;
 	srv_system_set_prop(&world.call, &req.base, &cluster.mgmt);
