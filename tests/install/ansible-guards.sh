@@ -98,6 +98,30 @@ lasting_error() {
 	on control 'dmg system start --wait'
 }
 
+another_identity() {
+	local playbook before
+	step "a template with another name or port"
+	on control 'cp server-template.yml good.yml && sed -i "/^name:/d; /^port:/d; 1i name: scratch" server-template.yml'
+	before=$(state)
+	for playbook in clients 'site --limit control' certificates reboot upgrade; do
+		# shellcheck disable=SC2086 # with options
+		play_fails $playbook
+		said 'name: scratch.*running system has .name: daos_server'
+	done
+	edit 's/^name: scratch/port: 10002/'
+	check_and_run_fail clients
+	said 'port: 10002.*running system has .port: 10001'
+	same "$before" "$(state)"
+
+	step "hosts with another name get the default back"
+	on control 'mv good.yml server-template.yml && sed -i "s/^name:.*/name: scratch/" /etc/daos/daos_control.yml'
+	on client1 'sed -i "s/^name:.*/name: scratch/" /etc/daos/daos_agent.yml'
+	play site --limit control
+	play clients -e daos_restart_agents=true
+	on control 'dmg pool list'
+	on client1 '! grep scratch /etc/daos/daos_agent.yml'
+}
+
 # The certificate of dmg is signed again with an end in the past.
 expired_certificate() {
 	step "an expired certificate"
@@ -122,5 +146,6 @@ part_guards() {
 	engine_that_cannot_start
 	unfinished_reboots
 	lasting_error
+	another_identity
 	expired_certificate
 }

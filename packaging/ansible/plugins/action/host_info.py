@@ -21,7 +21,7 @@ class ActionModule(Action):
         if not host["managed"] and not host["new"]:
             return
         summary, configurations = make_configurations(params["system"])
-        host["identity"] = f"name {summary['name'] or 'unset'}, port {summary['port'] or 'unset'}"
+        host["identity"] = f"name {summary['name']}, port {summary['port']}"
         if not compared and not tried:
             return
         # The programs that a new host still lacks can be what its configuration names.

@@ -2,8 +2,9 @@
 from typing import Dict
 
 from ..module_utils.programs import Failure, Json
+from ..plugin_utils.bundles import read_identity
 from ..plugin_utils.control import Action
-from ..plugin_utils.rules import check_answer, check_retired, has_expired, surveys
+from ..plugin_utils.rules import check_answer, check_retired, has_expired, refuse, surveys
 
 GROUPS = {"server": "daos_servers", "admin": "daos_admins", "client": "daos_clients"}
 
@@ -19,8 +20,21 @@ def check_inventory(params: Json, task_vars: Json) -> None:
                       " Clients have the playbook clients." * ("client" not in params["roles"]))
 
 
+def check_identity(system: Json, params: Json) -> None:
+    """A system has none before its format. reboot and upgrade install nothing from a template, so they need none."""
+    running = system["identity"]
+    for template in params["templates"] if running else []:
+        try:
+            identity = read_identity({"servers": system["names"], "replicas": system["replicas"], "template": template})
+        except Failure:
+            continue  # a task that uses the template reports this
+        refuse([f"{template} means `{key}: {value}`, but the running system has `{key}: {running[key]}`. "
+                "Write that into the template." for key, value in identity.items() if value != running[key]])
+
+
 class ActionModule(Action):
     ARGUMENTS = {"replicas": {"type": "raw", "required": True}, "playbook": {"default": ""},
+                 "templates": {"type": "list", "elements": "str", "default": []},
                  "roles": {"type": "list", "elements": "str", "required": True}}
 
     def perform(self, params: Json, task_vars: Json) -> Json:
@@ -34,6 +48,7 @@ class ActionModule(Action):
         # any other silence, because a new system is silent too.
         if params["playbook"] != ("certificates" if has_expired(system) else "site"):
             check_answer(system)
+        check_identity(system, params)
         check_retired(system, servers)
         if system["settled"] and system["problems"] and not servers:
             system["warnings"] = [f"`dmg system health` reports {', '.join(system['problems'])}"]

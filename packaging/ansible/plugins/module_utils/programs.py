@@ -57,10 +57,11 @@ class Answer:
         self.ok = status == 0
         self.text = stdout
         self.response: Json = envelope.get("response") or {}
-        self.warnings: List[str] = self.response.get("warnings") or envelope.get("warnings") or []
+        fields = self.response if isinstance(self.response, dict) else {}  # a few commands answer with a list
+        self.warnings: List[str] = fields.get("warnings") or envelope.get("warnings") or []
         self.error = f"`{' '.join(argv)}` has failed:\n{stderr.strip() or envelope.get('error') or stdout.strip()}"
         # With --json, the causes are in the response alone.
-        for cause, hosts in (self.response.get("host_errors") or {}).items():
+        for cause, hosts in (fields.get("host_errors") or {}).items():
             self.error += f"\n{hosts}: {cause.split(' desc = ', 1)[-1]}"
 
     def checked(self) -> "Answer":

@@ -2,7 +2,7 @@
 import re
 import socket
 import time
-from typing import Callable, Dict, Iterable, List, Set
+from typing import Any, Callable, Dict, Iterable, List, Set
 
 from .programs import Host, Json
 
@@ -90,10 +90,14 @@ class Members:
         self.ranks: Dict[str, List[Json]] = {}
         self.replicas: List[str] = []
         self.reservations: List[Json] = []
+        self.identity: Json = {}
         if formatted:
             for member in dmg(host, "system", "query")["members"] or []:
                 self.ranks.setdefault(ip_of(member["addr"]), []).append(member)
-            self.replicas = [ip_of(address) for address in dmg(host, "system", "leader-query")["replicas"]]
+            service = dmg(host, "system", "leader-query")
+            self.replicas = [ip_of(address) for address in service["replicas"]]
+            properties: Any = dmg(host, "system", "get-prop", "daos_system")
+            self.identity = {"name": properties[0]["value"], "port": int(service["replicas"][0].rsplit(":", 1)[1])}
             self.reservations = dmg(host, "system", "maintenance", "list")["reservations"] or []
 
     def describe(self, name: str, own_addresses: Iterable[str]) -> Json:

@@ -12,10 +12,11 @@ module: system_info
 short_description: Report the names, the ranks, the maintenance and the health errors of the system
 description:
   - Runs on an administrator's host. The action plugin reads the inventory, and the C(daos_host) of the play's servers.
-  - Fails for a retired server, and if the system does not answer.
+  - Fails for a retired server, for a template of another system, and if the system does not answer.
 options:
   replicas: {description: Fail unless these include each replica., type: raw, required: true}
   roles: {description: Fail unless a host of the play has one of them., type: list, elements: str, required: true}
+  templates: {description: Fail unless they have the system's name and port., type: list, elements: str, default: []}
   playbook: {description: 'C(site) and C(certificates) can go on without an answer.', default: ''}
 """
 
@@ -73,7 +74,7 @@ def describe(host: Host) -> Json:
             "problems": sorted({problem["id"] for problem in health.problems if not problem["muted_until"]})
             if health else [],
             "settled": is_settled, "members": sorted(members.ranks), "names": list(names.values()),
-            "replicas": replicas,
+            "replicas": replicas, "identity": members.identity,
             "hosts": {name: {"name": names[name], "addresses": own, **members.describe(names[name], own)}
                       for name, own in addresses.items()}}
 

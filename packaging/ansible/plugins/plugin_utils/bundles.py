@@ -10,6 +10,7 @@ from ..module_utils.programs import Answer, Failure, Json, find
 from ..module_utils.roles import PROGRAMS
 
 Bundles = Dict[str, str]
+DEFAULT_IDENTITY = {"name": "daos_server", "port": 10001}
 
 
 def daos_server(*argv: str) -> Answer:
@@ -38,10 +39,23 @@ def list_certificates(directory: Path) -> Dict[str, Json]:
     return found
 
 
-def create_bundles(directory: Path, system: Json, *options: str) -> Answer:
+def run_create(directory: Path, system: Json, *options: str) -> Answer:
     return daos_server("bundle", "create", str(directory), "--servers", ",".join(system["servers"]), "--replicas",
                        ",".join(system["replicas"]), "--template", os.path.expanduser(system["template"]),
                        *options).checked()
+
+
+def read_identity(system: Json) -> Json:
+    """The name and the port of the template."""
+    with tempfile.TemporaryDirectory() as directory:
+        summary = run_create(Path(directory), system, "--config-only").response
+    return {key: summary[key] or default for key, default in DEFAULT_IDENTITY.items()}
+
+
+def create_bundles(directory: Path, system: Json, *options: str) -> Answer:
+    """Without these options, a default in the template would leave hosts and bundles with the value that they have."""
+    identity = read_identity(system)
+    return run_create(directory, system, f"--name={identity['name']}", f"--port={identity['port']}", *options)
 
 
 def read_bundles(directory: Path) -> Bundles:
