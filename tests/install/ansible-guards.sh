@@ -122,6 +122,23 @@ another_identity() {
 	on client1 '! grep scratch /etc/daos/daos_agent.yml'
 }
 
+another_ca() {
+	local group playbook
+	step "the CA of another system, for a new host of each role and for a renewal"
+	on control 'daos_server cert create other-ca --key ec:P-256'
+	for group in clients servers admins; do
+		playbook=site
+		[ $group != clients ] || playbook=clients
+		on control "printf '%s\n' '[daos_$group]' spare >new.ini"
+		check_and_run_fail $playbook -i inventory.yml -i new.ini --limit spare -e daos_ca_dir=/root/other-ca
+		said "other-ca is not the running system's CA"
+	done
+	on spare 'test ! -e /etc/daos'
+	check_and_run_fail certificates -e daos_ca_dir=/root/other-ca
+	said "other-ca is not the running system's CA"
+	on control 'test ! -e other-ca/revoked_certificates'
+}
+
 # The certificate of dmg is signed again with an end in the past.
 expired_certificate() {
 	step "an expired certificate"
@@ -147,5 +164,6 @@ part_guards() {
 	unfinished_reboots
 	lasting_error
 	another_identity
+	another_ca
 	expired_certificate
 }

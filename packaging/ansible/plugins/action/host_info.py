@@ -2,6 +2,7 @@
 from ..module_utils.programs import Failure, Json
 from ..plugin_utils.bundles import ca_directory, list_certificates, make_configurations, make_trials, select
 from ..plugin_utils.control import Action
+from ..plugin_utils.trust import check_authority
 
 REPLACING = {"client": "daos-control-plane-agent", "admin": "daos-control-plane-admin"}
 
@@ -46,6 +47,8 @@ class ActionModule(Action):
                           "version. Correct the inventory, or change the version with the playbook upgrade.")
         if "client" in host["new"]:  # the plan of site decides about the other roles
             list_certificates(ca_directory(params["system"]))
+        if host["new"]:
+            check_authority(self, params["system"], task_vars)
         self.compare(host, params, task_vars)
         is_member = "server" not in host["roles"] or set(host["addresses"]) & set(task_vars["daos_system"]["members"])
         host["settled"] = bool(is_member) and not any([host["new"], host["missing_packages"], host["unselected"],

@@ -4,6 +4,7 @@ from ..plugin_utils.control import Action
 from ..plugin_utils.plan_reboot import plan_reboot
 from ..plugin_utils.plan_site import plan_site
 from ..plugin_utils.rules import Run, check_set_up
+from ..plugin_utils.trust import check_authority
 
 
 def plan_certificates(run: Run) -> Json:
@@ -22,6 +23,8 @@ class ActionModule(Action):
     def perform(self, params: Json, task_vars: Json) -> Json:
         run = Run(params, task_vars, self._task.delegate_to)
         plan = PLANNERS[params["playbook"]](run)
+        if params["playbook"] == "certificates":  # for a new host, host_info has done this
+            check_authority(self, params["system"], task_vars)
         # The system refuses the maintenance of another administrator, whose run may still be at work.
         for server in run.servers:
             if server.is_held and not server.is_ending:
