@@ -139,6 +139,13 @@ another_ca() {
 	on control 'test ! -e other-ca/revoked_certificates'
 }
 
+revoked_holder() {
+	step "a revoked person in daos_issued, of whom the CA's directory does not know"
+	on control "daos_server cert issue $ca --role admin --name eve --days 10 && cp $ca/eve.crt . && dmg system revoke eve.crt"
+	check_and_run_fail certificates -e daos_certificate_days=2000 -e '{"daos_issued": {"eve": "/root/eve.crt"}}'
+	said 'Take eve out of daos_issued'
+}
+
 # The certificate of dmg is signed again with an end in the past.
 expired_certificate() {
 	step "an expired certificate"
@@ -165,5 +172,6 @@ part_guards() {
 	lasting_error
 	another_identity
 	another_ca
+	revoked_holder
 	expired_certificate
 }

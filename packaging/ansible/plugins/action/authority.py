@@ -1,6 +1,8 @@
 """Creates and renews the certificates and the bundles in the CA's directory."""
+import shutil
+import tempfile
 from pathlib import Path
-from typing import List
+from typing import Dict, List
 
 from ..module_utils.programs import Failure, Json
 from ..plugin_utils.bundles import ca_directory, create_bundles, daos_server, list_certificates, update_bundles
@@ -11,10 +13,24 @@ ROLES = ("server", "admin", "agent")
 STAMP = "renewed-by-ansible"
 
 
+def check_revocations(found: Dict[str, Json], params: Json) -> None:
+    """Judges copies of the certificates by the system's list, which only a renewal writes to the CA's directory."""
+    with tempfile.TemporaryDirectory() as directory:
+        for name in {"daosCA", *ROLES, *params["issued"]}:
+            shutil.copyfile(found[name]["path"], Path(directory, f"{name}.crt"))
+        Path(directory, "revoked_certificates").write_text(params["revocations"], "utf-8")
+        revoked = [name for name, entry in list_certificates(Path(directory)).items() if entry["state"] == "revoked"]
+    if revoked:
+        raise Failure("\n".join(["The run has changed nothing, because:", *(
+            f"{name}.crt is revoked. " + ("Replace that key, as docs/certificates.md describes." if name in ROLES else
+                                          f"Take {name} out of daos_issued.") for name in sorted(revoked))]))
+
+
 def renew(directory: Path, params: Json, dry_run: bool) -> Json:
     found, days, issued = list_certificates(directory), params["days"], params["issued"]
     for name in {*ROLES, *issued}.difference(found):
         raise Failure(f"{directory} has no {name}.crt.")
+    check_revocations(found, params)
     stamp = directory / STAMP
     is_repeat = stamp.exists() and stamp.read_text("utf-8") == found["server"]["serial"]
 
