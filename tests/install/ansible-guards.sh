@@ -146,6 +146,24 @@ revoked_holder() {
 	said 'Take eve out of daos_issued'
 }
 
+skipped_upgrades() {
+	local group
+	step "an upgrade of a host without our packages, and of one without root"
+	for group in clients servers; do
+		on control "printf '%s\n' '[daos_$group]' spare >new.ini"
+		check_and_run_fail upgrade -i inventory.yml -i new.ini --limit spare
+		said 'spare is not upgraded, because it has none of our packages'
+	done
+	on control "useradd -m bob && daos_server cert issue $ca --role admin --name bob &&
+		cp -r .ansible inventory.yml $ca/{bob.crt,bob.key,daosCA.crt} ~bob &&
+		sed 's|/etc/daos/certs|/home/bob|; s|/admin|/bob|' /etc/daos/daos_control.yml >~bob/.daos_control.yml &&
+		chown -hR bob ~bob && chmod a+w /check/ansible.log"
+	user=bob check_and_run_fail upgrade --limit control
+	said "control is not upgraded, because Ansible has no root there.*--limit '!control'"
+	on control 'rm ~bob/bob.key'
+	play upgrade --limit control,client1
+}
+
 # The certificate of dmg is signed again with an end in the past.
 expired_certificate() {
 	step "an expired certificate"
@@ -173,5 +191,6 @@ part_guards() {
 	another_identity
 	another_ca
 	revoked_holder
+	skipped_upgrades
 	expired_certificate
 }

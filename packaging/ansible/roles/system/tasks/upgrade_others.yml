@@ -8,17 +8,19 @@
     - name: Read the state of the hosts
       ansible.builtin.import_tasks: survey_hosts.yml
 
-    - name: Install the packages of the control plane, unless the host's administrator works without root
+    - name: Check that the host can be upgraded
+      ansible.builtin.import_tasks: upgrade_possible.yml
+
+    - name: Install the packages of the control plane
       daos.control_plane.packages:
         installed: "{{ daos_host.packages }}"
         release: "{{ daos_version }}"
-      when: daos_host.is_root
       register: daos_own_plan
 
     - name: Show what the host gets
       ansible.builtin.debug:
         msg: "{{ daos_own_plan.changes }}"
-      when: daos_own_plan.changes | default([]) | length > 0
+      when: daos_own_plan.changes | length > 0
 
     - name: Bring the agents up to date
       ansible.builtin.import_tasks: agents.yml

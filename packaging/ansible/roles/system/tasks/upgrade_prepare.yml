@@ -3,6 +3,9 @@
 - name: Survey
   ansible.builtin.import_tasks: survey.yml
 
+- name: Check that the host can be upgraded
+  ansible.builtin.import_tasks: upgrade_possible.yml
+
 - name: Find the packages of the control plane
   daos.control_plane.packages:
     installed: "{{ daos_host.packages }}"
