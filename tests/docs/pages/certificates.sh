@@ -23,8 +23,8 @@ as() {
 }
 block issue-a-certificate-for-each-person
 block issue-a-certificate-for-each-person 2
-cp /var/lib/daos-ca/bob.crt ~
-sed "s|/etc/daos/certs/admin|$HOME/bob|" /etc/daos/daos_control.yml >~/.daos_control.yml # step 3
+cp /var/lib/daos-ca/{bob,daosCA}.crt /etc/daos/daos_control.yml ~
+sed "s|certs/admin|certs/bob|; s|/etc/daos/certs|$HOME|" ~/daos_control.yml >~/.daos_control.yml # step 3
 dmg system set-attr by:bob
 rm ~/.daos_control.yml
 eventually holds '.events[0].name == "bob"' system events --id system_set_attr
