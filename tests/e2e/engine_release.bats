@@ -18,6 +18,12 @@ property_is() { [ "$(dmg_json system get-prop daos_version | jq -r '.response[0]
 reports() { property_is "$1" && [ "$(dmg server-version)" = "DAOS Control Server version $1" ]; }
 status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }
 
+refuses_scrubbing() {
+	run -1 dmg "$@"
+	echo "$output"
+	[[ $output == *'scrubber can crash'*allow_scrubber* ]]
+}
+
 @test "the version follows the engine's process, and without one its program" {
 	engine_of 2.8.1 "$H/engine"
 	config_line "engine_path: $H/engine"
@@ -48,12 +54,6 @@ status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }
 	start_server --auto-format
 	await_ranks 1
 	reports 2.8.0
-}
-
-refuses_scrubbing() {
-	run -1 dmg "$@"
-	echo "$output"
-	[[ $output == *'scrubber can crash'*allow_scrubber* ]]
 }
 
 @test "turning the scrubber on needs a key, unless the engine is embedded" {
