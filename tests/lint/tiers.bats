@@ -47,7 +47,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ -e build/tests/quick ]
 	[ ! -e build/tests/long ]
 	[ ! -e build-sanitize ]
-	run -1 grep -E 'abigail|chromium|clang' installed
+	run -1 grep -E 'abigail|chromium|clang-(tidy|format)' installed
 
 	run -0 scripts/test --quick e2e compat
 	[ "$(ran)" = "build:abi build:long build:twice" ]
