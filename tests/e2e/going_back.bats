@@ -169,7 +169,7 @@ change() {
 	stop_server
 	cp "$H/certs/daosCA.crt" "$H/old.crt"
 	"$BIN/daos_server" cert create "$H/new" --key ec:P-256
-	cp "$H"/new/{daosCA.crt,{server,admin,agent}.{crt,key}} "$H/certs"
+	cp -f "$H"/new/{daosCA.crt,{server,admin,agent}.{crt,key}} "$H/certs"
 	cp "$H/new/agent.crt" "$H/certs/clients"
 	ms export
 	start_server
