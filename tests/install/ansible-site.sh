@@ -82,6 +82,8 @@ dead_client() {
 	in_home "mv $ca/private $ca/.private"
 	play_fails clients
 	said 'Not done: client2\.'
+	check_and_run_fail certificates -e daos_certificate_days=2000
+	said 'needs the key of the CA'
 	in_home "mv $ca/.private $ca/private"
 	store_value
 	play site
@@ -108,8 +110,13 @@ key_and_cut_network() {
 	lasts client1 /etc/daos/certs/agent.crt
 	hosts_reconnect client2
 	play clients --limit client2
+
+	step "a client's certificates while the first replica is down"
+	hosts_cut host1
+	until on control 'dmg system leader-query' | grep 'Current Leader: 192.0.2.[23]'; do sleep 1; done
 	play certificates --limit client2 -e daos_certificate_days=0
 	lasts client2 /etc/daos/certs/agent.crt
+	hosts_reconnect host1
 }
 
 cut_and_search() {

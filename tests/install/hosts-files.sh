@@ -28,7 +28,7 @@ make_system() {
 		unshare --mount debootstrap --variant=minbase "$1" "$base.new" ${MIRROR:+"$MIRROR"} >>"$hosts_dir/log"
 		mv "$base.new" "$base"
 	fi
-	derive_system "$base" "$hosts_dir/system-$1" systemd-sysv dbus openssh-server python3 python3-apt sudo jq openssl procps iproute2
+	derive_system "$base" "$hosts_dir/system-$1" systemd-sysv dbus openssh-server python3 sudo jq openssl procps iproute2
 }
 
 make_control_system() {

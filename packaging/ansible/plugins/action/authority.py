@@ -1,4 +1,5 @@
 """Creates and renews the certificates and the bundles in the CA's directory."""
+import os
 import shutil
 import tempfile
 from pathlib import Path
@@ -39,6 +40,8 @@ def renew(directory: Path, params: Json, dry_run: bool) -> Json:
 
     holders = [name for name in issued if name not in (*ROLES, "daosCA")]
     due = [*(ROLES if any(map(is_due, ROLES)) else ()), *filter(is_due, holders)]
+    if due and not os.access(directory / "private/daosCA.key", os.R_OK):
+        raise Failure(f"A renewal needs the key of the CA. Bring {directory}/private back for Ansible's user.")
     certificate_dir = Path(found["daosCA"]["path"]).parent
     if due and not dry_run:
         revocations = certificate_dir / "revoked_certificates.new"

@@ -89,6 +89,7 @@ class Members:
     def __init__(self, host: Host, formatted: bool) -> None:
         self.ranks: Dict[str, List[Json]] = {}
         self.replicas: List[str] = []
+        self.leader = ""
         self.reservations: List[Json] = []
         self.identity: Json = {}
         if formatted:
@@ -96,6 +97,7 @@ class Members:
                 self.ranks.setdefault(ip_of(member["addr"]), []).append(member)
             service = dmg(host, "system", "leader-query")
             self.replicas = [ip_of(address) for address in service["replicas"]]
+            self.leader = ip_of(service["current_leader"])
             properties: Any = dmg(host, "system", "get-prop", "daos_system")
             self.identity = {"name": properties[0]["value"], "port": int(service["replicas"][0].rsplit(":", 1)[1])}
             self.reservations = dmg(host, "system", "maintenance", "list")["reservations"] or []

@@ -9,14 +9,14 @@ from ..module_utils.programs import Answer, Failure, Host, Json, find, run_modul
 
 DOCUMENTATION = """
 module: packages
-short_description: Upgrade or downgrade packages
+short_description: Install, upgrade or downgrade packages
 description:
   - Returns what changes in C(changes). Check mode reads the repositories anew too, and fails where a run would.
   - The package manager finishes its work even if the connection to the host is lost.
 options:
   installed: {description: Our packages on this host., type: list, elements: str, default: []}
-  release: {description: The release that they get; the newest one if this is empty., default: ''}
   names: {description: Or else packages as the package manager names them., type: list, elements: str}
+  release: {description: The release that our packages get; the newest one if this is empty., default: ''}
   download: {description: Only download them., type: bool, default: false}
 """
 
@@ -84,7 +84,7 @@ class Apt(Manager):
 
 
 def installed_rpms(name: str) -> List[str]:
-    return run("rpm", "-q", "--qf", "%{EVR}\n", name).checked().text.split()
+    return run("rpm", "-qa", "--qf", "%{EVR}\n", name).checked().text.split()
 
 
 class Dnf(Manager):
@@ -163,9 +163,10 @@ def converge(host: Host) -> Json:
         return {"changed": False, "changes": []}
     with tempfile.TemporaryDirectory() as lists:
         manager = find_manager(lists if host.dry_run else "")
-        if installed and release:
-            version = choose_version(manager.versions(installed[0]), release)
-            names = [f"{name}{manager.separator}{version}" for name in installed]
+        ours = installed or [name for name in names if re.fullmatch("daos-control-plane-[a-z-]+", name)]
+        if ours and release:
+            version = choose_version(manager.versions(ours[0]), release)
+            names = [f"{name}{manager.separator}{version}" if name in ours else name for name in names]
         changes = apply(host, manager, manager.command(newest=bool(installed) and not release), names)
         if not changes or not (host.dry_run or host.params["download"]):
             changes += apply(host, manager, manager.command(newest=False), manager.unmet(names))

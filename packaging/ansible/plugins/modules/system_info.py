@@ -75,6 +75,7 @@ def describe(host: Host) -> Json:
             if health else [],
             "settled": is_settled, "members": sorted(members.ranks), "names": list(names.values()),
             "replicas": replicas, "identity": members.identity,
+            "leaders": [host for host, name in names.items() if members.leader in resolve(name)],
             "hosts": {name: {"name": names[name], "addresses": own, **members.describe(names[name], own)}
                       for name, own in addresses.items()}}
 

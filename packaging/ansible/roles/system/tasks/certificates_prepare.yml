@@ -10,7 +10,7 @@
 - name: Fetch the revocations, so that no revoked key is renewed
   ansible.builtin.slurp:
     src: /var/lib/daos_server/revoked_certificates
-  delegate_to: "{{ (daos_replicas | select('in', daos_selected_servers) | list + daos_replicas) | first }}"
+  delegate_to: "{{ (daos_replicas | select('in', daos_selected_servers) | list + daos_system.leaders + daos_replicas) | first }}"
   run_once: true
   register: daos_revocations
 

@@ -1,10 +1,9 @@
 ---
 # daos_install can narrow this to some `roles` and `packages`.
 - name: Install the packages
-  ansible.builtin.package:
-    name: "{{ daos_install.packages | default(daos_host.missing_packages) }}"
-    state: present
-    update_cache: "{{ not ansible_check_mode }}"
+  daos.control_plane.packages:
+    names: "{{ daos_install.packages | default(daos_host.missing_packages) }}"
+    release: "{{ daos_version }}"
   when: daos_install.packages | default(daos_host.missing_packages) | length > 0
 
 - name: Select this control plane instead of upstream's
