@@ -38,6 +38,10 @@ class Manager:
         """The offered ones and the installed one."""
         raise NotImplementedError
 
+    def pin(self, names: List[str], version: str) -> List[str]:
+        """What to name, so that these packages get that version."""
+        return [f"{name}{self.separator}{version}" for name in names]
+
     def command(self, newest: bool) -> List[str]:
         raise NotImplementedError
 
@@ -65,6 +69,13 @@ class Apt(Manager):
 
     def versions(self, name: str) -> List[str]:
         return re.findall(r"(?m)^Version: (\S+)", run("apt-cache", *self.options, "show", name).checked().text)
+
+    def pin(self, names: List[str], version: str) -> List[str]:
+        """For a dependency that is not named, apt considers only the newest version."""
+        pinned = super().pin(names, version)
+        needs = " ".join(re.findall(r"(?m)^Depends:.*", run("apt-cache", *self.options, "show", *pinned).text))
+        further = set(re.findall(rf"(\S+) \(= {re.escape(version)}\)", needs)).difference(names)
+        return self.pin([*names, *sorted(further)], version) if further else pinned
 
     def command(self, newest: bool) -> List[str]:
         return ["apt-get", *self.options, "install", "-y", "--no-remove", *["--allow-downgrades"] * (not newest),
@@ -166,7 +177,7 @@ def converge(host: Host) -> Json:
         ours = installed or [name for name in names if re.fullmatch("daos-control-plane-[a-z-]+", name)]
         if ours and release:
             version = choose_version(manager.versions(ours[0]), release)
-            names = [f"{name}{manager.separator}{version}" if name in ours else name for name in names]
+            names = [name for name in names if name not in ours] + manager.pin(ours, version)
         changes = apply(host, manager, manager.command(newest=bool(installed) and not release), names)
         if not changes or not (host.dry_run or host.params["download"]):
             changes += apply(host, manager, manager.command(newest=False), manager.unmet(names))
