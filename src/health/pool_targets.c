@@ -67,18 +67,21 @@ report_blocked(const struct pool_check *c, const char *summary, struct rank_set 
 				      ?: health_ranks_remove(missed, &unopened));
 }
 
-/* Ranks that are back need not wait for those that are still away. */
+/* Ranks that are back need not wait for those that are still away, or are no members. */
 static void
 report_excluded(const struct pool_check *c, const char *summary, const struct rank_set *ranks)
 {
 	_cleanup_(rank_set_fini) struct rank_set back = RANK_SET_INIT, away = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set gone = RANK_SET_INIT;
 
 	rank_set_foreach(ranks, number)
 	{
-		const Health__Rank *rank  = health_find_rank(c->run, (uint32_t)number);
-		bool                is_up = rank != NULL && health_rank_is_up(c->run, rank);
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+		struct rank_set    *set  = &gone;
 
-		health_note_error(c->run, rank_set_add(is_up ? &back : &away, (uint32_t)number));
+		if (rank != NULL)
+			set = health_rank_is_up(c->run, rank) ? &back : &away;
+		health_note_error(c->run, rank_set_add(set, (uint32_t)number));
 	}
 	if (!rank_set_empty(&back))
 		health_pool_report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &back,
@@ -86,6 +89,9 @@ report_excluded(const struct pool_check *c, const char *summary, const struct ra
 	if (!rank_set_empty(&away))
 		health_pool_report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &away,
 				   health_fix_for_excluded(c->pool, false));
+	if (!rank_set_empty(&gone))
+		health_pool_report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &gone,
+				   health_fix_for_non_members(c, &gone));
 }
 
 static void
@@ -113,11 +119,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (rank_set_has(missed, rank) && verdict != HEALTH_GATE_GO)
 		health_note_error(c->run,
 				  rank_set_add(&leader, rank) ?: rank_set_del(missed, rank));
-	if (health_are_not_members(c, missed))
-		health_pool_report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, missed,
-				   health_fix_for_non_members(c, missed));
-	else
-		report_excluded(c, summary, missed);
+	report_excluded(c, summary, missed);
 	/* This comes last, because the restart can make one of the ranks above the leader. */
 	if (!rank_set_empty(&leader))
 		health_pool_report(c, HEALTH_POOL_DEGRADED, KIND(TARGETS_OUT), summary, &leader,

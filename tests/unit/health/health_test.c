@@ -2750,6 +2750,19 @@ a_returned_host_gets_one_command(void **state)
 }
 
 static void
+a_removed_rank_is_not_to_be_reintegrated(void **state)
+{
+	exclude_last_host();
+	s.status.single_copy         = true;
+	s.status.degraded            = true;
+	s.status.has_unrebuilt_ranks = false;
+	s.status.disabled_ranks      = TEXT("[14-15,999]");
+	assert_true(advises("these ranks are not members"));
+	assert_true(advises("--ranks 14-15"));
+	assert_false(advises("--ranks 999") || advises("--ranks 14-15,999"));
+}
+
+static void
 assert_single_commands(void)
 {
 	assert_false(advises("system reintegrate"));
@@ -2951,6 +2964,7 @@ main(void)
 	    CASE(conditions_follow_a_dead_host),
 	    CASE(the_rebuild_of_a_drain_is_a_result_of_the_maintenance),
 	    CASE(a_returned_host_gets_one_command),
+	    CASE(a_removed_rank_is_not_to_be_reintegrated),
 	    CASE(one_command_is_not_advised_if_any_pool_must_do_without_the_ranks),
 	    CASE(one_command_is_not_advised_for_a_muted_pool),
 	    CASE(one_command_and_the_conditions_survive_a_lack_of_memory),
