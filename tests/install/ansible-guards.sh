@@ -95,6 +95,10 @@ lasting_error() {
 	on control 'dmg system stop'
 	play_fails site --check
 	said '^ +".*SYSTEM_STOPPED'
+	step "that error does not keep the clients from their certificates"
+	play_fails certificates -e daos_certificate_days=1950
+	said 'Remove or mute it'
+	lasts client1 /etc/daos/certs/agent.crt
 	on control 'dmg system start --wait'
 }
 
@@ -136,7 +140,7 @@ another_ca() {
 	on spare 'test ! -e /etc/daos'
 	check_and_run_fail certificates -e daos_ca_dir=/root/other-ca
 	said "other-ca is not the running system's CA"
-	on control 'test ! -e other-ca/revoked_certificates'
+	on control 'test ! -e other-ca/revoked_certificates && rm -r other-ca'
 }
 
 revoked_holder() {
@@ -144,6 +148,8 @@ revoked_holder() {
 	on control "daos_server cert issue $ca --role admin --name eve --days 10 && cp $ca/eve.crt . && dmg system revoke eve.crt"
 	check_and_run_fail certificates -e daos_certificate_days=2000 -e '{"daos_issued": {"eve": "/root/eve.crt"}}'
 	said 'Take eve out of daos_issued'
+	play_fails certificates --check -e '{"daos_issued": {"daosCA": "/missing/daosCA.crt"}}'
+	said 'failed.*item=/missing/daosCA.crt'
 }
 
 skipped_upgrades() {

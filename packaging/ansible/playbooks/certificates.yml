@@ -24,16 +24,6 @@
         name: daos.control_plane.system
         tasks_from: certificates_server
 
-- name: Check the system
-  hosts: daos_servers:daos_admins
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Check the system
-      ansible.builtin.import_role:
-        name: daos.control_plane.system
-        tasks_from: certificates_finish
-
 - name: Install the certificates of the clients, also if some of them fail
   hosts: daos_clients
   gather_facts: false
@@ -46,3 +36,13 @@
       ansible.builtin.import_role:
         name: daos.control_plane.system
         tasks_from: certificates_clients
+
+- name: Check the system
+  hosts: daos_servers:daos_admins
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check the system
+      ansible.builtin.import_role:
+        name: daos.control_plane.system
+        tasks_from: certificates_finish

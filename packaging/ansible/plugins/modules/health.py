@@ -26,7 +26,7 @@ def check_errors(host: Host) -> Json:
     health = await_health(host, is_good)
     report = show_health(host) if health.problems or not health.answers else "OK"
     if not is_good(health) and not host.dry_run:
-        raise Failure(f"The system has an error. Remove it, and repeat the run.\n{report}")
+        raise Failure(f"The system has an error. Remove or mute it, and repeat the run.\n{report}")
     return {"report": f"Health: {report}".splitlines()}
 
 

@@ -3,9 +3,12 @@ import os
 import re
 import subprocess
 import tempfile
+import time
 from typing import List, Sequence, Tuple
 
+from ..module_utils.packages import UNFINISHED, list_installed
 from ..module_utils.programs import Answer, Failure, Host, Json, find, run_module
+from ..module_utils.roles import read_settings
 
 DOCUMENTATION = """
 module: packages
@@ -17,8 +20,11 @@ options:
   installed: {description: Our packages on this host., type: list, elements: str, default: []}
   names: {description: Or else packages as the package manager names them., type: list, elements: str}
   release: {description: The release that our packages get; the newest one if this is empty., default: ''}
+  only_add: {description: Fail rather than change the programs of a host that is in use., type: bool, default: false}
   download: {description: Only download them., type: bool, default: false}
 """
+LOCK_SECONDS = 600
+LIBRARIES = "daos-control-plane-libs"  # each of our packages needs the same version of it
 
 
 def run(*argv: str) -> Answer:
@@ -30,6 +36,17 @@ def run(*argv: str) -> Answer:
         return Answer(argv, status, output.read().decode(errors="replace"), "")
 
 
+def run_unlocked(*argv: str) -> Answer:
+    """Waits for the daily run of apt, or another one. These two commands have no option for that."""
+    deadline = time.monotonic() + LOCK_SECONDS
+    while True:
+        answer = run(*argv)
+        is_locked = not answer.ok and re.search("Could not get lock|locked by another", answer.text)
+        if not is_locked or time.monotonic() > deadline:
+            return answer
+        time.sleep(2)
+
+
 class Manager:
     separator = "="  # between a name and a version
     download_option = "--download-only"
@@ -37,6 +54,9 @@ class Manager:
     def versions(self, name: str) -> List[str]:
         """The offered ones and the installed one."""
         raise NotImplementedError
+
+    def installed_version(self, name: str) -> str:
+        return installed_rpms(name)[-1]
 
     def pin(self, names: List[str], version: str) -> List[str]:
         """What to name, so that these packages get that version."""
@@ -61,14 +81,17 @@ class Manager:
 class Apt(Manager):
     def __init__(self, lists: str) -> None:
         """`lists` is a directory that stands in for apt's own, or is empty."""
-        self.options = ["-q", "-oDPkg::Lock::Timeout=600"]
+        self.options = ["-q", f"-oDPkg::Lock::Timeout={LOCK_SECONDS}"]
         if lists:
             os.chmod(lists, 0o755)
             self.options += [f"-oDir::State::Lists={lists}", "-oDir::Cache::pkgcache=", "-oDir::Cache::srcpkgcache="]
-        run("apt-get", *self.options, "update", "-oAPT::Update::Error-Mode=any").checked()
+        run_unlocked("apt-get", *self.options, "update", "-oAPT::Update::Error-Mode=any").checked()
 
     def versions(self, name: str) -> List[str]:
         return re.findall(r"(?m)^Version: (\S+)", run("apt-cache", *self.options, "show", name).checked().text)
+
+    def installed_version(self, name: str) -> str:
+        return run("dpkg-query", "-W", "-f", "${Version}", name).checked().text
 
     def pin(self, names: List[str], version: str) -> List[str]:
         """For a dependency that is not named, apt considers only the newest version."""
@@ -87,7 +110,7 @@ class Apt(Manager):
 
     def install(self, argv: Sequence[str]) -> None:
         # After an interruption of dpkg, apt refuses to work before this. What fails here is left to apt.
-        run("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
+        run_unlocked("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
         super().install(argv)
 
     def unmet(self, names: Sequence[str]) -> List[str]:
@@ -156,12 +179,25 @@ def choose_version(offered: List[str], release: str) -> str:
     matching = [version for version in offered if re.match(rf"(\d+:)?{re.escape(release)}([+-]|$)", version)]
     if not matching:
         raise Failure(f"No repository of this host has release {release} of the control plane, only: "
-                      f"{', '.join(sorted(set(offered), key=age))}. Add it, or correct daos_version.")
+                      f"{', '.join(sorted(set(offered), key=age))}. Add it, or correct daos_version. "
+                      "A host that is in use keeps its release until you run the playbook upgrade.")
     return max(matching, key=age)
+
+
+def list_kept(host: Host) -> List[str]:
+    """A new version of one of these would replace or stop a running service, without any guard."""
+    if not host.params["only_add"] or not (read_settings("server") or read_settings("client")):
+        return []
+    return [name for name, version in list_installed(host).items() if name.startswith("daos") and version != UNFINISHED]
 
 
 def apply(host: Host, manager: Manager, command: List[str], names: List[str]) -> List[str]:
     changes = manager.preview([*command, *names]) if names else []
+    kept = list_kept(host)
+    replaced = [change for change in changes if change.split()[0] in kept]
+    if replaced:
+        raise Failure(f"This host is in use, and the missing packages would also bring {', '.join(replaced)}. "
+                      "Name the host's versions in the inventory, or run the playbook upgrade first.")
     if changes and not host.dry_run:
         manager.install([*command, *[manager.download_option] * host.params["download"], *names])
     return changes
@@ -175,6 +211,8 @@ def converge(host: Host) -> Json:
     with tempfile.TemporaryDirectory() as lists:
         manager = find_manager(lists if host.dry_run else "")
         ours = installed or [name for name in names if re.fullmatch("daos-control-plane-[a-z-]+", name)]
+        if ours and LIBRARIES in list_kept(host):
+            release = manager.installed_version(LIBRARIES)
         if ours and release:
             version = choose_version(manager.versions(ours[0]), release)
             names = [name for name in names if name not in ours] + manager.pin(ours, version)
@@ -186,4 +224,5 @@ def converge(host: Host) -> Json:
 
 if __name__ == "__main__":
     run_module(converge, installed={"type": "list", "elements": "str", "default": []}, release={"default": ""},
-               names={"type": "list", "elements": "str"}, download={"type": "bool", "default": False})
+               names={"type": "list", "elements": "str"}, download={"type": "bool", "default": False},
+               only_add={"type": "bool", "default": False})

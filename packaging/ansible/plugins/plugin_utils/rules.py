@@ -51,7 +51,8 @@ def check_retired(system: Json, servers: Dict[str, Json]) -> None:
     if retired:
         refuse([f"{', '.join(retired)}: retired. The server has run before, but the system has no rank on it.",
                 f"Take it out of the inventory, or add {leave_out(retired)}.",
-                "To add it anew, run `systemctl enable --now daos_server` there, and follow `dmg system health`."])
+                "To add it anew, run `systemctl enable daos_server && systemctl restart daos_server` there, and follow "
+                "`dmg system health`."])
 
 
 class Server:

@@ -7,6 +7,15 @@
 - name: Plan the run
   ansible.builtin.import_tasks: plan.yml
 
+- name: Check the directories of the issued certificates
+  ansible.builtin.stat:
+    path: "{{ item | dirname }}"
+    follow: true
+  loop: "{{ daos_issued.values() | list }}"
+  when: daos_roles | length > 0
+  register: daos_directory
+  failed_when: not daos_directory.stat.isdir | default(false)
+
 - name: Fetch the revocations, so that no revoked key is renewed
   ansible.builtin.slurp:
     src: /var/lib/daos_server/revoked_certificates

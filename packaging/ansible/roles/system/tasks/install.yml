@@ -4,7 +4,14 @@
   daos.control_plane.packages:
     names: "{{ daos_install.packages | default(daos_host.missing_packages) }}"
     release: "{{ daos_version }}"
+    only_add: true
   when: daos_install.packages | default(daos_host.missing_packages) | length > 0
+  register: daos_installation
+
+- name: Show the packages of DAOS that the host gets
+  ansible.builtin.debug:
+    msg: "{{ daos_installation.changes | select('match', 'daos') | list }}"
+  when: daos_installation is changed
 
 - name: Select this control plane instead of upstream's
   daos.control_plane.switch:
