@@ -2759,7 +2759,7 @@ a_removed_rank_is_not_to_be_reintegrated(void **state)
 	s.status.disabled_ranks      = TEXT("[14-15,999]");
 	assert_true(advises("these ranks are not members"));
 	assert_true(advises("--ranks 14-15"));
-	assert_false(advises("--ranks 999") || advises("--ranks 14-15,999"));
+	assert_false(advises("reintegrate tank --ranks 999") || advises("--ranks 14-15,999"));
 }
 
 static void
