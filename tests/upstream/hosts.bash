@@ -110,7 +110,7 @@ configure_engine() {
 		  log_mask: INFO
 		  env_pass_through: [LD_LIBRARY_PATH, DAOS_DTX_BATCHED_ULT_MAX]
 		  env_vars: ['LD_PRELOAD=$PROGRAMS/no_hugepages.so${ENGINE_PRELOAD:+:$ENGINE_PRELOAD}', DAOS_TARGET_OVERSUBSCRIBE=1,
-		    DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, DAOS_DMA_INIT_PCT=2${SMALL_BUFFERS:+, ${SMALL_BUFFERS// /, }}]
+		    DAOS_MD_CAP=${MD_CAP:-128}, DAOS_SCHED_RELAX_INTVL=4, DAOS_DMA_INIT_PCT=2${SMALL_BUFFERS:+, ${SMALL_BUFFERS// /, }}]
 		  storage:
 		  - class: ram
 		    scm_size: 4
