@@ -11,7 +11,7 @@
 - name: Show the packages of DAOS that the host gets
   ansible.builtin.debug:
     msg: "{{ daos_installation.changes | select('match', 'daos') | list }}"
-  when: daos_installation is changed
+  when: daos_installation.changes | default([]) | length > 0
 
 - name: Select this control plane instead of upstream's
   daos.control_plane.switch:
