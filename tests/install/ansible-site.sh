@@ -113,7 +113,7 @@ key_and_cut_network() {
 
 	step "a client's certificates while the first replica is down"
 	hosts_cut host1
-	until on control 'dmg system leader-query' | grep 'Current Leader: 192.0.2.[23]'; do sleep 1; done
+	hosts_on control timeout 300 sh -c "until dmg system leader-query | grep 'Current Leader: 192.0.2.[23]'; do :; done"
 	play certificates --limit client2 -e daos_certificate_days=0
 	lasts client2 /etc/daos/certs/agent.crt
 	hosts_reconnect host1
