@@ -64,15 +64,6 @@ run_counted() {
 	passed=$((passed + ${p:-0})) failed=$((failed + f)) skipped=$((skipped + ${s:-0})) known_defects=$((known_defects + ${k:-0}))
 }
 
-# As an ordinary user, unless this is root on a machine that allows no change of the user.
-run_everyday_tier() {
-	if bash "${top:?}/scripts/test-as-user" --possible; then
-		run_counted "the everyday tier as a user" bash "$top/scripts/test-as-user"
-	else
-		run_counted "the everyday tier" bash "$top/scripts/test"
-	fi
-}
-
 # The names of the failures come last, because a reader may get only the last lines.
 report_summary() {
 	end_phase

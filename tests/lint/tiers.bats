@@ -70,13 +70,16 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
 }
 
-@test "the gate runs its selection and the everyday tier, and no virtual machine" {
+@test "the gate runs its selection and the everyday tier, each test once, and no virtual machine" {
 	touch fail-abi
 	run -1 .ci/run
-	[[ ${lines[-1]} = "3 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*abi*'selection]' ]]
+	[[ ${lines[-1]} = "3 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*abi*'gate]' ]]
 	[ "$(ran)" = "build-sanitize:quick build:abi build:once build:quick" ]
 	run -0 scripts/test --gate --quick --list
-	[[ $output == *$'\nbuild quick\nbuild compat/abi' ]]
+	[[ $output == *$'\nbuild quick\nbuild once\nbuild compat/abi' ]]
+	echo 'sanitized once' >>tests/gate.txt
+	run -1 .ci/run
+	[ "$(ran)" = "build-sanitize:once build-sanitize:quick build:abi build:quick" ]
 	echo 'sanitized compat/abi' >>tests/gate.txt
 	run -1 scripts/test --gate
 	[[ $output == *"the build with sanitizers has no test compat/abi"* ]]
@@ -84,9 +87,9 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 
 @test "root installs the tools of the everyday tier for the user, who cannot" {
 	echo "test('lint/packages', note, protocol: 'tap', args: 'packages', suite: 'lint')" >>tests/meson.build
-	run -0 scripts/test --gate --quick
+	run -0 scripts/test --extended --quick
 	run -1 grep -w rpm installed
-	run -0 scripts/test --gate --quick --before-user
+	run -0 scripts/test --extended --quick --before-user
 	grep -w rpm installed
 }
 
@@ -95,6 +98,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	printf '%s\n' '# version commit' '0.1.0 a' '0.2.0 b' '0.3.0 c' >tests/releases.txt
 	printf "test('e2e/%s', note, protocol: 'tap', args: 'old', suite: 'old')\n" previous_release upgrade >>tests/meson.build
 	echo 'normal e2e/upgrade' >tests/gate.txt
+	echo 'extended e2e/*' >>tests/tiers.txt
 	run -0 scripts/test --gate --quick
 	[ "$(<releases)" = 0.3.0 ]
 	run -0 scripts/test --quick old
@@ -179,7 +183,7 @@ mock_seeded_programs() {
 	[[ ${output##*== result} == *"FAULTS_SEED=8 scripts/faults 'service: one' [faults]"* ]]
 }
 
-@test "the gate and the campaign run the everyday tier as an ordinary user, below a closed directory and without compiling" {
+@test "the campaign runs the everyday tier as an ordinary user, below a closed directory and without compiling" {
 	unshare --mount --ipc true || skip "needs root and namespaces"
 	cp "$SOURCE_DIR/scripts/test-as-user" scripts/
 	install -D -t tests/e2e "$SOURCE_DIR/tests/e2e/isolated"
@@ -189,12 +193,12 @@ mock_seeded_programs() {
 		[ "$(id -un)" != root ] || exec echo ok 1
 		[ "$1" = quick ] && [ tests/quick -ot ../build/meson-logs/testlog-root ] && touch ../mine && echo ok 1 || echo not ok 1
 	END
-	sed -i '/run_everyday_tier/i touch build/meson-logs/testlog-root' .ci/run scripts/campaign
+	sed -i '/--possible/i touch build/meson-logs/testlog-root' scripts/campaign
 	CLOSED=$(mktemp -d /var/tmp/daos-closed.XXXXXX)
 	cp -a . "$CLOSED/tree"
 	cd "$CLOSED/tree"
-	run -1 .ci/run
-	[[ ${lines[-1]} = "3 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*once*'as a user]' ]]
+	run -0 .ci/run
+	rm build*/meson-logs/testlog*
 	run -1 scripts/campaign tiers
 	[[ ${lines[-1]} = "7 passed, 1 failed, 0 skipped" && ${lines[-2]} == FAILED*once*'as a user]' ]]
 	# Only the user runs an everyday-twice test in the normal build.
@@ -251,7 +255,7 @@ mock_seeded_programs() {
 @test "a run that ends without its count fails CI" {
 	echo broken >>meson.build
 	run -1 .ci/run
-	[ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
+	[ "${lines[-1]}" = "0 passed, 1 failed, 0 skipped" ]
 	[[ ${output##*== failures} == *'FAILED  the gate'*'meson could not configure'* ]]
 }
 
