@@ -16,7 +16,7 @@ test('lint/ansible', find_program('env'), args: ['bats', '--tap', files('ansible
   timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
 test('lint/build_id', find_program('env'), args: ['bats', '--tap', files('build_id.bats')], suite: 'lint', protocol: 'tap',
   timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
-foreach t : ['caches', 'count', 'generated', 'links', 'linters', 'tiers']
+foreach t : ['caches', 'count', 'generated', 'links', 'linters', 'release_checks', 'tiers']
   test('lint/' + t + '_self', find_program('env'), args: ['bats', '--tap', files(t + '.bats')], suite: 'lint',
     protocol: 'tap', timeout: 600, depends: t == 'generated' ? bin_targets + [list_keys] : [],
     env: {'SOURCE_DIR': meson.project_source_root(), 'BUILD_DIR': meson.project_build_root()})
