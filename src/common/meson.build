@@ -60,6 +60,7 @@ room_sources = files(
   'private_file.c',
   'rank_text.c',
   'ranks.c',
+  'release.c',
   'reserve.c',
   'safe_path.c',
   'script_phrases.c',

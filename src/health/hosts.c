@@ -3,6 +3,7 @@
 
 #include "common/foreign_phrases.h"
 #include "common/fs_memory.h"
+#include "common/release.h"
 #include "health/daos26.h"
 #include "health/health_private.h"
 #include "health/upstream.h"
@@ -11,6 +12,7 @@
 	FIX(REEXEC_SERVER, "install the same release on all hosts; then on each: " RUN_REEXEC      \
 			   ". If that is refused, " HEALTH_FIX_RESTART)
 #define FIX_MIGRATE      FIX(INSPECT, "to run this release on all hosts, " HEALTH_FOLLOW_MIGRATION)
+#define FIX_STOPPED      FIX(INSPECT, RELEASE_UPGRADE_STOPPED)
 #define CRASHES_REPORTED 3
 #define BUILD_LEN        12
 
@@ -268,6 +270,35 @@ report_upstream(struct health_run *run, const Health__Host *host)
 	    (struct health_finding){.host = host, .summary = summary, .fix = FIX(INSPECT, fix)});
 }
 
+/* Up to release 0.5.0, a server names only its build. */
+const char *
+health_outdated_release(const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	if (facts == NULL)
+		return NULL;
+	if (str_empty(facts->release))
+		return str_empty(facts->build) ? NULL : "0.5.0 or earlier";
+	return release_is_outdated(facts->release) ? facts->release : NULL;
+}
+
+static void
+check_release(struct health_run *run, const Health__Host *host)
+{
+	const char *release = health_outdated_release(host);
+	char        summary[HEALTH_TEXT_SIZE];
+
+	if (release == NULL)
+		return;
+	(void)snprintf(summary, sizeof(summary),
+		       "these hosts run release %.32s, " RELEASE_TOO_OLD
+		       ", so checks and commands of this release can fail or be incomplete",
+		       release);
+	health_add(run, HEALTH_SERVER_UNSUPPORTED,
+		   (struct health_finding){.host = host, .summary = summary, .fix = FIX_STOPPED});
+}
+
 static void
 check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 {
@@ -280,6 +311,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 			check_engine_crashes(run, host, facts->engines[i]);
 			health_check_corrections(run, host, facts->engines[i]);
 		}
+		check_release(run, host);
 		health_check_settings(run, host);
 		health_check_config_file(run, host);
 		check_devices(run, host, facts);
@@ -431,7 +463,7 @@ describe_version(const Health__Host *host, char text[HEALTH_TEXT_SIZE])
 	if (facts != NULL)
 		(void)snprintf(text, HEALTH_TEXT_SIZE,
 			       "these hosts run DAOS %s, release %s, build %.12s", facts->version,
-			       str_empty(facts->release) ? "0.5.0 or earlier" : facts->release,
+			       health_outdated_release(host) ?: facts->release,
 			       str_empty(facts->build) ? "unknown" : facts->build);
 	else
 		(void)snprintf(text, HEALTH_TEXT_SIZE,
@@ -455,6 +487,9 @@ check_versions(struct health_run *run)
 			memcpy(first, text, sizeof(first));
 		mixed = !str_eq(first, text);
 	}
+	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
+		if (health_outdated_release(facts->hosts[i]) != NULL)
+			fix = FIX_STOPPED;
 	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
 		if (describe_version(facts->hosts[i], text))
 			health_add(

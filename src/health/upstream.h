@@ -30,6 +30,8 @@ struct health_equivalent {
 bool health_service_is_upstream(const struct health_run *run);
 /* Whether any host does. */
 bool health_has_upstream_host(const struct health_run *run);
+/* The release of a host's server, if it is this project's and too old to work with; else NULL. */
+const char *health_outdated_release(const Health__Host *host);
 /* A host whose server runs, but refuses our version of DAOS; or NULL. */
 const Health__Host *health_find_incompatible(const struct health_run *run);
 /* Leaves only steps that work with the system's servers. Call it after the last change of a step. */

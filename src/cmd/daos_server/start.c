@@ -289,8 +289,10 @@ check(const struct ds_start_args *a, struct cli_error *e)
 	struct srv_resume *resume = NULL;
 	struct cfg_server *cfg    = NULL;
 	struct fault       f      = FAULT_INIT;
-	int                r      = srv_resume_open((int)a->check_fd, &resume, &f);
+	int                r      = srv_resume_check_release(&f);
 
+	if (r == 0)
+		r = srv_resume_open((int)a->check_fd, &resume, &f);
 	if (r == 0)
 		r = load_config(a, resume, &cfg, e);
 	if (r == 0)

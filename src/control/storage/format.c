@@ -7,6 +7,7 @@
 #include <daos_control/system.h>
 
 #include "common/advice.h"
+#include "common/release.h"
 #include "control/control_private.h"
 #include "control/monitor.h"
 #include "control/one_system.h"
@@ -204,9 +205,10 @@ refuse_replica(const struct host_check *check)
 		       "first. " MARK_FIX "To wipe it alone, first move to this project's server "
 		       "(docs/migration.md)";
 	} else if (check->reformat) {
-		step = ADVICE(REEXEC_SERVER, .hosts = check->replica);
+		step = ADVICE(INSPECT);
 		why  = "is a running replica, and has not confirmed that it saves the database "
-		       "first. " MARK_FIX "To wipe it alone, upgrade its server (docs/upgrade.md)";
+		       "first. " MARK_FIX "If its release is older than " RELEASE_PREVIOUS
+		      ", " RELEASE_UPGRADE_STOPPED;
 	} else if (check->replace) {
 		step = ADVICE(REPLACE_RANKS, .hosts = "?");
 		why  = "is a running replica whose engines all have their ranks. " MARK_FIX

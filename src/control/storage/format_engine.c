@@ -1,5 +1,6 @@
 /* Checks a host before the format of one engine, because an older server would ignore the index. */
 #include "common/advice.h"
+#include "common/release.h"
 #include "control/control_private.h"
 #include "control/storage/format.h"
 #include "health/health.pb-c.h"
@@ -27,8 +28,9 @@ judge_host(const char *host, const Health__HostStatusResp *m, uint32_t index, st
 			  "could format its other engines too",
 			  host);
 	if (m != NULL)
-		fault_advise(f, ADVICE(REEXEC_SERVER, .hosts = host),
-			     "upgrade the servers, which keeps their engines (docs/upgrade.md)");
+		fault_advise(f, ADVICE(INSPECT),
+			     "its release is older than " RELEASE_PREVIOUS
+			     ": " RELEASE_UPGRADE_STOPPED);
 	else
 		fault_advise(f, ADVICE(INSPECT),
 			     "first move to this project's server (docs/migration.md)");

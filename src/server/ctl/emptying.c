@@ -9,6 +9,7 @@
 #include "admin/address.pb-c.h"
 #include "common/advice.h"
 #include "common/log.h"
+#include "common/release.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
 #include "transport/ms.h"
@@ -129,8 +130,7 @@ explain(const struct rpc_status *failed, struct fault *f)
 {
 	if (failed->code == RPC_UNIMPLEMENTED) {
 		(void)fault_plain(f, -ENOTSUP, "the leader is too old to judge the rank");
-		fault_advise(f, ADVICE(REEXEC_SERVER, .hosts = "?"),
-			     "upgrade the servers of all replicas (docs/upgrade.md)");
+		fault_advise(f, ADVICE(INSPECT), RELEASE_UPGRADE_STOPPED);
 	} else if (ctl_status_weight(failed) == CTL_WEIGHT_REFUSED) {
 		srv_take_refusal(failed, f);
 	} else {

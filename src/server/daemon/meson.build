@@ -11,6 +11,7 @@ room_sources = files(
   'recovery.c',
   'reexec.c',
   'reexec_check.c',
+  'reexec_release.c',
   'reexec_exec.c',
   'reexec_socket.c',
   'reexec_steps.c',

@@ -36,6 +36,8 @@ bool srv_resume_is_same_program(const struct srv_resume *r);
 unsigned srv_resume_stopped_engines(const struct srv_resume *r);
 /* The configuration file as the previous program read it. */
 int srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, struct fault *f);
+/* Refuses a parent process that is a server of a release before RELEASE_PREVIOUS. */
+int srv_resume_check_release(struct fault *f);
 /* Whether a server could take over with this configuration, which is completed. Binds nothing. */
 int srv_resume_check(const struct srv_resume *r, struct cfg_server *cfg, struct fault *f);
 

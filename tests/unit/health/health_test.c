@@ -10,6 +10,7 @@
 #include "alloc_fault.h"
 #include "common/der.h"
 #include "common/engine_faults.h"
+#include "common/release.h"
 #include "common/str.h"
 #include "health/closed_containers.h"
 #include "health/conditions.h"
@@ -1408,10 +1409,11 @@ static void
 releases_differ_also_without_commits(void **state)
 {
 	for (unsigned i = 0; i < HOSTS; i++)
-		s.host_facts[i].release = TEXT("0.6.0");
+		s.host_facts[i].release = TEXT(RELEASE_PREVIOUS);
 	assert_string_equal(problems(), "");
-	s.host_facts[9].release = TEXT("0.7.0");
+	s.host_facts[9].release = TEXT("10.0.0");
 	assert_non_null(strstr(problems(), "VERSION_MIXED"));
+	assert_null(strstr(problems(), "SERVER_UNSUPPORTED"));
 }
 
 static void
@@ -1943,6 +1945,20 @@ fix_of(const char *id)
 			return p->fix;
 	fail_msg("%s is not reported", id);
 	return "";
+}
+
+static void
+a_release_before_the_previous_one_is_upgraded_with_all_servers_stopped(void **state)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.host_facts[i].release = TEXT("0.9.0");
+	assert_string_equal(fix_of("SERVER_UNSUPPORTED"), RELEASE_UPGRADE_STOPPED);
+	for (unsigned i = 1; i < HOSTS; i++)
+		s.host_facts[i].release = TEXT(RELEASE_PREVIOUS);
+	s.host_facts[0].release = TEXT("");
+	s.host_facts[0].build   = TEXT("3cab1b4");
+	assert_string_equal(fix_of("SERVER_UNSUPPORTED"), RELEASE_UPGRADE_STOPPED);
+	assert_string_equal(fix_of("VERSION_MIXED"), RELEASE_UPGRADE_STOPPED);
 }
 
 static void
@@ -2897,6 +2913,7 @@ main(void)
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
 	    CASE(releases_differ_also_without_commits),
+	    CASE(a_release_before_the_previous_one_is_upgraded_with_all_servers_stopped),
 	    CASE(certificates_warn_for_thirty_days),
 	    CASE(the_fullest_target_decides),
 	    CASE(a_pool_is_unavailable_beyond_its_redundancy),
