@@ -21,7 +21,7 @@ reservation_is_removal(const Admin__Reservation *r)
 	return r->kind == ADMIN__RESERVATION__KIND__REMOVAL;
 }
 
-/* The leader chooses when its ranks stop. A client of release 0.3.0 asks for that itself. */
+/* The leader chooses when its ranks stop. */
 static inline bool
 reservation_removes_in_steps(const Admin__Reservation *r)
 {
@@ -150,10 +150,7 @@ reservation_is_requested(const Admin__Reservation *r)
 	return r->drive || r->state == ADMIN__RESERVATION__STATE__CHECKING;
 }
 
-/*
- * The leader waits until recent writes are safe. A drain does not use FLUSHING for that, from which
- * a leader of release 0.6.0 would go on to the stop.
- */
+/* The leader waits until recent writes are safe. A drain does not use FLUSHING for that. */
 static inline bool
 reservation_awaits_writes(const Admin__Reservation *r)
 {

@@ -20,7 +20,7 @@ RESERVATIONS = 2048
 EC = "ec:P-256"
 ELECTION = Floor("election timeout", 1)
 # These, or the restart with TLS that they need, change what the others would find. So they come last, in this order.
-LAST = ("Reserve", "ListReservations", "StopReserved", "RemoveHost", "Release", "EnterMaintenance",
+LAST = ("Reserve", "ListReservations", "RemoveHost", "Release", "EnterMaintenance",
         "ExitMaintenance", "GetTrust", "Revoke", "SyncRevoked", "ListRevoked", "SystemStart", "SystemStop",
         "SystemExclude", "SystemCheck", "SystemErase")
 NEED_TLS = ("GetTrust", "Revoke", "SyncRevoked", "ListRevoked")

@@ -64,6 +64,7 @@ const char *const event_server_ids[] = {
     "rank_unresponsive",
     "reservation_expired",
     "reservation_stalled",
+    "reservation_stop_ranks",
     "revocation_made_locally",
     "revocation_undone_locally",
     "revocations_merged",

@@ -171,19 +171,6 @@ choose_leader(const struct request *x)
 
 /* ---- the treatment ---- */
 
-bool
-health_replicas_drive(const Health__SystemFacts *facts)
-{
-	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Health__Host *host = facts->hosts[i];
-
-		if (host->role != HEALTH__HOST__ROLE__MEMBER && host->facts != NULL &&
-		    !host->facts->treats_pools)
-			return false;
-	}
-	return true;
-}
-
 /* A host stays drained, or degraded, until it leaves maintenance. */
 static bool
 choose_treatment(struct request *x)
@@ -218,9 +205,7 @@ choose_treatment(struct request *x)
 	x->like.phase =
 	    drains ? ADMIN__RESERVATION__PHASE__DRAINING : ADMIN__RESERVATION__PHASE__DOWN;
 	x->like.degrade = !drains && (x->asked->degrade || n_degraded == x->n_chosen);
-	x->like.drive   = health_replicas_drive(x->facts);
-	if (!x->like.drive && !reservation_is_hold(&x->like))
-		return refuse_take(x, EOPNOTSUPP, strdup(HEALTH_REPLICA_TOO_OLD));
+	x->like.drive   = true;
 	return true;
 }
 
@@ -574,7 +559,6 @@ grant(struct request *x)
 
 	assert(a->decision.error_number == 0);
 	assert(!x->like.degrade || reservation_keeps_data(&x->like));
-	assert(x->like.drive || reservation_is_hold(&x->like));
 	list_disabled(x);
 	*req         = *x->asked;
 	req->phase   = x->like.phase;

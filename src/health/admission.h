@@ -27,13 +27,8 @@ void health_admission_fini(struct health_admission *a);
 /* How the notes begin that forecast the steps of a removal. */
 #define HEALTH_STEP_NOTE "Planned step "
 
-/* Whether a note of a decision does more than describe the work. Older leaders word them alike. */
+/* Whether a note of a decision does more than describe the work. */
 bool health_note_is_warning(const char *note);
-
-/* Whether every replica could carry out the work as the leader. Release 0.3.0 only supports a hold. */
-bool health_replicas_drive(const Health__SystemFacts *facts);
-#define HEALTH_REPLICA_TOO_OLD                                                                     \
-	"a replica runs release 0.3.0: upgrade all replicas first, or use the dmg of that release"
 
 /* Adds the names of the pools that may use the ranks, and returns their number. */
 size_t health_name_pools(const Health__SystemFacts *facts, const struct rank_set *ranks,

@@ -148,38 +148,6 @@ health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS
 		       plan->max_hosts != 0 ? " --max-hosts " : "", plan->max_hosts);
 }
 
-const Health__Host *
-health_replica_without_steps(const Health__SystemFacts *facts)
-{
-	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Health__Host *host = facts->hosts[i];
-
-		if (host->role != HEALTH__HOST__ROLE__MEMBER &&
-		    (host->facts == NULL || !host->facts->plans_steps))
-			return host;
-	}
-	return NULL;
-}
-
-/* The client has checked all replicas. One may have been added or downgraded since. */
-static int
-check_replicas(const Health__SystemFacts *facts, const Admin__Reservation *plan, struct strbuf *why)
-{
-	for (size_t i = 0; (plan->drain || plan->max_hosts != 0) && i < facts->n_hosts; i++) {
-		const Health__Host *host = facts->hosts[i];
-
-		if (host->role == HEALTH__HOST__ROLE__MEMBER || host->facts == NULL ||
-		    host->facts->plans_steps)
-			continue;
-		strbuf_addf(why,
-			    "replica %s runs a release without --drain and --max-hosts; " MARK_FIX
-			    "upgrade it",
-			    host->address);
-		return HEALTH_BLOCKED;
-	}
-	return HEALTH_REACHED;
-}
-
 static bool
 is_drained_for_maintenance(const Admin__Reservation *r)
 {
@@ -239,10 +207,9 @@ judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
 		r = check_no_new_error(facts, plan, why);
 	if (r != 0 || rank_set_empty(next))
 		return r;
-	r = check_replicas(facts, plan, why);
 	/* The other treatments have the rules of maintenance, whose ranks need not start again. */
 	hold.degrade = hold.drain = false;
-	if (r == 0 && (plan->degrade || plan->drain))
+	if (plan->degrade || plan->drain)
 		r = check_reasons(facts, &hold, hosts, true, why);
 	return r ?: check_reasons(facts, plan, hosts, false, why);
 }

@@ -34,7 +34,5 @@ int health_choose_step(const Health__SystemFacts *facts, const char *name, struc
 /* The options of dmg that continue a plan as it began, each after a space: " --drain". */
 #define HEALTH_PLAN_OPTIONS_SIZE 40
 void health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS_SIZE]);
-/* A replica that is not known to follow `drain` and `max_hosts` of a plan as the leader; or NULL. */
-const Health__Host *health_replica_without_steps(const Health__SystemFacts *facts);
 /* Why the drain or the reintegration of a reservation is stalled; NULL: it is not. */
 const char *health_reservation_stall(const Admin__Reservation *r);

@@ -27,7 +27,6 @@ rpc_call_new(struct rpc_session *session, int32_t stream_id)
 	c->deadline_ms    = UINT64_MAX;
 	c->server         = rpc_server_ref(session->shard->server);
 	c->loop           = session->shard->loop;
-	c->connection     = session->serial;
 	c->caller         = session->peer;
 	c->secure         = session->wire.ssl != NULL;
 	memcpy(c->peer_ip, session->peer_ip, sizeof(c->peer_ip));
@@ -268,12 +267,6 @@ const struct sec_identity *
 rpc_call_identity(const struct rpc_call *c)
 {
 	return &c->caller;
-}
-
-uint64_t
-rpc_call_connection(const struct rpc_call *c)
-{
-	return c->connection;
 }
 
 bool

@@ -6,5 +6,3 @@
 
 /* The client's certificate. It lives as long as the call. In plaintext all its texts are empty. */
 const struct sec_identity *rpc_call_identity(const struct rpc_call *c);
-/* Equal for the calls of one connection, and different for any other connection of the server. */
-uint64_t rpc_call_connection(const struct rpc_call *c);

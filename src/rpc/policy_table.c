@@ -162,7 +162,6 @@ const struct rpc_policy rpc_policies[] = {
 	RESERVE(Release,                ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_release")),
 	RESERVE(RemoveHost,             ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_remove")),
 	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
-	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_stop_ranks")),
 
 	UPGRADE(StopForUpgrade,         ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_SERVERS | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_stop_upgrade")),
 

@@ -87,7 +87,6 @@ struct rpc_server {
 	atomic_uint_fast64_t connections_open, connections_total, handshakes_failed, calls_total,
 	    calls_in_flight;
 	atomic_uint_fast64_t handshakes_resumed;
-	atomic_uint_fast64_t last_serial; /* of a session */
 };
 
 struct rpc_server       *rpc_server_ref(struct rpc_server *s);
@@ -131,7 +130,6 @@ struct rpc_call {
 	const struct rpc_method  *method;
 	char                     *path;
 	char                      peer_ip[46];
-	uint64_t                  connection;
 	struct sec_identity       caller;
 	bool                      secure;
 	char                      component[16];

@@ -268,7 +268,6 @@ session_new(struct rpc_shard *shard, SSL_CTX *ctx, const char *peer_ip)
 		return NULL;
 	}
 	s->shard       = shard;
-	s->serial      = atomic_fetch_add(&shard->server->last_serial, 1) + 1;
 	s->accepted_ms = rpc_now_ms();
 	/* Idle connections may fill three quarters of the slots, so that new clients find one. */
 	s->transient = 4 * atomic_load(&shard->server->connections_open) >

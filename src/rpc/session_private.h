@@ -15,7 +15,6 @@ struct rpc_session {
 	struct sec_identity peer;
 	struct rpc_call *calls; /* also those whose stream has gone and whose handler still runs */
 	unsigned         n_calls;
-	uint64_t         serial; /* see rpc_call_connection() */
 	uint64_t         accepted_ms;
 	bool             greeted;       /* preface and first SETTINGS have come */
 	uint64_t         frame_open_ms; /* a header block has begun and not ended; 0: none */

@@ -1,10 +1,13 @@
 /* Has the leader take hosts out of service: for maintenance, or for good. */
 #include "control/maintenance/maintenance_enter.h"
 
+#include <daos_control/health.h>
 #include <daos_control/replicas.h>
 
 #include "control/dry_run.h"
 #include "control/maintenance/planned_work.h"
+
+#define TRIES 8 /* while other reservations change */
 
 /* ---- submitting ---- */
 
@@ -22,6 +25,32 @@ leader_can_judge(const Health__SystemFacts *facts)
 			return !facts->checker_enabled && facts->n_unknown_hosts == 0;
 	}
 	return false;
+}
+
+/* The reservation is stored only if no other one has changed since the view that was judged. */
+static int
+judge_and_reserve(struct ctl_work *w, const Admin__ReserveReq *req)
+{
+	_cleanup_(health_admission_fini) struct health_admission a = {0};
+	struct daosctl_replica_change_resp                       resp;
+	bool                                                     is_dry_run = w->c->is_dry_run;
+	int                                                      r = ctl_work_poll(w, true);
+
+	/* The leader would judge them once more before the stop. */
+	if (r == 0 && is_dry_run)
+		r = ctl_work_errno(
+		    w, ctl_settle_creations(w->c, w->facts_memory, w->facts, w->chosen));
+	r = r ?: ctl_work_errno(w, health_admit(w->facts, req, &a));
+	if (r == 0 && a.granted.n_addresses > 0)
+		r = ctl_work_reserve(w, a.granted);
+	if (r == 0)
+		r = ctl_work_decide(w, &a.decision);
+	if (r != 0 || a.next_leader == NULL || is_dry_run)
+		return r;
+	r = daosctl_replica_transfer(w->c, a.next_leader, &resp, w->e);
+	if (r == 0)
+		daosctl_replica_change_resp_fini(&resp);
+	return r;
 }
 
 static Admin__ReserveReq
@@ -50,13 +79,15 @@ submit(struct ctl_work *w, const struct daosctl_maintenance_req *asked,
        Admin__Reservation__Kind kind, unsigned flags)
 {
 	Admin__ReserveReq req = make_request(w, asked, kind, flags);
-	int               r;
+	int               r   = -ESTALE;
 
 	if (asked->drain && (flags & DAOSCTL_DEGRADE) != 0)
 		return ctl_error_set(w->e, -EINVAL, "--degrade does not apply to a drain");
-	r = leader_can_judge(w->facts) ? ctl_work_submit(w, "EnterMaintenance", &req.base)
-				       : -EOPNOTSUPP;
-	return r == -EOPNOTSUPP ? ctl_older_enter(w, &req) : r;
+	if (leader_can_judge(w->facts))
+		return ctl_work_submit(w, "EnterMaintenance", &req.base);
+	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++)
+		r = judge_and_reserve(w, &req);
+	return r;
 }
 
 static int
@@ -179,8 +210,7 @@ take_out(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 	if (r == 0)
 		r = ctl_work_outcome(w);
 	if (r == 0)
-		r = w->decision->granted->drive ? ctl_work_watch(w, watch_hosts, w)
-						: ctl_older_stop(w, w->decision->granted);
+		r = ctl_work_watch(w, watch_hosts, w);
 	if (r != 0 && r != -ECANCELED && r != -EBUSY && w->decision != NULL)
 		advise_on_failed_stop(w);
 	return r ?: export_reasons(w, ret_reasons);
@@ -224,7 +254,7 @@ check_only(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 		return r;
 	ctl_dry_run_begin(w->c);
 	r = take_out(w, req, kind, flags, ret_reasons);
-	(void)ctl_dry_run_end(w->c, r); /* submit() has the rules for an older leader */
+	(void)ctl_dry_run_end(w->c, r); /* a leader without the dry run has judged nothing */
 	return r;
 }
 

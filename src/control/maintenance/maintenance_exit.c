@@ -75,8 +75,6 @@ find_reservations(struct exit_work *x, bool force)
 
 		if (reserved == NULL)
 			continue;
-		if (reservation_is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
-			return -EOPNOTSUPP;
 		r = add_reservation(x, reserved,
 				    !force && facts->hosts[i]->contact ==
 						  HEALTH__HOST__CONTACT__UNREACHABLE);
@@ -242,8 +240,6 @@ submit(struct exit_work *x, bool force)
 	req.ranks       = ctl_readonly(ctl_work_ranks_text(&x->w, &x->reserved_ranks));
 	r               = ctl_work_errno(&x->w, ctl_arena_error(x->w.memory))
 			      ?: ctl_work_submit(&x->w, "ExitMaintenance", &req.base);
-	if (r == -EOPNOTSUPP)
-		r = ctl_older_exit(&x->w, &req);
 	if (r == 0)
 		r = ctl_work_outcome(&x->w);
 	if (r != 0 && x->w.decision != NULL)

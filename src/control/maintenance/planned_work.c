@@ -1,6 +1,8 @@
 /* Views of the system, requests to MaintenanceSvc, and waiting for pools. */
 #include "control/maintenance/planned_work.h"
+#include "common/release.h"
 #include "control/maintenance/work_warnings.h"
+#include "health/upstream.h"
 #include "transport/unsupported.h"
 
 #include <daos_control/health.h>
@@ -134,7 +136,7 @@ ctl_work_poll(struct ctl_work *w, bool refresh)
 	return poll_facts(w, (struct ctl_collection){.refresh = refresh, .ranks = &w->ranks});
 }
 
-/* A replica that does not know reservations would let the pools exclude ranks. */
+/* Any replica can become the leader, and must then carry the work out. */
 static int
 check_service(struct ctl_work *w)
 {
@@ -150,25 +152,22 @@ check_service(struct ctl_work *w)
 				     "find the cause: " CMD("dmg system health"));
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		const Health__Host *host = facts->hosts[i];
+		const char         *outdated = health_outdated_release(host);
 
-		if (host->role != HEALTH__HOST__ROLE__MEMBER &&
-		    (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED ||
-		     (host->contact == HEALTH__HOST__CONTACT__ANSWERED && host->facts != NULL &&
-		      !host->facts->knows_reservations)))
+		if (host->role == HEALTH__HOST__ROLE__MEMBER)
+			continue;
+		if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED)
 			return ctl_error_set(
 			    w->e, -EOPNOTSUPP,
 			    "replica %s does not support this command: " CTL_FIX_UNSUPPORTED,
 			    host->address);
+		if (outdated != NULL)
+			return ctl_error_set(w->e, -EOPNOTSUPP,
+					     "replica %s runs release %s, " RELEASE_TOO_OLD
+					     "; " MARK_FIX RELEASE_UPGRADE_STOPPED,
+					     host->address, outdated);
 	}
 	return 0;
-}
-
-int
-ctl_work_require_driver(struct ctl_work *w)
-{
-	if (health_replicas_drive(w->facts))
-		return 0;
-	return ctl_error_set(w->e, -EOPNOTSUPP, HEALTH_REPLICA_TOO_OLD);
 }
 
 static bool

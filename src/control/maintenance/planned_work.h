@@ -45,8 +45,6 @@ void ctl_work_warn(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
 void ctl_work_report_notes(struct ctl_work *w, bool with_progress);
 /* Says which hosts of w->ranks have an edit of their file that a restart of the engines will not apply. */
 void ctl_work_warn_of_edits(struct ctl_work *w);
-/* Fails unless health_replicas_drive(). */
-int ctl_work_require_driver(struct ctl_work *w);
 /* Sets the error for an errno, unless r is 0. Returns r. */
 int ctl_work_errno(struct ctl_work *w, int r);
 /* Turns the error into "outcome: error; advice". advice may be NULL. */
@@ -56,7 +54,7 @@ const char *ctl_work_ranks_text(struct ctl_work *w, const struct rank_set *ranks
 
 /* Fills in hosts, owner and digest. -ESTALE: take a new view and judge it again. */
 int ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req);
-/* Both set w->decision: to the leader's answer, or to a copy. -EOPNOTSUPP: the leader is older. */
+/* Both set w->decision: to the leader's answer, or to a copy. */
 int ctl_work_submit(struct ctl_work *w, const char *method, const ProtobufCMessage *req);
 int ctl_work_decide(struct ctl_work *w, const Admin__Decision *decision);
 /* Says the notes of w->decision, and returns its error. */
@@ -89,10 +87,3 @@ int ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCM
 /* The flags are those of ctl_maintenance_plan(). *ret lasts as long as the work. */
 int ctl_work_plan_steps(struct ctl_work *w, const struct rank_set *ranks, unsigned flags,
 			uint32_t max_hosts, const Admin__PlanStepsResp **ret);
-
-/* ---- older_leader.c: these do what ctl_work_submit() has the leader do ---- */
-
-int ctl_older_enter(struct ctl_work *w, const Admin__ReserveReq *req);
-int ctl_older_exit(struct ctl_work *w, const Admin__ReleaseReq *req);
-/* Stops the ranks of reservations that were granted without `drive`. */
-int ctl_older_stop(struct ctl_work *w, const Admin__ReserveReq *granted);

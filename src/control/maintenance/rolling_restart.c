@@ -91,35 +91,9 @@ select_ranks(struct restart *x, bool named, struct rank_set *ret)
 }
 
 static bool
-has_new_options(const struct restart *x)
+has_options(const struct restart *x)
 {
 	return x->like.drain || x->like.max_hosts != 0;
-}
-
-/*
- * Any replica can become the leader, and an older one would hold one fault domain at a time. A plan that
- * has such options has passed this check, so a replica that has died since does not block it.
- */
-static int
-require_replicas(struct restart *x, const Admin__Reservation *plan)
-{
-	const Health__Host *host = health_replica_without_steps(x->w.facts);
-
-	if (!has_new_options(x) || host == NULL)
-		return 0;
-	if (host->facts == NULL && plan != NULL && (plan->drain || plan->max_hosts != 0))
-		return 0;
-	if (host->facts != NULL)
-		return ctl_error_set(
-		    x->w.e, -EOPNOTSUPP,
-		    "replica %s runs a release without --drain and --max-hosts; " MARK_FIX
-		    "upgrade all replicas first",
-		    host->address);
-	return ctl_error_set(
-	    x->w.e, -EOPNOTSUPP,
-	    "replica %s does not answer, so it may run a release without --drain and "
-	    "--max-hosts; " MARK_FIX "bring it back first; see " CMD_NAME("dmg system health"),
-	    host->address);
 }
 
 /* It keeps the options that the leader keeps. */
@@ -139,7 +113,7 @@ adopt_plan(struct restart *x, const Admin__Reservation *plan, bool named)
 	if (x->like.max_hosts != 0)
 		(void)snprintf(hosts, sizeof(hosts), " --max-hosts %u", x->like.max_hosts);
 	ctl_work_say(&x->w, "Continuing the rolling restart by %s%s%s%s", plan->owner,
-		     has_new_options(x) ? ", with" : "", x->like.drain ? " --drain" : "", hosts);
+		     has_options(x) ? ", with" : "", x->like.drain ? " --drain" : "", hosts);
 	x->incarnation = plan->incarnation;
 	return ctl_work_errno(&x->w, rank_set_parse(&x->w.ranks, plan->ranks, NULL)
 					 ?: rank_set_parse(&x->restarted, plan->restarted, NULL));
@@ -418,7 +392,6 @@ static int
 reopen_outdated(struct restart *x)
 {
 	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, done = RANK_SET_INIT;
-	const char                              *text;
 	int r = query_members(x, (struct daosctl_rank_filter){0})
 		    ?: ctl_work_errno(&x->w, health_outdated_ranks(x->w.facts, &x->w.ranks, &all));
 
@@ -430,20 +403,8 @@ reopen_outdated(struct restart *x)
 	}
 	if (r != 0 || rank_set_empty(&done))
 		return r;
-	r = submit_dry(x, true); /* a leader that has the dry run also reads outdated_ranks */
-	if (r != 0)
-		return r;
-	text = ctl_work_ranks_text(&x->w, &done) ?: "?";
-	if (!ctl_dry_run_was_checked(x->w.c)) {
-		ctl_work_warn(&x->w,
-			      "Warning: ranks %s keep their older settings, because the leader's "
-			      "release does not restart them again. Afterwards, see " CMD_NAME(
-				  "dmg system health"),
-			      text);
-		return 0;
-	}
 	ctl_work_say(&x->w, "Ranks %s restart again, because their settings have changed since",
-		     text);
+		     ctl_work_ranks_text(&x->w, &done) ?: "?");
 	return ctl_work_errno(&x->w, rank_set_copy(&x->outdated, &done)
 					 ?: health_ranks_remove(&x->restarted, &done));
 }
@@ -490,7 +451,7 @@ announce_steps(struct restart *x, size_t n)
 		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", x->n_announced + 1,
 			     x->n_expected, step->done ? "Already restarted:" : "Restarting",
 			     step->ranks, step->fault_domain);
-		if (!step->done && has_new_options(x))
+		if (!step->done && has_options(x))
 			announce_time_left(x);
 	}
 }
@@ -634,12 +595,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 			x->n_noted = x->n_announced;
 		}
 	}
-	if (plan->drive)
-		return 1;
-	if (str_empty(plan->error))
-		return ctl_error_set(x->w.e, -ECANCELED,
-				     "a dmg of release 0.3.0 has taken the restart over");
-	return report_pause(x, plan);
+	return plan->drive ? 1 : report_pause(x, plan);
 }
 
 /* The plan is also gone after an abort, so each rank is compared with its own earlier incarnation. */
@@ -699,18 +655,17 @@ run(struct restart *x)
 	if (x->req->abort)
 		return abort_plan(x, find(x->w.facts, reservation_is_plan));
 	/* Only the pools of the named ranks must answer anew. */
-	r = (named ? select_ranks(x, true, &x->w.ranks) : 0)
-		?: ctl_work_poll(&x->w, true) ?: ctl_work_require_driver(&x->w);
+	r = (named ? select_ranks(x, true, &x->w.ranks) : 0) ?: ctl_work_poll(&x->w, true);
 	if (r != 0)
 		return r;
 	x->incarnation = UINT64_MAX;
 	plan           = find(x->w.facts, reservation_is_plan);
 	continues      = plan != NULL; /* a poll frees the plan */
 	if (continues)
-		r = adopt_plan(x, plan, named) ?: require_replicas(x, plan) ?: reopen_outdated(x);
+		r = adopt_plan(x, plan, named) ?: reopen_outdated(x);
 	else
 		r = (named ? 0 : select_ranks(x, false, &x->w.ranks))
-			?: require_replicas(x, NULL) ?: ctl_restart_check_ready(&x->w, &x->like);
+			?: ctl_restart_check_ready(&x->w, &x->like);
 	checks_steps = r == HEALTH_REACHED && !continues && (x->like.degrade || x->like.drain);
 	if (r >= 0)
 		r = list_steps(x, !continues && !named);

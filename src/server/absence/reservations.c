@@ -12,8 +12,6 @@
 #include "rpc/message.h"
 #include "server/absence/machine_private.h"
 
-#define NOT_RESERVED "nothing was stopped: %.64s is not in maintenance"
-
 #define DURATION_MAX_S (366 * 86400ULL)
 #define NAMES_MAX      1024
 /* Packed. The leader decodes all reservations every second; a request must fit in one log entry. */
@@ -369,7 +367,7 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 		degrade(msg);
 	else if (asks_for_drain(req) || req->kind == AVAIL_KIND(ROLLING_RESTART))
 		msg->degrade = false;
-	/* Advice and older clients continue a plan without options, which must not begin to block jobs. */
+	/* Advice continues a plan without options, which must not begin to block jobs. */
 	msg->drain             = req->drain || (msg->drain && !req->degrade);
 	msg->max_hosts         = req->max_hosts ?: msg->max_hosts;
 	msg->force             = req->force;
@@ -535,7 +533,7 @@ avail_reserve(const struct avail_edit_input *in, const Admin__ReserveReq *req,
 	return finish(&e, r);
 }
 
-/* ---- Release and StopReserved ---- */
+/* ---- Release ---- */
 
 typedef int (*command_fn)(struct editor *e, const struct sys_reservation *old, const void *req);
 
@@ -647,44 +645,4 @@ avail_cancel(const struct avail_edit_input *in, const Admin__ReleaseReq *req,
 	return finish(&e,
 		      apply_command(&e, req->names, req->n_names, cancel_one, req)
 			  ?: apply_command(&e, req->cancelled, req->n_cancelled, cancel_one, req));
-}
-
-static bool
-can_stop(const Admin__Reservation *msg)
-{
-	if (!reservation_is_for_host(msg))
-		return false;
-	if (!reservation_keeps_data(msg) && !reservation_is_drained(msg))
-		return false;
-	return msg->state == AVAIL_STATE(NEW) || msg->state == AVAIL_STATE(RESERVED) ||
-	       msg->state == AVAIL_STATE(EXPIRED);
-}
-
-/* A repeated restart leaves out the steps that have finished. */
-static int
-stop_one(struct editor *e, const struct sys_reservation *old, const void *arg)
-{
-	const Admin__StopReservedReq *req = arg;
-	Admin__Reservation            msg = *old->msg;
-
-	if (avail_is_stopping(&msg))
-		return 0;
-	if (!can_stop(&msg))
-		return req->restart ? 0 : fault_plain(e->fault, -ENOENT, NOT_RESERVED, msg.name);
-	avail_set_state(&msg, AVAIL_STATE(CHECKING));
-	msg.error = msg.note = TEXT("");
-	return put(e, &msg);
-}
-
-int
-avail_stop_reserved(const struct avail_edit_input *in, const Admin__StopReservedReq *req,
-		    struct avail_edits *ret, struct fault *f)
-{
-	struct editor e = {in, ret, f};
-
-	*ret = (struct avail_edits){0};
-	for (size_t i = 0; !req->restart && i < req->n_names; i++)
-		if (sys_reservations_find(in->table, req->names[i]) == NULL)
-			return fault_plain(f, -ENOENT, NOT_RESERVED, req->names[i]);
-	return finish(&e, apply_command(&e, req->names, req->n_names, stop_one, req));
 }

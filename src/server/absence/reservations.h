@@ -1,5 +1,5 @@
 /*
- * The commands that make, renew, stop and end reservations: which of them are refused, and what the
+ * The commands that make, renew and end reservations: which of them are refused, and what the
  * others store. Pure, like machine.h. The caller commits the edits in one log entry, if the table is
  * still the same, and the machine sees the result in the database.
  */
@@ -29,7 +29,7 @@ struct avail_edits {
 void avail_edits_fini(struct avail_edits *edits);
 
 /*
- * The next four always set *ret, and leave it empty if they fail. They return 0, -ENOMEM, -ESTALE
+ * The next three always set *ret, and leave it empty if they fail. They return 0, -ENOMEM, -ESTALE
  * if the client must ask again, or another negative errno with the refusal in f.
  */
 
@@ -42,8 +42,6 @@ int avail_cancel(const struct avail_edit_input *in, const Admin__ReleaseReq *req
 /* It ignores names that are not reserved. -ESTALE: a stop is on its way to a host. */
 int avail_release(const struct avail_edit_input *in, const Admin__ReleaseReq *req,
 		  struct avail_edits *ret, struct fault *f);
-int avail_stop_reserved(const struct avail_edit_input *in, const Admin__StopReservedReq *req,
-			struct avail_edits *ret, struct fault *f);
 
 /* The refusals of avail_reserve() that follow from the request alone. */
 int avail_check_reserve(const Admin__ReserveReq *req, struct fault *f);

@@ -63,7 +63,6 @@ avail_is_ending(Admin__Reservation__State state)
 	return is_known(state) && ((1U << state) & RELEASE) != 0;
 }
 
-/* Clients of release 0.3.0 know only the phase. */
 void
 avail_set_state(Admin__Reservation *msg, Admin__Reservation__State to)
 {
@@ -340,7 +339,7 @@ avail_may_stop(struct avail_step *s, struct avail_item *x, const struct rank_set
 void
 avail_advance(struct avail_step *s, struct avail_item *x)
 {
-	/* A leader of release 0.3.0 sets only the phase. */
+	/* Release 0.3.0 stored only the phase. */
 	if (x->msg->phase == ADMIN__RESERVATION__PHASE__ENDING && !avail_is_ending(x->state))
 		avail_begin_return(x);
 	else if (x->state == AVAIL_STATE(NEW) || !is_known(x->state))

@@ -14,11 +14,6 @@
 #include "server/request/call.h"
 #include "server/request/resolve.h"
 
-struct srv_stop_watcher {
-	struct rpc_call        *call;
-	Admin__StopReservedReq *req;
-};
-
 struct srv_exclusion_waiter {
 	uint64_t    poll;
 	sys_done_cb cb;
@@ -78,7 +73,6 @@ struct srv_availability {
 	struct srv_exclusion         exclusion;
 	struct srv_map_check         map_check;
 	struct srv_map_delivery      delivery;
-	VEC(struct srv_stop_watcher) watchers;
 	VEC(struct srv_map_query *) map_queries;
 };
 
@@ -194,7 +188,6 @@ void srv_store_cancellation(struct srv_availability *s, const Admin__ReleaseReq 
 void srv_list_reservations(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_reserve(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_release(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_stop_reserved(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* Ends a call with the present reservations, or with the error of a change. */
 void srv_availability_finish(struct srv_availability *s, struct rpc_call *call, int err,
 			     const struct fault *f);
@@ -202,13 +195,6 @@ void srv_availability_finish(struct srv_availability *s, struct rpc_call *call, 
 /* ---- step_plans.c ---- */
 
 void srv_plan_steps(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-
-/* ---- stop_watch.c ---- */
-
-/* Answers the call when the stop has ended. Takes req, also if it fails. */
-int srv_stop_watch(struct srv_availability *s, struct rpc_call *call, Admin__StopReservedReq *req);
-/* table NULL: this server no longer leads, so the callers must ask the next leader. */
-void srv_stop_watch_answer(struct srv_availability *s, const struct sys_reservations *table);
 
 /* ---- remove_host.c ---- */
 

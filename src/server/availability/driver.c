@@ -349,8 +349,6 @@ srv_availability_step(struct loop_timer *t, void *arg)
 	if (x.db == NULL || s->storing > 0)
 		return;
 	r = take_snapshot(&x) ?: sys_former_domains_read(x.db, &x.former_domains);
-	if (r >= 0)
-		srv_stop_watch_answer(s, &x.table);
 	if (r > 0) {
 		srv_availability_drop_machine(s);
 		return;

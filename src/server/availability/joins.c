@@ -9,7 +9,6 @@
 #include "server/availability/engine_upgrade.h"
 #include "server/absence/join_rules.h"
 #include "server/group/group.h"
-#include "server/request/join_refusal.h"
 
 /* An engine passes a map on only after the previous one, which may wait for the absent rank. */
 #define SPREAD_MAX_MS 300000

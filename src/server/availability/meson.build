@@ -19,5 +19,4 @@ room_sources = files(
   'remove_host.c',
   'reserve.c',
   'step_plans.c',
-  'stop_watch.c',
 )

@@ -20,7 +20,6 @@ static const struct rpc_method_handler handlers[] = {
     {"Release", srv_release},
     {"RemoveHost", srv_remove_host},
     {"Reserve", srv_reserve},
-    {"StopReserved", srv_stop_reserved},
 };
 
 static const struct rpc_method_handler address_handlers[] = {
@@ -143,7 +142,6 @@ on_step_down(void *arg)
 	srv_rank_polls_cancel(s);
 	srv_exclusion_reset(s);
 	srv_map_delivery_reset(s);
-	srv_stop_watch_answer(s, NULL);
 }
 
 /* ---- lifetime ---- */
@@ -216,7 +214,6 @@ struct srv_availability *
 srv_availability_free(struct srv_availability *s)
 {
 	if (s != NULL) {
-		vec_fini(&s->watchers);
 		vec_fini(&s->poller.polls);
 		vec_fini(&s->exclusion.waiters);
 	}

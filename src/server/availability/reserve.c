@@ -3,7 +3,6 @@
 
 #include "common/str.h"
 #include "rpc/caller.h"
-#include "rpc/message.h"
 #include "server/availability/availability_private.h"
 
 struct change {
@@ -14,9 +13,8 @@ struct change {
 	struct avail_edits       edits;
 	struct fault             fault;
 
-	Admin__StopReservedReq *stop; /* a copy */
-	sys_done_cb             cb;   /* NULL: the call gets the outcome */
-	void                   *arg;
+	sys_done_cb cb; /* NULL: the call gets the outcome */
+	void       *arg;
 };
 
 void
@@ -57,8 +55,6 @@ srv_list_reservations(struct rpc_call *call, const ProtobufCMessage *req, void *
 static void
 change_free(struct change *c)
 {
-	if (c->stop != NULL)
-		admin__stop_reserved_req__free_unpacked(c->stop, NULL);
 	avail_edits_fini(&c->edits);
 	sys_reservations_fini(&c->table);
 	free(c);
@@ -169,7 +165,7 @@ srv_reserve(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	srv_store_reservation(arg, call, (const Admin__ReserveReq *)msg, NULL, NULL);
 }
 
-/* ---- Release and StopReserved ---- */
+/* ---- Release ---- */
 
 static void
 on_released(int err, const struct fault *f, void *arg)
@@ -226,30 +222,4 @@ void
 srv_release(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	release(change_new(arg, call, NULL, NULL), (const Admin__ReleaseReq *)msg);
-}
-
-static void
-on_stop_stored(int err, const struct fault *f, void *arg)
-{
-	struct change *c = arg;
-
-	if (err == 0)
-		err = srv_stop_watch(c->s, c->call, TAKE_PTR(c->stop));
-	if (err < 0)
-		srv_availability_finish(c->s, c->call, err, f);
-	change_free(c);
-}
-
-void
-srv_stop_reserved(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
-{
-	const Admin__StopReservedReq *req = (const Admin__StopReservedReq *)msg;
-	struct change                *c   = change_new(arg, call, NULL, NULL);
-	int                           r;
-
-	if (c == NULL)
-		return;
-	c->stop = rpc_message_copy(msg);
-	r = c->stop != NULL ? avail_stop_reserved(&c->in, req, &c->edits, &c->fault) : -ENOMEM;
-	change_submit(c, r, on_stop_stored);
 }

@@ -182,7 +182,6 @@ srv_pools_detach(struct srv_pools *s)
 		return;
 	srv_upcall_props_fini(s);
 	srv_pools_fini(s);
-	srv_returns_fini(&s->returns);
 	srv_pool_forget_extents(s);
 }
 

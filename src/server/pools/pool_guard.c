@@ -4,49 +4,6 @@
 #include "common/error_cause.h"
 #include "common/timestamp.h"
 
-/* ---- the end of a drain by dmg 0.3.0 ---- */
-
-int
-srv_returns_note(struct srv_returns *returns, const struct sys_db *db, uint64_t connection,
-		 const char *ranks)
-{
-	_cleanup_(rank_set_fini) struct rank_set named = RANK_SET_INIT, drained = RANK_SET_INIT;
-	struct rank_set                          both = RANK_SET_INIT;
-	int r = rank_set_parse(&named, ranks, NULL) ?: sys_db_drained_ranks(db, false, &drained);
-
-	for (uint64_t rank = 0; r == 0 && rank_set_next(&drained, &rank); rank++)
-		if (rank_set_has(&named, (uint32_t)rank))
-			r = rank_set_add(&both, (uint32_t)rank);
-	if (r < 0 || rank_set_empty(&both)) {
-		rank_set_fini(&both);
-		return r;
-	}
-	rank_set_fini(&returns->v[returns->next].ranks);
-	returns->v[returns->next].ranks      = both;
-	returns->v[returns->next].connection = connection;
-	returns->next                        = (returns->next + 1) % SRV_RETURNS_MAX;
-	return 0;
-}
-
-bool
-srv_returns_has(const struct srv_returns *returns, uint64_t connection, uint32_t rank)
-{
-	for (size_t i = 0; i < SRV_RETURNS_MAX; i++)
-		if (returns->v[i].connection == connection &&
-		    rank_set_has(&returns->v[i].ranks, rank))
-			return true;
-	return false;
-}
-
-void
-srv_returns_fini(struct srv_returns *returns)
-{
-	for (size_t i = 0; i < SRV_RETURNS_MAX; i++)
-		rank_set_fini(&returns->v[i].ranks);
-}
-
-/* ---- pools of a reserved host ---- */
-
 static int
 refuse(const Admin__Reservation *msg, uint32_t rank, struct fault *f)
 {

@@ -92,7 +92,6 @@ struct srv_pools {
 	void               *locate_arg;
 	srv_pool_strays_fn  find_strays;
 	void               *find_strays_arg;
-	struct srv_returns  returns;
 	VEC(struct srv_pool_extent) extents; /* by UUID */
 	srv_label_released_fn    on_label_released;
 	void                    *on_label_released_arg;

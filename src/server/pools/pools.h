@@ -97,8 +97,6 @@ typedef int (*srv_pool_admit_fn)(enum srv_pool_move move, struct rank_set *ranks
 				 void *arg);
 /* server/availability decides that. Call it before a request can arrive. */
 void srv_pools_set_admission(struct srv_pools *s, srv_pool_admit_fn fn, void *arg);
-/* `call` is a SystemStart of these ranks. Its connection may reintegrate those that are drained. */
-void srv_pools_note_start(struct srv_pools *s, const struct rpc_call *call, const char *ranks);
 /* Where a pool's files are, as far as the hosts have answered. */
 struct srv_pool_location {
 	struct rank_set ranks;

@@ -58,7 +58,7 @@ reserve(struct world *w, unsigned host, struct order o)
 	req.n_addresses = 1;
 	if (o.drive && w->leader_admits ? !facts_enter(w, &req) : send_reserve(w, host, req) < 0)
 		return false;
-	w->hosts[host].follow_up = FOLLOW_NOTHING;
+	w->hosts[host].awaits_release = false;
 	return true;
 }
 
@@ -69,12 +69,8 @@ enter(struct world *w, unsigned host, struct order o)
 {
 	note(w, "dmg: reserve h%u", host);
 	o.force = draw(w, 3) == 0;
-	if (!reserve(w, host, o) || o.drive)
-		return;
-	w->hosts[host].follow_up = o.phase == PHASE(DOWN) ? FOLLOW_STOP : FOLLOW_DRAINED;
-	for (EACH_POOL(p))
-		if (o.phase != PHASE(DOWN) && p->leader != 0)
-			(void)pool_change(w, p, AVAIL_POOL_DRAIN, BIT(host), 0);
+	o.drive = true;
+	(void)reserve(w, host, o);
 }
 
 static void
@@ -87,7 +83,7 @@ leave(struct world *w, unsigned host, bool force)
 	note(w, "dmg: exit h%u", host);
 	if (answers)
 		engines_start(w, leader_command(w, AVAIL_CMD_START, BIT(host), true));
-	w->hosts[host].follow_up = answers && !force ? FOLLOW_RELEASE : FOLLOW_NOTHING;
+	w->hosts[host].awaits_release = answers && !force;
 	if (force)
 		(void)leader_release(w, host, true);
 }
@@ -194,16 +190,13 @@ command(struct world *w, unsigned host, unsigned reserved)
 	unsigned choice = draw(w, 28);
 
 	if (choice < 5)
-		enter(w, host, (struct order){KIND(MAINTENANCE), .drive = choice < 3});
+		enter(w, host, (struct order){KIND(MAINTENANCE)});
 	else if (choice < 8)
-		enter(w, host, (struct order){KIND(MAINTENANCE), .degrade = true, .drive = true});
+		enter(w, host, (struct order){KIND(MAINTENANCE), .degrade = true});
 	else if (choice < 10)
-		enter(w, host,
-		      (struct order){KIND(MAINTENANCE), PHASE(DRAINING), .drive = choice == 8});
+		enter(w, host, (struct order){KIND(MAINTENANCE), PHASE(DRAINING)});
 	else if (choice == 10 && host >= REPLICAS)
-		enter(w, host, (struct order){KIND(REMOVAL), PHASE(DRAINING), .drive = true});
-	else if (choice == 11)
-		enter(w, host, (struct order){KIND(RESTART)});
+		enter(w, host, (struct order){KIND(REMOVAL), PHASE(DRAINING)});
 	else if (choice < 14)
 		rolling_restart(w);
 	else if (choice < 19)
@@ -315,8 +308,7 @@ void
 admin_degrade_after_hold(struct world *w)
 {
 	for (unsigned i = 0; i < 2 && w->leader.host != 0; i++) {
-		enter(w, HOSTS - 1,
-		      (struct order){KIND(MAINTENANCE), .degrade = i == 1, .drive = true});
+		enter(w, HOSTS - 1, (struct order){KIND(MAINTENANCE), .degrade = i == 1});
 		run_for(w, SECONDS(10 + draw(w, 80)));
 	}
 }
@@ -334,43 +326,21 @@ admin_maintain_faulty_host(struct world *w)
 	if (w->leader.host != 0)
 		enter(w, host,
 		      (struct order){KIND(MAINTENANCE), drains ? PHASE(DRAINING) : PHASE(DOWN),
-				     .degrade = !drains, .drive = true});
+				     .degrade = !drains});
 	run_for(w, SECONDS(draw(w, 200)));
 	if (when < 2)
 		(when == 0 ? drive_fail : drive_replace)(w, host);
-}
-
-static bool
-is_drained(struct world *w, unsigned rank)
-{
-	for (EACH_POOL(p))
-		if ((p->enabled & BIT(rank)) != 0)
-			return false;
-	return true;
 }
 
 void
 admin_tick(struct world *w)
 {
 	for (unsigned host = 0; host < HOSTS && w->leader.host != 0; host++) {
-		const Admin__Reservation *msg  = w->db.reservations[host];
-		enum follow_up           *next = &w->hosts[host].follow_up;
+		bool *awaits = &w->hosts[host].awaits_release;
 
-		if (msg == NULL)
-			*next = FOLLOW_NOTHING;
-		if (*next == FOLLOW_NOTHING || msg == NULL || draw(w, 2) == 0)
-			continue;
-		if (*next == FOLLOW_STOP) {
-			leader_stop_reserved(w, host);
-			*next = FOLLOW_NOTHING;
-		} else if (*next == FOLLOW_RELEASE && (w->up & BIT(host)) != 0) {
-			if (leader_release(w, host, false) != -ESTALE)
-				*next = FOLLOW_NOTHING;
-		} else if (*next == FOLLOW_DRAINED && is_drained(w, host)) {
-			*next = reserve(w, host, (struct order){msg->kind, PHASE(DRAINED)})
-				    ? FOLLOW_STOP
-				    : FOLLOW_NOTHING;
-		}
+		*awaits &= w->db.reservations[host] != NULL;
+		if (*awaits && draw(w, 2) != 0 && (w->up & BIT(host)) != 0)
+			*awaits = leader_release(w, host, false) == -ESTALE;
 	}
 }
 

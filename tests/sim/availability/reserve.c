@@ -76,16 +76,3 @@ leader_release(struct world *w, unsigned slot, bool force)
 		w->hosts[slot].forced_ms = w->now_ms;
 	return change_commit(w, &c, r);
 }
-
-void
-leader_stop_reserved(struct world *w, unsigned host)
-{
-	char                  *name = TEXT(slot_name(host));
-	Admin__StopReservedReq req  = ADMIN__STOP_RESERVED_REQ__INIT;
-	struct change          c;
-
-	req.names   = &name;
-	req.n_names = 1;
-	change_init(w, &c);
-	(void)change_commit(w, &c, avail_stop_reserved(&c.in, &req, &c.edits, &c.fault));
-}

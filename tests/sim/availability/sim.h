@@ -86,7 +86,6 @@ enum old_rule {
 };
 
 /* What a client does next for a host. */
-enum follow_up { FOLLOW_NOTHING, FOLLOW_STOP, FOLLOW_DRAINED, FOLLOW_RELEASE };
 
 struct host {
 	uint64_t       boot_ms, join_ms, heal_ms; /* when these are due */
@@ -96,7 +95,7 @@ struct host {
 	int64_t        skew_ms;
 	char           uri[32];  /* of its engine */
 	bool           is_blank; /* it boots once without its storage, and is formatted */
-	enum follow_up follow_up;
+	bool           awaits_release; /* dmg has started its rank, and ends the maintenance next */
 	uint32_t       faults;        /* of its engine */
 	uint64_t       dead_ms;       /* for which it could have been excluded from the system */
 	uint64_t       evicted_ms;    /* for which its reservation has waited for nothing */
@@ -352,11 +351,10 @@ void     leader_polled(struct world *w, const struct request *r);
 /* The answer to a pool service that is about to exclude ranks. */
 bool leader_allows_exclusion(struct world *w);
 
-/* ---- reserve.c: Reserve, Release and StopReserved. The results are those of the rules. ---- */
+/* ---- reserve.c: Reserve and Release. The results are those of the rules. ---- */
 
 int  leader_reserve(struct world *w, Admin__ReserveReq req);
 int  leader_release(struct world *w, unsigned slot, bool force);
-void leader_stop_reserved(struct world *w, unsigned host);
 
 /* ---- facts.c ---- */
 

@@ -50,8 +50,7 @@ add_host(unsigned i, unsigned engines)
 	s.host_facts[i].database  = &s.databases[i];
 	s.host_facts[i].copy      = &s.copy;
 	s.host_facts[i].engines   = s.engine_list[i];
-	s.host_facts[i].n_engines = engines;
-	s.host_facts[i].treats_pools = true;
+	s.host_facts[i].n_engines    = engines;
 	s.databases[i].is_leader     = i == 0;
 	s.databases[i].state =
 	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
@@ -270,7 +269,7 @@ the_leader_names_the_steps_and_waits_between_them(void **state)
 	assert_int_equal(health_judge_stop(&s.facts, s.addresses[3], &ranks, &s.text),
 			 HEALTH_REACHED);
 
-	/* A client of release 0.3.0 would stop both. */
+	/* Unless the leader chooses the steps, both count as stopping. */
 	s.reservations[2].drive = s.reservations[3].drive = false;
 	assert_int_equal(health_judge_stop(&s.facts, s.addresses[3], &ranks, &s.text),
 			 HEALTH_BLOCKED);

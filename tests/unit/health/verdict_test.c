@@ -53,7 +53,6 @@ add_host(unsigned i)
 	s.host_facts[i].copy      = &s.copy;
 	s.host_facts[i].engines   = &s.engine_list[i];
 	s.host_facts[i].n_engines = 1;
-	s.host_facts[i].treats_pools = s.host_facts[i].plans_steps = true;
 	s.databases[i].is_leader                                   = i == 0;
 	s.databases[i].state =
 	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
@@ -413,8 +412,6 @@ a_host_keeps_its_treatment(void **state)
 	s.engines[5].state = HEALTH__ENGINE__STATE__STOPPED;
 	assert_int_equal(admit(req, 1U << 5), 0);
 	assert_int_equal(s.admission.granted.phase, ADMIN__RESERVATION__PHASE__DRAINING);
-	s.host_facts[0].treats_pools = false;
-	assert_int_equal(admit(req, 1U << 5), EOPNOTSUPP);
 }
 
 static void
@@ -747,20 +744,6 @@ a_drained_step_needs_the_quorum_of_a_pool_but_not_of_the_servers(void **state)
 	assert_int_equal(judge(plan->name, "0"), HEALTH_REACHED);
 }
 
-static void
-an_older_replica_stops_a_plan_that_it_would_misread(void **state)
-{
-	Admin__Reservation *plan = plan_restart();
-
-	assert_null(health_replica_without_steps(&s.facts));
-	s.host_facts[0].plans_steps = false;
-	assert_ptr_equal(health_replica_without_steps(&s.facts), &s.hosts[0]);
-	assert_int_equal(judge(plan->name, "4"), HEALTH_REACHED);
-	plan->drain = true;
-	assert_int_equal(judge(plan->name, "4"), HEALTH_BLOCKED);
-	assert_reason("replica a:1 runs a release without --drain");
-}
-
 static const char *
 harms_of_excluding(const char *text)
 {
@@ -873,7 +856,6 @@ main(void)
 	    CASE(a_step_waits_for_the_ranks_of_earlier_steps),
 	    CASE(a_step_shrinks_with_what_the_pool_can_spare),
 	    CASE(a_drained_step_needs_the_quorum_of_a_pool_but_not_of_the_servers),
-	    CASE(an_older_replica_stops_a_plan_that_it_would_misread),
 	    CASE(only_a_new_error_stops_a_plan),
 	    CASE(a_plan_does_not_stop_a_rank_that_could_not_start_again),
 	    CASE(only_force_stops_a_host_whose_server_could_not_start_again),

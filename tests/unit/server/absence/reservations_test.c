@@ -140,19 +140,6 @@ release(const char *name, bool force)
 	return commit(avail_release(&x.in, &req, &edits, &x.fault), &edits);
 }
 
-static int
-stop(const char *name, bool restart)
-{
-	Admin__StopReservedReq req = ADMIN__STOP_RESERVED_REQ__INIT;
-	struct avail_edits     edits;
-
-	req.names   = (char *[]){TEXT(name)};
-	req.n_names = 1;
-	req.restart = restart;
-	x.fault     = (struct fault)FAULT_INIT;
-	return commit(avail_stop_reserved(&x.in, &req, &edits, &x.fault), &edits);
-}
-
 /* Gives host a nothing but a reservation by x.req, which the machine has moved to that state. */
 static void
 given(Admin__Reservation__State state)
@@ -395,7 +382,7 @@ a_continued_plan_keeps_its_ranks_and_repeats_its_step(void **state)
 	assert_int_equal(x.table.list.n, 1);
 }
 
-/* ---- Release and StopReserved ---- */
+/* ---- Release ---- */
 
 static void
 a_continued_plan_keeps_its_drain_and_its_number_of_hosts(void **state)
@@ -498,33 +485,11 @@ a_cancellation_ends_the_work_in_every_state_and_keeps_the_maintenance(void **sta
 }
 
 static void
-a_stop_needs_a_reservation_that_lets_the_ranks_go(void **state)
-{
-	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
-	assert_int_equal(stop("a:1", true), 0);
-
-	given(AVAIL_STATE(EXPIRED));
-	assert_int_equal(stop("a:1", false), 0);
-	assert_int_equal(stored("a:1")->state, AVAIL_STATE(CHECKING));
-	assert_int_equal(stop("a:1", false), 0);
-	assert_int_equal(x.n_put, 0);
-
-	given(AVAIL_STATE(CONVERGING));
-	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
-	assert_int_equal(stop("a:1", true), 0);
-	assert_int_equal(x.n_put, 0);
-
-	x.req.phase = PHASE(DRAINING);
-	given(AVAIL_STATE(RESERVED));
-	assert_refused(stop("a:1", false), -ENOENT, "a:1 is not in maintenance");
-}
-
-static void
 a_command_stores_the_pause_of_a_new_reservation(void **state)
 {
 	given(AVAIL_STATE(NEW));
 	assert_false(x.pause);
-	assert_int_equal(stop("a:1", false), 0);
+	assert_int_equal(release("a:1", false), 0);
 	assert_true(x.pause);
 	assert_int_equal(release("a:1", false), 0);
 	assert_false(x.pause);
@@ -552,7 +517,6 @@ main(void)
 	    CASE(a_release_reintegrates_only_running_ranks_that_have_left_their_pools),
 	    CASE(only_force_releases_during_a_stop_or_ends_a_reintegration),
 	    CASE(a_cancellation_ends_the_work_in_every_state_and_keeps_the_maintenance),
-	    CASE(a_stop_needs_a_reservation_that_lets_the_ranks_go),
 	    CASE(a_command_stores_the_pause_of_a_new_reservation),
 	};
 

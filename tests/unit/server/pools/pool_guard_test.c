@@ -130,23 +130,6 @@ teardown(void **state)
 }
 
 static void
-only_the_connection_that_started_a_drained_rank_returns_it(void **state)
-{
-	_cleanup_(srv_returns_fini) struct srv_returns returns = {0};
-
-	assert_int_equal(srv_returns_note(&returns, x.db, 1, "1"), 0);
-	reserve(KIND(MAINTENANCE), PHASE(DRAINED), false);
-	assert_false(srv_returns_has(&returns, 1, 1));
-	assert_int_equal(srv_returns_note(&returns, x.db, 2, "0-1"), 0);
-	for (uint64_t other = 3; other < 3 + SRV_RETURNS_MAX; other++)
-		assert_int_equal(srv_returns_note(&returns, x.db, other, other % 2 ? "0" : ""), 0);
-	assert_true(srv_returns_has(&returns, 2, 1));
-	assert_false(srv_returns_has(&returns, 2, 0));
-	assert_false(srv_returns_has(&returns, 3, 1));
-	assert_false(srv_returns_has(&returns, 4, 1));
-}
-
-static void
 a_pool_with_a_held_rank_that_is_down_is_not_destroyed(void **state)
 {
 	struct sys_pool        with    = {.uuid = {POOL}, .ranks = (char *)"[0-1]"};
@@ -202,7 +185,6 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    TEST(only_the_connection_that_started_a_drained_rank_returns_it),
 	    TEST(a_pool_with_a_held_rank_that_is_down_is_not_destroyed),
 	    TEST(a_held_rank_is_absent_while_it_is_down),
 	    TEST(an_overridden_self_heal_cannot_be_set),
