@@ -89,7 +89,7 @@ struct daosctl_events_extent {
 	bool truncated;
 	/*
 	 * The oldest event from which on none is missing; seq is 1 if none was ever dropped. Zeros for an
-	 * empty history, and from servers of release 0.8.0 or earlier unless the query has got that far.
+	 * empty history.
 	 */
 	uint64_t complete_seq;
 	uint64_t complete_time_ms;

@@ -1,4 +1,4 @@
-/* What each server trusts. DAOS 2.8 and release 0.3.0 do not support this. */
+/* What each server trusts. DAOS 2.8 does not support this. */
 #pragma once
 
 #include <daos_control/control.h>

@@ -198,10 +198,10 @@ groups:
       max by (job, pool, label, tier) (daos_pool_free_bytes)
       or on (job, pool) (daos:pool_free_bytes:max and on (job, pool) daos:pool:listed)
 
-  # Health's figure. Servers up to release 0.6.0 export only the mean.
+  # Health's figure.
   - record: daos:pool_used_ratio:max
     expr: >-
-      max by (job, pool, label, tier) (daos_pool_used_ratio or 1 - daos_pool_free_bytes / daos_pool_size_bytes)
+      max by (job, pool, label, tier) (daos_pool_used_ratio)
       or on (job, pool) (daos:pool_used_ratio:max and on (job, pool) daos:pool:listed)
 
   - alert: DaosPoolFillingUp

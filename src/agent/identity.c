@@ -119,21 +119,6 @@ find_names(struct cfg_list *names, const struct cfg_agent *cfg, uid_t uid, gid_t
 	return r;
 }
 
-/*
- * An embedded engine of 0.8.0 or earlier, which a reexec leaves running, knows the owners of its
- * containers only as NAME@DOMAIN@. They still read and write through their primary group in that form.
- */
-static int
-add_earlier_group(struct cfg_list *names)
-{
-	_cleanup_(freep) char *group = NULL;
-
-	if (!principal_has_domain(names->v[1]))
-		return 0;
-	group = str_format("%s@", names->v[1]);
-	return group == NULL ? -ENOMEM : cfg_list_add(names, group);
-}
-
 int
 agent_identity_pack(const struct cfg_agent *cfg, uid_t uid, gid_t gid, const char *context,
 		    struct drpc_blob **ret, struct fault *f)
@@ -144,9 +129,6 @@ agent_identity_pack(const struct cfg_agent *cfg, uid_t uid, gid_t gid, const cha
 	int                                      r = find_names(&names, cfg, uid, gid, f);
 
 	if (r < 0 || names.n < 2)
-		return r;
-	r = add_earlier_group(&names);
-	if (r < 0)
 		return r;
 	agent_machine_name(machine, sizeof(machine));
 	identity.machinename = machine;

@@ -64,19 +64,9 @@
 #define FOREIGN_SWIM_DEAD  "SWIM marked rank as dead."
 #define FOREIGN_SWIM_ALIVE "SWIM marked rank as alive."
 
-/* Release 0.4.0: its leader refuses an inquiry that names no rank to replace. */
-#define FOREIGN_NO_LOST_RANKS "has 0 lost ranks"
-
-/* Releases up to 0.5.0: a join is refused, because its rank is another host's. */
-#define FOREIGN_RANK_TAKEN "belongs to another host"
-
-/* Releases up to 0.5.0: the result of a rank has no field for these facts. */
+/* This project: the result of a rank has no field for these facts. */
 #define FOREIGN_RANK_UNCHANGED "unchanged: it is not administratively excluded"
 #define FOREIGN_NO_RESULT      "the host gave no result for this rank"
-
-/* Releases up to 0.5.0: the lines of a format's plan that only describe the storage. */
-#define FOREIGN_PLAN_FINDING ": found "
-#define FOREIGN_PLAN_IDLE    ": nothing to do"
 
 /* Earlier releases: the message of a stored system_set_attr event that only deletes. */
 #define FOREIGN_ATTR_DELETE "delete="
@@ -94,9 +84,5 @@
 #define FOREIGN_YAML_SIMPLE_KEY    "simple key"
 #define FOREIGN_YAML_QUOTED        "quoted scalar"
 
-/* OpenSSL 3, for failed handshakes that another host reports as text. */
-#define FOREIGN_TLS_NO_ISSUER   "issuer certificate"
-#define FOREIGN_TLS_SELF_SIGNED "self-signed certificate"
-#define FOREIGN_TLS_UNKNOWN_CA  "alert unknown ca"
+/* OpenSSL 3: the peer refuses this program's certificate. */
 #define FOREIGN_TLS_OWN_REVOKED "alert certificate revoked"
-#define FOREIGN_TLS_REVOKED     "revoked"

@@ -330,7 +330,7 @@ is_in_setting(const char *text, const char *p)
 	return ends_with(text, p, ": [");
 }
 
-/* Older releases do not mark their commands, so a line of theirs that may have one stays as it is. */
+/* Stored texts and upstream's do not mark their commands, so a line that may have one stays as it is. */
 static bool
 is_in_unmarked_advice(const char *text, const char *p)
 {

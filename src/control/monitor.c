@@ -255,7 +255,7 @@ warn_stale(struct daosctl *c, const struct ctl_diagnosis *diagnosis)
 	c->on_stale(text, c->on_stale_arg);
 }
 
-/* Older servers flag no answer, so the replica's present state counts too. */
+/* Upstream's server flags no answer, so the replica's present state counts too. */
 void
 ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request, bool unconfirmed)
 {

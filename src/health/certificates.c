@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "common/foreign_phrases.h"
 #include "health/health_private.h"
 
 #define DAY_S     (24 * 60 * 60LL)
@@ -85,31 +84,13 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 	health_add(run, expired ? HEALTH_CERT_EXPIRED : HEALTH_CERT_EXPIRING, finding);
 }
 
-/* An older collector reports only the text of the TLS library. */
-static Health__Host__TlsFailure
-tls_failure_of(const Health__Host *host)
-{
-	if (host->tls_failure != TLS(NOT_REPORTED))
-		return host->tls_failure;
-	if (strstr(host->error, FOREIGN_TLS_OWN_REVOKED) != NULL)
-		return TLS(OWN_REVOKED);
-	if (strstr(host->error, FOREIGN_TLS_REVOKED) != NULL)
-		return TLS(PEER_REVOKED);
-	if (strstr(host->error, FOREIGN_TLS_UNKNOWN_CA) != NULL)
-		return TLS(OWN_UNTRUSTED);
-	if (strstr(host->error, FOREIGN_TLS_NO_ISSUER) != NULL ||
-	    strstr(host->error, FOREIGN_TLS_SELF_SIGNED) != NULL)
-		return TLS(PEER_UNTRUSTED);
-	return TLS(NONE);
-}
-
 /* A server that fails the handshake is running. With no_answer, the peer was dmg, not the leader. */
 bool
 health_tls_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret)
 {
-	Health__Host__TlsFailure failure = tls_failure_of(host);
+	Health__Host__TlsFailure failure = host->tls_failure;
 
-	if (failure == TLS(NONE) && host->failure != HEALTH__HOST__FAILURE__TLS)
+	if (failure <= TLS(NONE) && host->failure != HEALTH__HOST__FAILURE__TLS)
 		return false;
 	if (failure == TLS(PEER_REVOKED))
 		*ret = FIX_REVOKED_SERVER;
@@ -161,7 +142,7 @@ check_revoked(struct health_run *run, const Health__Host *host, const Health__Ho
 	}
 }
 
-/* 0 if the host did not report it, as older releases do not. */
+/* 0 if the host did not report it. */
 static uint32_t
 ca_digest(const Health__Host *host)
 {

@@ -308,12 +308,11 @@ step_to_empty(struct drive_check *c, const Admin__Reservation *reserved)
 	if (engine == NULL)
 		return (struct health_step)STEP(INSPECT, "follow " BY_FORMAT);
 	health_format_fix(c->text, sizeof(c->text),
-			  "no pool uses the rank; %s%sput a new drive in %.100s, and for another "
+			  "no pool uses the rank; %sput a new drive in %.100s, and for another "
 			  "address see " BY_FORMAT
 			  "; then empty the engine, which erases its drives: " CMD_HARM(
 			      REPLACE_RANKS, "dmg storage format --replace -l {host} --engine-idx "
 					     "%u --wait") "; then: %s" RUN_REINTEGRATE,
-			  engine->can_be_emptied ? "" : "upgrade the servers (docs/upgrade.md); ",
 			  c->runs ? "stop it: " HARM_STOP "; " : "", c->slot, engine->index,
 			  reserved != NULL ? RUN_MAINTENANCE_EXIT_HOST "; " : "");
 	return (struct health_step)STEP(DISCARD_ENGINE, c->text);

@@ -46,10 +46,7 @@ invalid_config(const Health__HostFacts *facts)
 {
 	const Health__ConfigEdit *edit = facts->config_edit;
 
-	if (edit == NULL)
-		return NULL;
-	/* Release 0.9.0 sends only the text. */
-	return edit->prevents_start || str_eq(edit->error, "it has errors") ? edit : NULL;
+	return edit != NULL && edit->prevents_start ? edit : NULL;
 }
 
 static struct health_finding

@@ -78,8 +78,7 @@ ctl_status_is_other_system(const struct rpc_status *s)
 bool
 ctl_status_is_foreign_rank(const struct rpc_status *s)
 {
-	return s->cause == RPC_CAUSE_FOREIGN_RANK ||
-	       strstr(s->message ?: "", FOREIGN_RANK_TAKEN) != NULL;
+	return s->cause == RPC_CAUSE_FOREIGN_RANK;
 }
 
 bool

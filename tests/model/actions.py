@@ -333,8 +333,6 @@ class Administrator:
             if self.all_up():
                 self.rng.choice([self.set_attribute, self.put])()
             result = command.result()
-        if "unknown command" in result.text.lower():  # an older release
-            return
         refused = "did not become idle" in result.text or "is recovering from a crash" in result.text
         lost_quorum = "has found no leader" in result.text or "cannot call the management service" in result.text
         if settled or not (refused or lost_quorum):

@@ -211,7 +211,7 @@ tests:
   - {series: 'daos_health_problems{job="daos",check="POOL_FULL",severity="ERROR"}', values: 1x90}
   - {series: 'daos_health_problems{job="daos",check="CLOCK_SKEW",severity="WARN"}', values: 1x90}
   - {series: 'daos_health_problems{job="daos",check="CERT_EXPIRING",severity="WARN"}', values: 1x90}
-  - {series: 'daos_pool_size_bytes{job="daos",pool="p",label="tank",tier="scm"}', values: 1000x90}
+  - {series: 'daos_pool_used_ratio{job="daos",pool="p",label="tank",tier="scm"}', values: 0.7+0.001x90}
   - {series: 'daos_pool_free_bytes{job="daos",pool="p",label="tank",tier="scm"}', values: 300-1x90}
   - {series: 'daos_certificate_expiry_timestamp_seconds{job="daos",certificate="ca"}', values: 2000000x90}
   - {series: 'daos_certificate_expiry_timestamp_seconds{job="daos",certificate="server"}', values: 60x90}

@@ -109,8 +109,8 @@ static const struct cli_page pages[] = {
 	 "change. The event history then names the holder with each change that they make. "
 	 "Keep NAME.crt, so that you can revoke it.\n"
 	 "A viewer can only read. The role pools can also create, change and destroy the pools "
-	 "whose labels begin with PREFIX, including those that exist already. Servers of "
-	 "release 0.8.0 or earlier, and upstream's, refuse that role.",
+	 "whose labels begin with PREFIX, including those that exist already. "
+	 "Upstream's server refuses that role.",
      .examples =
 	 "daos_server cert issue /var/lib/daos-ca --role admin --name alice\n"
 	 "# For a scheduler\n"

@@ -125,33 +125,13 @@ add_heading(const struct printer *x, size_t i)
 
 /* ---- the same problem of several pools ---- */
 
-/* A leader of release 0.5.0 or earlier calls reasons similar even if their fixes differ. */
-static bool
-have_same_actions(const struct printer *x, size_t a, size_t b)
-{
-	const char *left  = daosctl_health_advice(x->report, a),
-		   *right = daosctl_health_advice(x->report, b);
-
-	while (*left != '\0' && strncmp(left, right, strcspn(left, "\t") + 1) == 0) {
-		left += strcspn(left, "\n");
-		right += strcspn(right, "\n");
-		left += *left != '\0';
-		right += *right != '\0';
-	}
-	return *left == '\0' && *right == '\0';
-}
-
 static bool
 is_alike(const struct printer *x, size_t i, size_t first)
 {
 	size_t group = daosctl_health_similar_to(x->report, first);
 
-	if (x->printed[i])
-		return false;
-	if (daosctl_health_similar_to(x->report, i) !=
-	    (group != DAOSCTL_HEALTH_NONE ? group : first))
-		return false;
-	return have_same_actions(x, first, i);
+	return !x->printed[i] && daosctl_health_similar_to(x->report, i) ==
+				     (group != DAOSCTL_HEALTH_NONE ? group : first);
 }
 
 static bool

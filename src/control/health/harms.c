@@ -9,7 +9,7 @@
 #include "health/exclusion.h"
 #include "health/planned.h"
 
-#define LIMIT_MS 2000 /* only a server that hangs, or one up to release 0.10.0, uses it up */
+#define LIMIT_MS 2000 /* only a server that hangs uses it up */
 
 void
 ctl_harms_fini(struct ctl_harms *h)

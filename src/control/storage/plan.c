@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "common/foreign_phrases.h"
 #include "control/control_private.h"
 #include "control/storage/format.h"
 #include "plan/plan.pb-c.h"
@@ -14,19 +13,6 @@ struct plans {
 	struct ctl_fold *fold;
 	bool             has_steps;
 };
-
-/* Whether a plan does more than describe the storage. */
-static bool
-has_steps(const Plan__FormatPlanResp *m)
-{
-	if (m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__UNKNOWN)
-		return m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
-	for (size_t i = 0; i < m->n_lines; i++)
-		if (strstr(m->lines[i], FOREIGN_PLAN_FINDING) == NULL &&
-		    strstr(m->lines[i], FOREIGN_PLAN_IDLE) == NULL)
-			return true;
-	return false;
-}
 
 static void
 take_plan(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
@@ -44,7 +30,7 @@ take_plan(const char *host, const struct rpc_status *status, const ProtobufCMess
 		ctl_fold_status(fold, host, status);
 		return;
 	}
-	plans->has_steps |= has_steps(m);
+	plans->has_steps |= m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
 	lines = ctl_arena_alloc(a, m->n_lines, sizeof(*lines));
 	for (size_t i = 0; lines != NULL && i < m->n_lines; i++) {
 		lines[i] = ctl_arena_text(a, m->lines[i]);

@@ -125,7 +125,6 @@ note_gap(struct reader *r, uint64_t from_ms, uint64_t next, uint64_t until_ms)
 	if (until_ms >= MAX(req->since_ms, r->replay_ms) &&
 	    (req->until_ms == 0 || from_ms <= req->until_ms))
 		r->extent.truncated = true;
-	/* Older servers do not say where the history begins. */
 	if (next > r->extent.complete_seq) {
 		r->extent.complete_seq     = next;
 		r->extent.complete_time_ms = until_ms;

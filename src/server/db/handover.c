@@ -94,7 +94,6 @@ srv_db_save(const struct srv_db *s, Handover__Database *ret)
 	ret->serving        = srv_db_is_serving(s);
 	ret->applied_index  = info.last_applied;
 	ret->is_fresh       = s->life.view.is_fresh && info.n_servers == 0;
-	ret->is_replacement = s->life.view.is_replacement; /* for release 0.3.0 */
 	ret->had_database   = s->life.view.had_database || info.n_servers > 0;
 	ret->retired        = s->life.state == SRV_LIFE_RETIRED;
 }

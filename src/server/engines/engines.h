@@ -41,7 +41,7 @@ struct har_harness *srv_engines_harness(const struct srv_engines *s);
 int srv_engines_subscribe_ready(struct srv_engines *s, loop_fn fn, void *arg);
 /* Sets the one callback that runs when the storage of engine 0 is mounted. */
 void srv_engines_on_storage(struct srv_engines *s, srv_storage_cb cb, void *arg);
-/* Sets the one callback for answers to joins. info is NULL after a refusal, and from older leaders. */
+/* Sets the one callback for answers to joins. info is NULL after a refusal, and from upstream's leader. */
 typedef void (*srv_join_cb)(const Admin__SystemInfo *info, void *arg);
 void srv_engines_on_join(struct srv_engines *s, srv_join_cb cb, void *arg);
 /* Whether the engine's latest format had --new-rank. A restart of the server forgets it. */

@@ -51,8 +51,7 @@ back_off(struct srv_event_peer *p, enum srv_peer_state state)
 static void
 call_failed(struct srv_event_peer *p, const struct rpc_status *status)
 {
-	bool excused = status->code == RPC_UNIMPLEMENTED ||
-		       (status->code == RPC_RESOURCE_EXHAUSTED && !status->local);
+	bool excused = status->code == RPC_RESOURCE_EXHAUSTED && !status->local;
 	char text[1200];
 
 	if (p->failures == 0)

@@ -11,7 +11,7 @@
 struct srv_host;
 struct srv_next_start;
 
-#define SRV_CONFIG_HAS_ERRORS "it has errors" /* as health knows it from release 0.9.0 */
+#define SRV_CONFIG_HAS_ERRORS "it has errors"
 
 /* What the state loop knows. */
 struct srv_start_question {

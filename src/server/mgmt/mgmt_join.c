@@ -25,7 +25,6 @@
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
 #include "server/releases/releases.h"
-#include "server/request/join_refusal.h"
 #include "system/defect.h"
 
 /* Between batches that follow each other: grows by a step each, and this many joins end it. */
@@ -239,7 +238,7 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 				  "that server in maintenance (docs/maintenance.md)",
 				  o->fault.description, j->s->host->net.replica_addr);
 	if (owner != NULL)
-		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
+		fault_wrap(&f, "rank %u belongs to another host (%s)", owner->rank, owner->addr);
 	join_fail_with(j, -EPERM, &f, owner != NULL ? RPC_CAUSE_FOREIGN_RANK : RPC_CAUSE_NONE);
 }
 

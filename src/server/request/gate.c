@@ -13,9 +13,10 @@
 #include "common/version.h"
 #include "rpc/policy.h"
 #include "server/request/call.h"
-#include "server/request/join_refusal.h"
 #include "server/request/pool_scope.h"
 #include "system/generation.h"
+
+#define OTHER_SYSTEM_TEXT "system identity mismatch"
 
 /* ---- version ---- */
 
@@ -115,9 +116,8 @@ static void
 refuse_command(const char *own, const char *caller, struct fault *f)
 {
 	fault_set(f, FAULT_SERVER_OTHER_SYSTEM,
-		  SRV_TEXT_OTHER_SYSTEM
-		  ": the host belongs to system %s, but the request came from "
-		  "system %s",
+		  OTHER_SYSTEM_TEXT ": the host belongs to system %s, but the request came from "
+				    "system %s",
 		  own, caller);
 	fault_resolve(f, "the host was left unchanged; " MARK_FIX
 			 "check that dmg talks to the system that you mean, then run: " CMD(
@@ -128,8 +128,7 @@ static void
 refuse_host(const char *own, const char *caller, const char *address, struct fault *f)
 {
 	fault_set(f, FAULT_SERVER_OTHER_SYSTEM,
-		  SRV_TEXT_OTHER_SYSTEM
-		  ": the calling host belongs to system %s, but %s to system %s",
+		  OTHER_SYSTEM_TEXT ": the calling host belongs to system %s, but %s to system %s",
 		  caller, str_empty(address) ? "the server that it asked" : address, own);
 	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = "?"),
 		     "name the replicas of system %s in mgmt_svc_replicas of the calling host",
@@ -217,23 +216,21 @@ check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
 			return false;
 		}
 		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
-			  SRV_TEXT_OTHER_SYSTEM
-			  ": the host follows database %s, but the request came "
-			  "from database %s",
+			  OTHER_SYSTEM_TEXT ": the host follows database %s, but the request came "
+					    "from database %s",
 			  db_ref_text(self->followed, own), db_ref_text(q->database, theirs));
 	} else if (rpc_policy_has(p, RPC_POLICY_ERASES) && is_from_server(q) && q->system_id != 0 &&
 		   q->database.id == 0 && self->followed.number > 0) {
 		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
-			  SRV_TEXT_OTHER_SYSTEM
-			  ": the host follows database %s, and a leader of an "
-			  "earlier release does not say which one it holds",
+			  OTHER_SYSTEM_TEXT ": the host follows database %s, and a leader of an "
+					    "earlier release does not say which one it holds",
 			  db_ref_text(self->followed, own));
 	} else if (p->admission >= RPC_ADMIT_REPLICA && !rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM) &&
 		   (is_order ? db_ref_differs(q->database, self->database)
 			     : !db_ref_may_follow(q->database, self->database))) {
 		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
-			  SRV_TEXT_OTHER_SYSTEM ": the request is for database %s, but %s holds "
-						"database %s",
+			  OTHER_SYSTEM_TEXT ": the request is for database %s, but %s holds "
+					    "database %s",
 			  db_ref_text(q->database, theirs), self->address,
 			  db_ref_text(self->database, own));
 	} else {

@@ -108,12 +108,11 @@ servers_that_refuse_a_handshake_need_no_start(void **state)
 	hosts[2].failure = HEALTH__HOST__FAILURE__TLS;
 	hosts[2].facts   = NULL;
 	facts.no_answer  = true;
-	hosts[2].error =
-	    TEXT("tlsv1 alert unknown ca; the peer refuses this program's certificate");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OWN_UNTRUSTED;
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "that the servers do not trust"), 1);
-	hosts[2].error = TEXT("handshake failed: unable to get local issuer certificate");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_PEER_UNTRUSTED;
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "that this host does not trust"), 1);
-	hosts[2].error = TEXT("handshake failed: certificate has expired");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OTHER;
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "clocks"), 1);
 }
 

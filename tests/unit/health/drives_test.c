@@ -64,7 +64,6 @@ add_host(unsigned i)
 	s.databases[i].is_leader = i == 0;
 	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
 	s.engines[i].state                                    = HEALTH__ENGINE__STATE__READY;
-	s.engines[i].can_be_emptied                           = true;
 	s.ranks[i].state                                      = TEXT("joined");
 	s.ranks[i].fault_domain                               = s.domains[i];
 	s.engine_list[i]                                      = &s.engines[i];
@@ -449,8 +448,6 @@ drain_and_exclusion_warn(void)
 	struct rank_range                                        rank  = {LAST, LAST};
 	bool                                                     warns = false;
 
-	for (unsigned i = 0; i < HOSTS; i++)
-		s.host_facts[i].treats_pools = true;
 	req.addresses   = &s.hosts[LAST].address;
 	req.n_addresses = 1;
 	req.phase       = ADMIN__RESERVATION__PHASE__DRAINING;
@@ -563,8 +560,6 @@ other_drives_are_replaced_by_a_drain_and_a_format(void **state)
 	assert_fix("DEVICE_FAULTY", "--ranks 3; put a new drive in 0000:81:00.0");
 	assert_fix("DEVICE_FAULTY", "format --replace -l node3:10001 --engine-idx 0 --wait; then: "
 				    "dmg system reintegrate --ranks 3");
-	s.engines[LAST].can_be_emptied = false;
-	assert_fix("DEVICE_FAULTY", "no pool uses the rank; upgrade the servers");
 }
 
 static void
