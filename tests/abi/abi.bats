@@ -35,6 +35,10 @@ notices_resized() {
 	notices_resized daos_control daosctl_maintenance_req # 0.3.0
 }
 
+@test "the programs take the latest release for the previous one" {
+	grep -Fx "#define RELEASE_PREVIOUS \"${BASELINE##*/}\"" "$SOURCE_DIR/src/common/release.h"
+}
+
 @test "each release of the compatibility page is checked" {
 	diff <(sed -En 's/^\| ([0-9.]+) \| ([0-9a-f]{7}) .*/\1 \2/p' "$SOURCE_DIR/docs/compatibility.md") \
 		<(awk '/^[0-9]/ { print $1, substr($2, 1, 7) }' "$SOURCE_DIR/tests/releases.txt")

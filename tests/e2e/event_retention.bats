@@ -1,13 +1,11 @@
 #!/usr/bin/env bats
-# More pools come and go than the event history holds. Host 3 runs release 0.8.0 at first, if that is built.
+# More pools come and go than the event history holds.
 # shellcheck disable=SC2119
 bats_require_minimum_version 1.5.0
 load lib
 load reexec
 
 teardown() { end_hosts; }
-
-PREVIOUS_BIN=$TOP/build-releases/0.8.0/bin
 
 # holds JQ_CONDITION OPTION...
 holds() { [ "$(dmg_json system events "${@:2}" | jq ".response // empty | $1")" = true ]; }
@@ -18,15 +16,6 @@ leads() { [ "$(leader_host)" = "$1" ]; }
 lead_from() {
 	leads "$1" || dmg system replica transfer "$NET.$1:$PORT"
 	wait_until 30 leads "$1"
-}
-start_from() {
-	BIN=$1 use_installed_programs
-	PATH=$INSTALLED:$PATH start_installed --auto-format
-}
-upgrade_host() {
-	local INSTALLED=$H/bin
-	upgrade
-	reexec
 }
 run_jobs() {
 	local i
@@ -40,14 +29,7 @@ keeps_the_changes() {
 }
 
 @test "short-lived pools do not push out the changes of the system, and a query says where the history begins" {
-	local third=$PREVIOUS_BIN
-	[ -x "$third/daos_server" ] || third=$BIN
-	new_hosts 3 3
-	on 1 start_from "$BIN"
-	on 2 start_from "$BIN"
-	on 3 start_from "$third"
-	await_ranks 3
-	wait_until 60 replicas_added 2
+	new_hosts_system 3 3
 	lead_from 1
 	dmg system set-attr site:north
 	dmg system exclude --ranks 2
@@ -70,7 +52,7 @@ keeps_the_changes() {
 
 	lead_from 2
 	keeps_the_changes
-	on 3 upgrade_host
+	on 3 reexec
 	run_jobs 1051 1051
 	wait_until 90 has_archive 3
 	lead_from 3

@@ -23,9 +23,8 @@ if bats.found()
   endforeach
   # The one case of previous_release.bats that the gate has.
   if get_option('b_sanitize') == 'none'
-    latest_release = import('fs').read('../releases.txt').strip().split('\n')[-1].split()[0]
     test('e2e/upgrade', isolated, suite: 'e2e', protocol: 'tap', timeout: 900, priority: 5, depends: bin_targets + [steady_load],
-      args: [bats.full_path(), '--tap', '--filter', '^' + latest_release + ': three hosts move', files('previous_release.bats')],
+      args: [bats.full_path(), '--tap', '--filter', '^three hosts move', files('previous_release.bats')],
       env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
   endif
 endif

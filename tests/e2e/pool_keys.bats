@@ -242,23 +242,3 @@ verdicts() { cut -d' ' -f1,2 "$@"; }
 		rm "$H"/certs/odd.*
 	done
 }
-
-@test "the previous release refuses every method" {
-	local previous=${PREVIOUS_BIN:-$TOP/build-releases/0.8.0/bin}
-	[ -x "$previous/daos_server" ] || skip "release 0.8.0 is not built; scripts/build-release 0.8.0 builds it"
-	BIN=$previous PATH=$previous:$PATH new_system
-	issue_slurm
-	dmg pool create --scm-size 32M job-1
-	every_rpc slurm "$(uuid_of job-1)" >"$H/answers"
-	[ "$(grep -c ' denied ' "$H/answers")" -gt 90 ]
-	[ "$(grep -cvE '^\w+ (denied|unimplemented) ' "$H/answers")" = 0 ]
-	fails 'release does not know the role' slurm pool destroy job-1
-	fails '"cause": "not-permitted"' slurm -j pool list
-
-	# Its dmg works with these servers.
-	stop_server
-	start_server
-	await_ranks 1
-	DMG=$previous/dmg refused pool create --scm-size 32M tank
-	DMG=$previous/dmg slurm pool destroy job-1
-}

@@ -423,6 +423,30 @@ while True:
 	server_alive
 }
 
+@test "a release before the previous one is refused, and health and maintenance name the way on" {
+	local release way='stop all servers, install this release on all, and start them again'
+	new_host
+	use_installed_programs
+	release=$("$BIN/daos_server" -j version | jq -r .response.project_version)
+	LC_ALL=C sed "s/${release//./\\.}/0.10.0/g" "$BIN/daos_server" | install_script
+	start_installed --auto-format
+	await_ranks 1
+	dmg pool create --scm-size=32MB tank
+	upgrade
+	refused "the running server has release 0.10.0, which is older than"
+	[[ $output == *"$way"* ]]
+	run ! dmg system health
+	[[ $output == *SERVER_UNSUPPORTED*'release 0.10.0'*"$way"* ]]
+	run -1 dmg system rolling-restart
+	[[ $output == *'runs release 0.10.0'*"$way"* ]]
+
+	stop_server
+	start_installed
+	await_ranks 1
+	wait_until 30 dmg pool query tank
+	reexec
+}
+
 @test "a host that is no replica fails the command while the replicas refuse its certificates" {
 	local engine
 	new_hosts_system 2 1

@@ -5,7 +5,7 @@
 # shellcheck source=tests/install/hosts-files.sh
 . "$top/tests/install/hosts-files.sh"
 
-hosts_release=0.10.0
+hosts_release=$(awk '/^[0-9]/ { last = $1 } END { print last }' "$top/tests/releases.txt")
 hosts_suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release) # for which the packages are built
 declare -gA hosts_address=([host1]=192.0.2.1 [host2]=192.0.2.2 [host3]=192.0.2.3 [host4]=192.0.2.4
 	[control]=192.0.2.10 [client1]=192.0.2.11)

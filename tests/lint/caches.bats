@@ -5,7 +5,7 @@ bats_require_minimum_version 1.5.0
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	export XDG_CACHE_HOME=$PWD/cache CCACHE_DIR=$PWD/ccache CCACHE_CONFIGPATH=/dev/null
-	mkdir -p a/{scripts,include,src/cmd,tests/release-patches}
+	mkdir -p a/{scripts,include,src/cmd,tests}
 	cp "$SOURCE_DIR"/scripts/{build-release,lib.sh} a/scripts/
 	printf '%s\n' "project('p', 'c')" "subdir('src/cmd')" >a/meson.build
 	printf "option('%s', type: 'string')\n" tests spdk >a/meson_options.txt
@@ -27,11 +27,11 @@ setup() {
 
 builds() { wc -l <builds; }
 
-# patch_status VALUE: for the release, in checkout b.
-patch_status() {
+# release_status VALUE: checkout b gets another commit for the release.
+release_status() {
 	echo "#define STATUS $1" >b/include/status.h
-	git -C b diff >b/tests/release-patches/status.patch
-	sed 's/$/ status.patch/' a/tests/releases.txt >b/tests/releases.txt
+	git -C b -c user.name=A -c user.email=a@example.com -c commit.gpgsign=false commit --quiet -m status include
+	echo "1.0 $(git -C b rev-parse HEAD)" >b/tests/releases.txt
 }
 
 @test "two checkouts that need a release at the same time build it once, and a damaged entry again" {
@@ -48,12 +48,12 @@ patch_status() {
 	run -3 b/build-releases/1.0/bin/dmg
 }
 
-@test "another patch gives another entry, and a failed build leaves none" {
+@test "another commit gives another entry, and a failed build leaves none" {
 	b/scripts/build-release 1.0
-	patch_status 4
+	release_status 4
 	b/scripts/build-release 1.0
 	run -4 b/build-releases/1.0/bin/dmg
-	patch_status undeclared
+	release_status undeclared
 	run -1 b/scripts/build-release 1.0
 	run -1 b/scripts/build-release 1.0
 	[[ $output == *'compilation failed'* && ! -e b/build-releases/1.0/bin ]]

@@ -93,7 +93,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	grep -w rpm installed
 }
 
-@test "the gate builds only the latest release" {
+@test "only the latest release is built" {
 	install /dev/stdin scripts/build-release <<<'echo "$*" >releases'
 	printf '%s\n' '# version commit' '0.1.0 a' '0.2.0 b' '0.3.0 c' >tests/releases.txt
 	printf "test('e2e/%s', note, protocol: 'tap', args: 'old', suite: 'old')\n" previous_release upgrade >>tests/meson.build
@@ -101,8 +101,9 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	echo 'extended e2e/*' >>tests/tiers.txt
 	run -0 scripts/test --gate --quick
 	[ "$(<releases)" = 0.3.0 ]
+	rm releases
 	run -0 scripts/test --quick old
-	[ "$(<releases)" = "0.2.0 0.3.0" ]
+	[ "$(<releases)" = 0.3.0 ]
 }
 
 # The programs that get the campaign's seed note their arguments in `seeded`.
@@ -227,7 +228,7 @@ mock_seeded_programs() {
 
 @test "earlier releases are built for their test alone, and only a missing history is no failure" {
 	cp "$SOURCE_DIR/scripts/build-release" scripts/
-	cp "$SOURCE_DIR/tests/releases.txt" tests/
+	echo '0.3.0 70e7f8b' >tests/releases.txt
 	echo "test('e2e/previous_release', note, protocol: 'tap', args: 'previous', suite: 'old')" >>tests/meson.build
 	run -0 scripts/test --quick unit
 	[[ $output != *history* ]]

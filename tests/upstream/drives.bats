@@ -347,10 +347,8 @@ reuse_drive() {
 	[ "$(device_uuids 1 '.ctrlr.dev_state == "NEW"')" = "$(drive_uuid 1 ssd3)" ]
 }
 
-@test "drives: release 0.5.0 with a faulty drive and a drained host moves on by reexec, and both end" {
-	[ -x "$TOP/build-releases/0.5.0/bin/daos_server" ] || skip "needs scripts/build-release 0.5.0"
+@test "drives: a server without a record of its drives takes a faulty drive and a drained host over, and both end" {
 	new_site 4 upstream
-	cp "$TOP"/build-releases/0.5.0/bin/daos_server "$PROGRAMS"
 	start_site ours
 	export NO_FORMAT=1
 	create_pool -P rd_fac:1 tank
@@ -358,9 +356,9 @@ reuse_drive() {
 	fill tank box RP_2GX
 	rank=$(rank_of 3)
 	fail_drive
-	wait_until 60 "$TOP"/build-releases/0.5.0/bin/dmg -o "$H/conf/control.yml" system maintenance enter "$(address 4)" --drain
+	wait_until 60 dmg system maintenance enter "$(address 4)" --drain
 
-	cp --remove-destination "$BIN/daos_server" "$PROGRAMS"
+	find "$H" -name superblock.drives -delete
 	for host in 1 2 3 4; do
 		server_command $host reexec
 	done
@@ -371,6 +369,5 @@ reuse_drive() {
 	dmg system maintenance exit "$(address 3)"
 	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
 	wait_until 240 is_rebuilt tank 0
-	follow ENGINE_UNCORRECTED 'dmg system rolling-restart'
 	ends_whole
 }

@@ -100,13 +100,11 @@ is_requested() { [ "$(wc -l <"$H/requests")" = "$1" ] || ! kill -0 "$2"; }
 fix_of() { dmg_json system health | jq -r --arg id "$1" '.response.problems[]? | select(.id == $id) | .fix' || true; }
 advises() { [[ $(fix_of "$1") == *"$2"* ]]; }
 
-@test "a system of 0.6.0 gets the corrections by a reexec and what health advises" {
+@test "a system without corrections gets them by a reexec and what health advises" {
 	needs_defect stale-reads
-	local previous=$TOP/build-releases/0.6.0/bin host
-	[ -x "$previous/daos_server" ] || skip 'release 0.6.0 is not built; scripts/build-release 0.6.0 builds it'
-	BATCHED=0 BIN=$previous busy_site 5
-	cp "$BIN/daos_server" "$PROGRAMS/new"
-	mv "$PROGRAMS/new" "$PROGRAMS/daos_server"
+	local host
+	UNCORRECTED=1 busy_site 5
+	each_host config_set /^disable_engine_corrections/d
 	for host in 1 2 3 4 5; do
 		server_command $host reexec
 	done

@@ -158,19 +158,16 @@ leader_has_changed() { [ "$(leader_host)" != "$1" ]; }
 	is_intact tank later
 }
 
-@test "a hold and a degraded host of release 0.4.0 move by reexec, and both end" {
-	local previous=$TOP/build-releases/0.4.0/bin i
-	[ -x "$previous/daos_server" ] || skip 'release 0.4.0 is not built; scripts/build-release 0.4.0 builds it'
-	BIN=$previous start_six
+@test "a hold and a degraded host outlast a reexec, and both end" {
+	local i
+	start_six
 	pool_of held rd_fac:0,svc_rf:1 1 2 3 6
 	pool_of tank rd_fac:1,svc_rf:1 1 2 3 4 5
 	store held box --file-oclass SX
 	store tank mirrored --file-oclass RP_2G2 --dir-oclass RP_2G1
-	DMG=$previous/dmg dmg system maintenance enter "$(member 5 addr)" --degrade
-	DMG=$previous/dmg dmg system maintenance enter "$(member 6 addr)" --force
+	dmg system maintenance enter "$(member 5 addr)" --degrade
+	dmg system maintenance enter "$(member 6 addr)" --force
 
-	cp "$BIN/daos_server" "$PROGRAMS/new"
-	mv "$PROGRAMS/new" "$PROGRAMS/daos_server"
 	for i in 1 2 3 4 5 6; do
 		server_command "$i" reexec
 	done
