@@ -95,7 +95,6 @@ har_instance_save(const struct har_instance *i, struct har_saved *ret)
 		har_superblock_format(&i->sb, &ret->superblock);
 	e->superblock          = (char *)strbuf_str(&ret->superblock);
 	e->last_error          = (char *)i->last_error;
-	e->storage_in_doubt    = i->doubt;
 	e->format_done         = i->format_done;
 	e->replace             = i->replace;
 	e->check_mode          = i->check_mode;
@@ -265,7 +264,6 @@ har_instance_restore(struct har_instance *i, const Handover__Engine *saved, stru
 	if (r < 0)
 		return r;
 	(void)snprintf(i->last_error, sizeof(i->last_error), "%s", saved->last_error);
-	i->doubt           = saved->storage_in_doubt;
 	i->format_done     = saved->format_done;
 	i->replace         = saved->replace;
 	i->check_mode      = saved->check_mode;

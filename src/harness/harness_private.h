@@ -63,7 +63,6 @@ struct har_instance {
 	bool want_start;      /* start when stopped and no worker is busy */
 	bool want_check_mode; /* of that start */
 	bool format_done;     /* a format was reported before the instance asked */
-	bool doubt;           /* whether it needs a format; handed over by releases up to 0.8.0 */
 	bool is_held;         /* in PREPARING, until har_harness_release_starts() */
 	bool give_up;         /* a stop came while a worker was busy for the start */
 

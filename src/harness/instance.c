@@ -267,7 +267,6 @@ check_done(struct har_instance *i, struct har_work *w)
 	}
 	i->has_superblock = false;
 	i->sb             = (struct har_superblock){.rank = DAOS_RANK_NIL};
-	i->doubt          = false;
 	set_state(i, HAR_STATE_AWAIT_FORMAT);
 	if (cb->on_await_format != NULL)
 		cb->on_await_format(i, w->need_scm ? "SCM" : "Metadata", cb->arg);

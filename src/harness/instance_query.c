@@ -22,7 +22,7 @@ har_instance_state(const struct har_instance *i)
 bool
 har_instance_is_unformatted(const struct har_instance *i)
 {
-	return i->state == HAR_STATE_AWAIT_FORMAT && !i->doubt;
+	return i->state == HAR_STATE_AWAIT_FORMAT;
 }
 
 uint32_t
