@@ -36,10 +36,6 @@ deb_control() {
 		echo "Recommends: logrotate"
 		echo "Conflicts: daos-client"
 		;;
-	hwprobe)
-		# Server packages before this version contain the program. With Replaces, a downgrade would lose it.
-		echo "Conflicts: $name-server (<< 2.8.0+git20261225185836)"
-		;;
 	admin)
 		depends+=", libmicrohttpd12" # dmg console loads it at run time
 		echo "Recommends: jq" # for reboot-hosts
