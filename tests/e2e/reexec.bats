@@ -424,21 +424,22 @@ while True:
 }
 
 @test "a release before the previous one is refused, and health and maintenance name the way on" {
-	local release way='stop all servers, install this release on all, and start them again'
+	local release old way='stop all servers, install this release on all, and start them again'
 	new_host
 	use_installed_programs
-	release=$("$BIN/daos_server" -j version | jq -r .response.project_version)
-	LC_ALL=C sed "s/${release//./\\.}/0.10.0/g" "$BIN/daos_server" | install_script
+	release=$("$BIN/daos_server" -j version --build | jq -r .response.project_version)
+	old=${release//[1-9]/0} # of the same length
+	LC_ALL=C sed "s/${release//./[.]}/$old/g" "$BIN/daos_server" | install_script
 	start_installed --auto-format
 	await_ranks 1
 	dmg pool create --scm-size=32MB tank
 	upgrade
-	refused "the running server has release 0.10.0, which is older than"
+	refused "the running server has release $old, which is older than"
 	[[ $output == *"$way"* ]]
 	run ! dmg system health
-	[[ $output == *SERVER_UNSUPPORTED*'release 0.10.0'*"$way"* ]]
+	[[ $output == *SERVER_UNSUPPORTED*"release $old"*"$way"* ]]
 	run -1 dmg system rolling-restart
-	[[ $output == *'runs release 0.10.0'*"$way"* ]]
+	[[ $output == *"runs release $old"*"$way"* ]]
 
 	stop_server
 	start_installed

@@ -79,13 +79,12 @@ the_fix_names_whose_certificate_is_revoked(void **state)
 	hosts[2].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
 	hosts[2].failure = HEALTH__HOST__FAILURE__TLS;
 	hosts[2].facts   = NULL;
-	hosts[2].error   = TEXT("handshake failed: certificate has expired");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OTHER;
 	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "clocks"), 1);
-	hosts[2].error = TEXT("handshake failed: certificate revoked");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_PEER_REVOKED;
 	assert_int_equal(
 	    count(HEALTH_SERVER_UNREACHABLE, "on these hosts, install a server certificate"), 1);
-	hosts[2].error =
-	    TEXT("alert certificate revoked; this program's certificate has been revoked");
+	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OWN_REVOKED;
 	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "the leader"), 1);
 	facts.no_answer = true;
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "your certificate is revoked"), 1);
