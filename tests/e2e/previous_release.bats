@@ -147,12 +147,14 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	previous_dmg pool extend tank --ranks "$(rank_at 4)"
 	before=$(incarnations)
 	previous_dmg system maintenance enter "$NET.4" --drain
-	ln -sf /bin/false "$H/2/bin/daos_engine" # until the upgrade
+	on 2 config_set 's/^  log_mask: INFO/&\n  env_vars: [D_LOG_SIZE=huge]/' # its engine fails to start, until the upgrade
+	on 2 reexec
 	run -1 previous_dmg system rolling-restart --ranks "$(rank_at 1),$(rank_at 2)"
 	echo "$output"
 	previous_dmg system maintenance enter "$NET.3" --force
 	is_reserved 'maintenance/drained maintenance/reserved restart/reserved rolling_restart/reserved'
 
+	on 2 config_set /D_LOG_SIZE/d
 	each_host move_to "$BIN"
 	dmg system maintenance exit "$NET.3"
 	dmg system rolling-restart
