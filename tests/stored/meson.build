@@ -1,5 +1,7 @@
 if bats.found()
-  test('compat/stored', isolated, args: [bats.full_path(), '--tap', files('stored.bats')], suite: 'compat', protocol: 'tap',
-    timeout: 900, priority: 5, depends: bin_targets,
-    env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
+  foreach name : ['stored', 'releases']
+    test('compat/' + name, isolated, args: [bats.full_path(), '--tap', files(name + '.bats')], suite: 'compat', protocol: 'tap',
+      timeout: 900, priority: 5, depends: bin_targets,
+      env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
+  endforeach
 endif

@@ -6,32 +6,6 @@
 setup() { new_stored_hosts; }
 teardown() { end_hosts; }
 
-replicas_agree() {
-	dmg_json system replica list | jq -e '[.response.replicas[].checksum] | length == 3 and (unique | length == 1)'
-}
-
-start_and_compare() {
-	each_host start_server
-	await_ranks 3
-	wait_until 60 replicas_agree
-	# The stored container admits only its owner, who is root.
-	[ $EUID = 0 ] || wait_until 60 dmg container set-owner tank box --user "$(id -un)@"
-	wait_until 60 kv list tank box
-	diff "$BATS_TEST_DIRNAME/$1.txt" <(describe_system)
-}
-
-opens_whole() {
-	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/$1.tar.gz"
-	start_and_compare "$1"
-	dmg pool create --scm-size=64MB --nvme-size=1GiB new
-	kv cont create new box
-	put_values new box
-	each_host stop_server KILL
-	start_and_compare "$1"
-	wait_until 60 kv list new box
-	cmp <(kv get new box key350000) <(yes "new box 350000" | head -c 350000)
-}
-
 @test "a system stored by release 0.1.0" {
 	opens_whole ab89080
 	# It gets an identity, which its databases and hosts agree on.
@@ -45,12 +19,7 @@ opens_whole() {
 }
 
 @test "a system with generations and device labels, and its backup" {
-	opens_whole labels
-	dmg system set-attr after_backup:yes
-	wait_until 60 replicas_agree # a restore on a replica that lacks a change is a conflict
-	each_host stop_server
-	"$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" --force -p "$H/backup"
-	start_and_compare labels
+	opens_with_backup labels
 }
 
 @test "a system with an event history" {

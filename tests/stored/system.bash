@@ -54,3 +54,38 @@ describe_events() {
 	dmg_json system events --count all | jq -r '.response.events[] | [.seq, .time, .kind, .id, .severity, .count, .host,
 		.address, .ranks, .pool_uuid, .pool_label, .caller, .role, .result, .message, .error] | @tsv'
 }
+
+replicas_agree() {
+	dmg_json system replica list | jq -e '[.response.replicas[].checksum] | length == 3 and (unique | length == 1)'
+}
+
+start_and_compare() {
+	each_host start_server
+	await_ranks 3
+	wait_until 60 replicas_agree
+	# The stored container admits only its owner, who is root.
+	[ $EUID = 0 ] || wait_until 60 dmg container set-owner tank box --user "$(id -un)@"
+	wait_until 60 kv list tank box
+	diff "$BATS_TEST_DIRNAME/$1.txt" <(describe_system)
+}
+
+opens_whole() {
+	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/$1.tar.gz"
+	start_and_compare "$1"
+	dmg pool create --scm-size=64MB --nvme-size=1GiB new
+	kv cont create new box
+	put_values new box
+	each_host stop_server KILL
+	start_and_compare "$1"
+	wait_until 60 kv list new box
+	cmp <(kv get new box key350000) <(yes "new box 350000" | head -c 350000)
+}
+
+opens_with_backup() {
+	opens_whole "$1"
+	dmg system set-attr after_backup:yes
+	wait_until 60 replicas_agree # a restore on a replica that lacks a change is a conflict
+	each_host stop_server
+	"$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" --force -p "$H/backup"
+	start_and_compare "$1"
+}
