@@ -9,12 +9,11 @@
 #include "bundle/server_config.h"
 #include "bundle/settings.h"
 #include "common/address.h"
+#include "common/encoding.h"
 #include "common/fs.h"
 #include "config/agent.h"
 #include "config/edit.h"
 #include "security/security.h"
-
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 struct adaptation {
 	struct bundle       *bundle;
@@ -231,7 +230,7 @@ bundle_is_marked(const char *text)
 int
 bundle_mark(enum bundle_role role, const char *old_text, char **text)
 {
-	size_t skip = str_starts(*text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
+	size_t skip = encoding_mark_size(*text, strlen(*text));
 	char  *marked;
 
 	if (bundle_is_marked(*text) || (old_text != NULL && !bundle_is_marked(old_text) &&

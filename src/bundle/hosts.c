@@ -3,13 +3,13 @@
 
 #include <string.h>
 
+#include "common/encoding.h"
 #include "common/hostlist.h"
 #include "common/str.h"
 
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
-#define NO_BREAK_SPACE  "\xC2\xA0"
+#define NO_BREAK_SPACE "\xC2\xA0"
 
 struct expansion {
 	struct hostset *names;
@@ -25,13 +25,13 @@ normalize(const char *text)
 	bool          in_range  = false;
 
 	strbuf_add(&out, "");
-	for (const char *p = text; *p != '\0';) {
-		size_t gap = *p == '#'                        ? strcspn(p, "\r\n")
-			     : str_starts(p, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK)
+	for (const char *p = text, *end = text + strlen(text); p < end;) {
+		size_t gap = *p == '#' ? strcspn(p, "\r\n")
 			     : str_starts(p, NO_BREAK_SPACE)
 				 ? strlen(NO_BREAK_SPACE)
 				 : strspn(p, in_range ? " \t" : " \t\r\n;,");
 
+		gap += encoding_mark_size(p, (size_t)(end - p));
 		if (gap > 0) {
 			separated = out.len > 0 && !in_range;
 			p += gap;
@@ -90,7 +90,7 @@ bundle_hosts_parse(const char *text, struct cfg_list *names, char **ret_folded, 
 	struct expansion       x     = {.f = f};
 	int                    r     = plain != NULL ? hostset_new(&x.names) : -ENOMEM;
 
-	r = r ?: expand(plain, &x);
+	r = r ?: encoding_refuse_wide(text, strlen(text), f) ?: expand(plain, &x);
 	if (r == 0 && hostset_count(x.names) == 0)
 		r = fault_plain(f, -EINVAL, "the list is empty");
 	r = r ?: hostset_each(x.names, append, names);

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
+#include "common/encoding.h"
 #include "config/compare.h"
 
 bool
 bundle_has_settings(const char *text)
 {
-	if (str_starts(text, "\xef\xbb\xbf"))
-		text += 3;
+	text += encoding_mark_size(text, strlen(text));
 	for (;;) {
 		text += strspn(text, " \t\r\n");
 		if (str_starts(text, "---"))

@@ -1,55 +1,15 @@
-/*
- * Reads an ACL file as editors save it: UTF-8, UTF-16 or UTF-32, with any line ending and with
- * blanks around fields. Errors name the line.
- */
-#include <iconv.h>
+/* Reads an ACL file with any line ending and with blanks around fields. Errors name the line. */
 #include <string.h>
 
 #include "common/acl.h"
+#include "common/encoding.h"
+#include "common/escape.h"
 #include "common/str.h"
 #include "common/user_file.h"
-
-#define UTF8_GROWTH 2 /* UTF-8 takes less than twice the bytes of UTF-16 */
 
 /* Besides ASCII: DOS end of file, no-break spaces, zero-width space, byte order mark. */
 static const char *const blanks[] = {" ",      "\t",     "\f",     "\v",    "\x1a",
 				     "\u00a0", "\u202f", "\u200b", "\ufeff"};
-
-/* A file starts with a byte order mark or an ASCII character. NULL: UTF-8. */
-static const char *
-wide_encoding(const char *data, size_t len)
-{
-	if (len < 4)
-		return NULL;
-	if (data[0] == 0 && data[1] == 0)
-		return "UTF-32BE";
-	if (data[2] == 0 && data[3] == 0)
-		return "UTF-32LE";
-	if (data[1] == 0 || str_starts(data, "\xff\xfe"))
-		return "UTF-16LE";
-	return data[0] == 0 || str_starts(data, "\xfe\xff") ? "UTF-16BE" : NULL;
-}
-
-/* On -EILSEQ, out holds the text before the invalid sequence. */
-static int
-to_utf8(const char *encoding, char *data, size_t len, struct strbuf *out)
-{
-	size_t                 space = len * UTF8_GROWTH + 1;
-	_cleanup_(freep) char *text  = calloc(1, space);
-	char                  *end   = text;
-	iconv_t                converter;
-	int                    r;
-
-	if (text == NULL)
-		return -ENOMEM;
-	converter = iconv_open("UTF-8", encoding);
-	if ((intptr_t)converter == -1)
-		return -EOPNOTSUPP;
-	r = iconv(converter, &data, &len, &end, &space) == (size_t)-1 ? -EILSEQ : 0;
-	iconv_close(converter);
-	strbuf_add_len(out, text, (size_t)(end - text));
-	return strbuf_error(out) < 0 ? -ENOMEM : r;
-}
 
 /* Like strsep() for LF, CRLF and CR. */
 static char *
@@ -66,25 +26,16 @@ next_line(char **rest)
 }
 
 static int
-decode(char *data, size_t len, struct strbuf *text, struct fault *f)
+check_encoding(char *text, size_t len, struct fault *f)
 {
-	const char *encoding = wide_encoding(data, len);
-	size_t      line     = 0;
-	int         r        = 0;
+	size_t line = 0;
 
-	if (encoding != NULL)
-		r = to_utf8(encoding, data, len, text);
-	else
-		strbuf_add_len(text, data, len);
-	if (r == -ENOMEM || strbuf_error(text) < 0)
-		return -ENOMEM;
-	if (r == 0 && strlen(strbuf_str(text)) == text->len)
+	if (encoding_refuse_wide(text, len, f) == 0)
 		return 0;
-	for (char *rest = text->s; next_line(&rest) != NULL;)
+	while (next_line(&text) != NULL) /* up to the first NUL */
 		line++;
-	return fault_plain(
-	    f, -EBADMSG, "line %zu: cannot be read as %s text; " MARK_FIX "save the file as UTF-8",
-	    MAX(line, (size_t)1), encoding != NULL ? encoding : "UTF-8");
+	fault_wrap(f, "line %zu", line);
+	return -EBADMSG;
 }
 
 static size_t
@@ -116,12 +67,9 @@ trim(char *s)
 
 /* A name in another encoding, or with an invisible character, would match no user. */
 static int
-check_characters(char *entry, struct fault *f)
+check_characters(const char *entry, struct fault *f)
 {
-	_cleanup_(strbuf_fini) struct strbuf copy = STRBUF_INIT;
-	int                                  r    = to_utf8("UTF-8", entry, strlen(entry), &copy);
-
-	if (r == -EILSEQ)
+	if (!escape_fits_json(entry, strlen(entry)))
 		return fault_plain(f, -EBADMSG,
 				   "the entry is not UTF-8; " MARK_FIX "save the file as UTF-8");
 	for (const char *p = entry; *p != '\0'; p++)
@@ -130,7 +78,7 @@ check_characters(char *entry, struct fault *f)
 					   "remove the tab, no-break space or other invisible "
 					   "character after \"%.*s\"",
 					   (int)MIN(p - entry, (ptrdiff_t)ACL_ENTRY_MAX), entry);
-	return r;
+	return 0;
 }
 
 static int
@@ -183,11 +131,10 @@ parse_lines(char *text, struct acl *acl, struct fault *f)
 int
 acl_read_file(const char *path, struct acl *ret, struct fault *f)
 {
-	_cleanup_(freep) char               *data = NULL;
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-	_cleanup_(acl_fini) struct acl       acl  = {0};
-	size_t                               len  = 0;
-	int r = user_file_read(path, (size_t)ACL_FILE_MAX, &data, &len);
+	_cleanup_(freep) char         *text = NULL;
+	_cleanup_(acl_fini) struct acl acl  = {0};
+	size_t                         len  = 0;
+	int                            r = user_file_read(path, (size_t)ACL_FILE_MAX, &text, &len);
 
 	if (r == -EFBIG)
 		return fault_plain(f, r,
@@ -197,9 +144,9 @@ acl_read_file(const char *path, struct acl *ret, struct fault *f)
 	if (r < 0)
 		return fault_plain(f, r, "opening ACL file: open %s: %s", path,
 				   user_file_strerror(r));
-	r = decode(data, len, &text, f);
+	r = check_encoding(text, len, f);
 	if (r == 0)
-		r = parse_lines(text.s, &acl, f);
+		r = parse_lines(text, &acl, f);
 	if (r < 0) {
 		fault_wrap(f, "%s", path);
 		return r;

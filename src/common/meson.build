@@ -20,6 +20,7 @@ room_sources = files(
   'der.c',
   'diagnostic.c',
   'diagnostic_plain.c',
+  'encoding.c',
   'engine_defects.c',
   'engine_faults.c',
   'engine_identity.c',

@@ -7,16 +7,16 @@
 
 #include <string.h>
 
+#include "common/encoding.h"
 #include "common/foreign_phrases.h"
 #include "common/str.h"
 
 #define LINE_CHARS 512 /* examined per line */
 
-/* Reads the code points of UTF-8 or UTF-16 text. It need not validate them: libyaml does. */
+/* Reads the code points of UTF-8 text. It need not validate them: libyaml does. */
 struct cursor {
 	const unsigned char *p;
 	const unsigned char *end;
-	yaml_encoding_t      encoding;
 	yaml_mark_t          at;
 	uint32_t             previous;
 };
@@ -52,11 +52,11 @@ lookalike_name(uint32_t c)
 }
 
 static struct cursor
-cursor_start(const void *text, size_t len, yaml_encoding_t encoding)
+cursor_start(const void *text, size_t len)
 {
 	const unsigned char *p = text;
 
-	return (struct cursor){.p = p, .end = p + len, .encoding = encoding};
+	return (struct cursor){.p = p, .end = p + len};
 }
 
 static uint32_t
@@ -64,12 +64,7 @@ next_char(struct cursor *c)
 {
 	uint32_t value = *c->p++;
 
-	if (c->encoding != YAML_UTF8_ENCODING) {
-		uint32_t second = c->p < c->end ? *c->p++ : 0;
-
-		value = c->encoding == YAML_UTF16LE_ENCODING ? second << 8 | value
-							     : value << 8 | second;
-	} else if (value >= 0xc0) {
+	if (value >= 0xc0) {
 		value &= value < 0xe0 ? 0x1f : 0x0f;
 		while (c->p < c->end && (*c->p & 0xc0) == 0x80)
 			value = value << 6 | (*c->p++ & 0x3f);
@@ -88,10 +83,9 @@ read_line(struct cursor c, size_t number)
 	size_t      n    = 0;
 
 	while (c.p < c.end && c.at.line <= number && n < LINE_CHARS - 1) {
-		bool     first = c.previous == 0;
 		uint32_t value = next_char(&c);
 
-		if (c.at.line != number || c.at.column == 0 || (first && value == 0xfeff))
+		if (c.at.line != number || c.at.column == 0)
 			continue;
 		if (value == '#' && (n == 0 || line.text[n - 1] == ' '))
 			break;
@@ -145,20 +139,22 @@ diagnose_line(struct cursor text, size_t number, yaml_mark_t *ret, struct fault 
 	return true;
 }
 
-/* An encoding error has a byte offset and no line. */
+/*
+ * An encoding error has a byte offset and no line. libyaml also reads UTF-16, as DAOS 2.8 does, but
+ * any error in such a file gets only the advice to convert it.
+ */
 static yaml_mark_t
-diagnose_encoding(struct cursor c, const yaml_parser_t *parser, struct fault *f)
+diagnose_encoding(const char *text, size_t len, const yaml_parser_t *parser, struct fault *f)
 {
-	c.end = c.p + MIN(parser->problem_offset, (size_t)(c.end - c.p));
+	struct cursor c = cursor_start(text, MIN(parser->problem_offset, len));
+
 	while (c.p < c.end)
 		(void)next_char(&c);
+	if (encoding_refuse_wide(text, len, f) < 0)
+		return parser->error == YAML_READER_ERROR ? c.at : parser->problem_mark;
 	if (!str_starts(parser->problem, FOREIGN_YAML_CONTROL))
 		(void)fault_plain(f, -EINVAL, "%s; " MARK_FIX "save the file as UTF-8",
 				  parser->problem);
-	else if (parser->problem_value == 0)
-		(void)fault_plain(f, -EINVAL,
-				  "a NUL byte, as in binary files and in UTF-16 without a byte "
-				  "order mark; " MARK_FIX "save the file as UTF-8");
 	else
 		(void)fault_plain(f, -EINVAL, "control character U+%04X; " MARK_FIX "remove it",
 				  (unsigned)parser->problem_value);
@@ -204,7 +200,8 @@ cfg_diagnose_syntax(const char *text, size_t len, const yaml_parser_t *parser,
 {
 	static const char open_quote[] = "the quote that opens here is not closed";
 	static const char no_colon[]   = "a key needs a colon and a space after it";
-	struct cursor     c            = cursor_start(text, len, parser->encoding);
+	size_t            skip         = encoding_mark_size(text, len);
+	struct cursor     c            = cursor_start(text + skip, len - skip);
 	bool              lone_key     = context_is(parser, FOREIGN_YAML_SIMPLE_KEY);
 	bool              unclosed     = context_is(parser, FOREIGN_YAML_QUOTED) &&
 			str_starts(parser->problem, FOREIGN_YAML_UNEXPECTED);
@@ -212,8 +209,8 @@ cfg_diagnose_syntax(const char *text, size_t len, const yaml_parser_t *parser,
 	struct line line    = read_line(c, at.line);
 	bool        runs_on = last->start.line < at.line && last->end.line == at.line;
 
-	if (parser->error == YAML_READER_ERROR)
-		return diagnose_encoding(c, parser, f);
+	if (parser->error == YAML_READER_ERROR || parser->encoding != YAML_UTF8_ENCODING)
+		return diagnose_encoding(text, len, parser, f);
 	if (runs_on && (last->style == YAML_SINGLE_QUOTED_SCALAR_STYLE ||
 			last->style == YAML_DOUBLE_QUOTED_SCALAR_STYLE))
 		return blame(last->start, open_quote, f);
@@ -253,7 +250,7 @@ cfg_diagnose_scalar(const yaml_node_t *node, struct fault *f)
 {
 	const char         *text  = (const char *)node->data.scalar.value;
 	yaml_scalar_style_t style = node->data.scalar.style;
-	struct cursor       c = cursor_start(text, node->data.scalar.length, YAML_UTF8_ENCODING);
+	struct cursor       c     = cursor_start(text, node->data.scalar.length);
 
 	if (str_eq((const char *)node->tag, CFG_TAG_LITERAL))
 		return false;

@@ -6,12 +6,12 @@
 
 #include <stdio.h>
 
+#include "common/encoding.h"
 #include "config/agent.h"
 #include "config/compare.h"
 #include "config/config_private.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define EDITS_MAX       256
+#define EDITS_MAX 256
 
 struct editor {
 	const struct cfg_schema *schema;
@@ -68,9 +68,7 @@ load_original(struct editor *e, const char *text, size_t len)
 
 	if (len == 0 || strlen(text) != len)
 		return -EINVAL;
-	if (str_starts(text, BYTE_ORDER_MARK))
-		text += strlen(BYTE_ORDER_MARK);
-	for (const char *c = text; *c != '\0'; c++) {
+	for (const char *c = text + encoding_mark_size(text, len); *c != '\0'; c++) {
 		if (*c != '\r')
 			strbuf_add_char(&out, *c);
 		if (c[1] == '\0' ? *c != '\n' : *c == '\r' && c[1] != '\n')

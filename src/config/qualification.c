@@ -10,13 +10,13 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/encoding.h"
 #include "common/fs.h"
 #include "common/safe_path.h"
 #include "common/str.h"
 #include "config/config.h"
 
-#define FORMAT          1
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define FORMAT 1
 
 static int
 invalid(const char *member, struct fault *f)
@@ -145,8 +145,7 @@ int
 cfg_qualification_parse(const char *text, size_t size, struct cfg_qualification *ret,
 			struct fault *f)
 {
-	size_t mark = strlen(BYTE_ORDER_MARK);
-	size_t skip = size >= mark && memcmp(text, BYTE_ORDER_MARK, mark) == 0 ? mark : 0;
+	size_t                   skip = encoding_mark_size(text, size);
 	struct cfg_qualification q = {0};
 	json_error_t             error;
 	json_auto_t *root   = json_loadb(text + skip, size - skip, JSON_REJECT_DUPLICATES, &error);
@@ -154,8 +153,9 @@ cfg_qualification_parse(const char *text, size_t size, struct cfg_qualification 
 	int          r;
 
 	if (root == NULL)
-		return fault_plain(f, -EINVAL, "it is damaged: line %d is not valid JSON",
-				   error.line);
+		return encoding_refuse_wide(text, size, f)
+			   ?: fault_plain(f, -EINVAL, "it is damaged: line %d is not valid JSON",
+					  error.line);
 	if (format < FORMAT)
 		return fault_plain(f, -EINVAL, "it is not a result of daos_qualify");
 	if (format > FORMAT)

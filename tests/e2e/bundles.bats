@@ -198,6 +198,7 @@ commits() {
 	refuses '"root@b" is no host name' create new --servers a,root@b
 	refuses '"b:10002"' create new --servers a,b:10002
 	refuses 'unbalanced' create new --servers 'a[1-2]b[1'
+	refuses 'is UTF-16LE' create new --servers $'\xff\xfea'
 	refuses 'list is empty' create new --servers '# none'
 }
 

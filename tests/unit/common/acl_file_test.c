@@ -5,7 +5,6 @@
 
 #include <cmocka.h>
 
-#include <iconv.h>
 #include <string.h>
 #include <sys/mman.h>
 
@@ -26,17 +25,12 @@ read_bytes(const char *data, size_t len, struct acl *acl, struct fault *f)
 }
 
 static void
-expect_clean(const char *text, const char *encoding)
+expect_clean(const char *text)
 {
-	char                           buf[1024], *in = (char *)text, *out = buf;
-	size_t                         len = strlen(text), space = sizeof(buf);
-	iconv_t                        converter = iconv_open(encoding, "UTF-8");
-	_cleanup_(acl_fini) struct acl acl       = {0};
-	_cleanup_(freep) char         *printed   = NULL;
+	_cleanup_(acl_fini) struct acl acl     = {0};
+	_cleanup_(freep) char         *printed = NULL;
 
-	assert_int_equal(iconv(converter, &in, &len, &out, &space), 0);
-	iconv_close(converter);
-	assert_int_equal(read_bytes(buf, (size_t)(out - buf), &acl, NULL), 0);
+	assert_int_equal(read_bytes(text, strlen(text), &acl, NULL), 0);
 	printed = acl_format(&acl, false);
 	assert_string_equal(printed, "# Entries:\nA::OWNER@:rw\nA:G:b\u00fcro staff@:r\n");
 }
@@ -44,8 +38,6 @@ expect_clean(const char *text, const char *encoding)
 static void
 every_form_gives_the_same_entries(void **state)
 {
-	static const char *const encodings[] = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE",
-						"UTF-32BE"};
 	static const char *const texts[]     = {
             CLEAN,
             ("\ufeff" CLEAN),
@@ -56,8 +48,7 @@ every_form_gives_the_same_entries(void **state)
         };
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-		for (size_t k = 0; k < ARRAY_SIZE(encodings); k++)
-			expect_clean(texts[i], encodings[k]);
+		expect_clean(texts[i]);
 }
 
 #define BYTES(s) s, sizeof(s) - 1
@@ -77,7 +68,11 @@ errors_name_the_line(void **state)
 	    {BYTES("# \xfc\nA::j\xfcrg@:r\n"), "line 2:", "not UTF-8"},
 	    {BYTES("A::x\u00a0y@:r\n"), "line 1:", "invisible"},
 	    {BYTES("A::x@:r\n\0A::y@:r\n"), "line 2:", "UTF-8"},
-	    {BYTES("\xff\xfe#\0\n\0A"), "line 2:", "UTF-16LE"},
+	    {BYTES("\xff\xfe#\0\n\0"), "line 1:", "is UTF-16LE"},
+	    {BYTES("\xfe\xff\0#\0\n"), "line 1:", "is UTF-16BE"},
+	    {BYTES("\xff\xfe\0\0#\0\0\0"), "line 1:", "is UTF-32LE"},
+	    {BYTES("\0\0\xfe\xff\0\0\0#"), "line 1:", "is UTF-32BE"},
+	    {BYTES("#\0\n\0"), "line 1:", "UTF-16 or UTF-32 without"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -120,9 +120,19 @@ test_cause_and_line(void **state)
 static void
 test_utf16(void **state)
 {
+	static const uint16_t valid[]  = u"\ufeffname: a\r\n";
+	static const uint32_t wide[]   = U"\ufeffname: a\r\n";
 	static const uint16_t text[] = u"\ufeffname: a\r\nport:\u00a05\r\nprovider: b\r\n";
+	struct cfg_problems   problems = CFG_PROBLEMS_INIT;
+	struct cfg_server    *cfg      = NULL;
 
-	expect_error((const char *)text, sizeof(text) - 2, 2, "no-break space");
+	assert_int_equal(
+	    cfg_server_load_text("", (const char *)valid, sizeof(valid) - 2, &cfg, &problems), 0);
+	assert_string_equal(cfg->name, "a");
+	(void)cfg_server_free(cfg);
+	cfg_problems_fini(&problems);
+	expect_error((const char *)wide, sizeof(wide) - 4, 1, "the text is UTF-32");
+	expect_error((const char *)text, sizeof(text) - 2, 3, "the text is UTF-16");
 	expect_error((const char *)(text + 1), sizeof(text) - 4, 1, "UTF-16");
 }
 

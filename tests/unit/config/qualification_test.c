@@ -62,6 +62,16 @@ stored_result_is_read(void **state)
 }
 
 static void
+another_encoding_is_named(void **state)
+{
+	struct fault             f = FAULT_INIT;
+	struct cfg_qualification q;
+
+	assert_int_equal(cfg_qualification_parse("\xff\xfe{\0}\0", 6, &q, &f), -EINVAL);
+	assert_non_null(strstr(f.description, "is UTF-16LE"));
+}
+
+static void
 result_of_the_real_engine_equals_its_column(void **state)
 {
 	const struct engine_verdicts column = engine_verdicts_of_release("2.8.0");
@@ -130,6 +140,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(stored_result_is_read),
+	    cmocka_unit_test(another_encoding_is_named),
 	    cmocka_unit_test(result_of_the_real_engine_equals_its_column),
 	    cmocka_unit_test(damage_is_named),
 	    cmocka_unit_test(stored_report_is_read),
