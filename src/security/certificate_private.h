@@ -82,15 +82,15 @@ EVP_PKEY *sec_tls_key(const struct sec_tls *tls);
 int                sec_identity_of_cert(X509 *cert, struct sec_identity *ret);
 enum sec_component sec_role_of_cert(X509 *cert);
 
-/* ---- pem.c: both may modify `data`, which has a NUL after it; faults are plain ---- */
+/* ---- pem.c: `data` has a NUL after it; faults are plain ---- */
 
 /*
  * Appends the certificates of a PEM or DER file. -EINVAL: there is none. -EBADMSG: a block is
  * damaged, and the others were appended. -ENOMEM.
  */
-int sec_parse_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f);
-/* The first private key of a PEM or DER file. -EINVAL. */
-int sec_parse_key(char *data, size_t len, EVP_PKEY **ret, struct fault *f);
+int sec_parse_certs(const char *data, size_t len, STACK_OF(X509) * list, struct fault *f);
+/* The first private key of a PEM or DER file. -EINVAL or -ENOMEM. */
+int sec_parse_key(const char *data, size_t len, EVP_PKEY **ret, struct fault *f);
 
 /* ---- chain.c ---- */
 

@@ -1,21 +1,15 @@
-/*
- * Finds certificates and keys in the bytes of a file. OpenSSL decodes each block. The blocks are
- * located here because its PEM reader reports no line numbers and misses blocks in files that were
- * indented, concatenated without a newline, or saved as UTF-16.
- */
+/* Decodes the certificates and keys of a file with OpenSSL, and explains why a file has none. */
 #include <string.h>
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
 #include "certificate_private.h"
+#include "common/encoding.h"
 #include "common/str.h"
 
 #define DASHES "-----"
-#define BEGIN  DASHES "BEGIN "
-#define END    DASHES "END "
-/* Blanks and the bytes of a UTF-8 byte order mark. */
-#define PADDING " \t\r\xef\xbb\xbf"
 
 #define WHY_PKCS7(form)                                                                            \
 	"it is a PKCS#7 bundle; " MARK_FIX                                                         \
@@ -25,96 +19,81 @@
 	"decrypt it: " CMD("openssl pkey -in OLD -out NEW")
 
 struct reader {
-	const char *next;
-	unsigned    next_line;
+	BIO *text;
+	char last_label[48];
 	/* the current block */
-	char        label[48];
-	unsigned    line;
-	const char *body;
-	size_t      body_len; /* 0 when the END line is missing */
+	unsigned       number;
+	char          *label; /* NULL: it cannot be read */
+	unsigned char *der;
+	long           der_len;
+	bool           is_truncated;
 };
 
-/* PEM is ASCII, so UTF-16 becomes readable by dropping its NUL bytes and its byte order mark. */
-static struct reader
-reader_start(char *data, size_t len)
+static void
+drop_block(struct reader *r)
 {
-	size_t n = 0;
-
-	for (size_t i = 0; i < len; i++)
-		if (data[i] != '\0' && (unsigned char)data[i] < 0xfe)
-			data[n++] = data[i];
-	data[n] = '\0';
-	return (struct reader){.next = data, .next_line = 1};
+	OPENSSL_free(TAKE_PTR(r->label));
+	OPENSSL_clear_free(TAKE_PTR(r->der), (size_t)r->der_len);
 }
 
 static void
-advance(struct reader *r, const char *to)
+reader_fini(struct reader *r)
 {
-	for (; r->next < to; r->next++)
-		r->next_line += *r->next == '\n';
+	drop_block(r);
+	BIO_free(r->text);
 }
 
-/* Reads `LABEL-----` and returns the text after it. */
-static const char *
-after_label(const char *label)
+/*
+ * OpenSSL silently skips a block that is indented or follows another on its line, and takes the block
+ * after a truncated one for its rest. So it gets plain lines, and an END before each BEGIN.
+ */
+static int
+reader_init(struct reader *r, const char *data, struct fault *f)
 {
-	const char *end = label + strcspn(label, "-\r\n");
+	bool ok = (r->text = BIO_new(BIO_s_mem())) != NULL;
 
-	return str_starts(end, DASHES) ? end + strlen(DASHES) : end;
+	for (const char *end = data + strlen(data), *stop = data; ok && data < end;) {
+		const char *joint;
+		int         n;
+
+		data += encoding_mark_size(data, (size_t)(end - data));
+		data += strspn(data, " \t\r\n");
+		stop  = stop > data ? stop : data + strcspn(data, "\r\n");
+		joint = memmem(data, (size_t)(stop - data), DASHES DASHES, strlen(DASHES DASHES));
+		n     = (int)((joint != NULL ? joint + strlen(DASHES) : stop) - data);
+		if (str_starts(data, DASHES "BEGIN "))
+			ok = BIO_puts(r->text, DASHES "END " DASHES "\n") > 0;
+		if (ok && n > 0 && memchr(data, ':', (size_t)n) == NULL) /* no headers */
+			ok = BIO_write(r->text, data, n) == n && BIO_puts(r->text, "\n") > 0;
+		data += n;
+	}
+	return ok ? 0 : fault_plain(f, -ENOMEM, "out of memory");
 }
 
-/* A block starts a line or follows another block, so one that is commented out does not count. */
 static bool
 next_block(struct reader *r)
 {
-	const char *label, *end;
+	size_t left   = BIO_ctrl_pending(r->text);
+	char  *header = NULL;
+	int    reason;
 
-	for (;;) {
-		advance(r, r->next + strspn(r->next, PADDING "\n"));
-		if (*r->next == '\0')
-			return false;
-		if (str_starts(r->next, BEGIN))
-			break;
-		advance(r, r->next + strcspn(r->next, "\r\n"));
-	}
-	label = r->next + strlen(BEGIN);
-	(void)snprintf(r->label, sizeof(r->label), "%.*s", (int)strcspn(label, "-\r\n"), label);
-	r->line     = r->next_line;
-	r->body     = after_label(label);
-	end         = strstr(r->body, DASHES);
-	r->body_len = end != NULL && str_starts(end, END) ? (size_t)(end - r->body) : 0;
-	advance(r, r->body_len > 0 ? after_label(r->body + r->body_len + strlen(END)) : r->body);
-	return true;
-}
-
-/* The DER bytes of the current block in a buffer of body_len bytes, or NULL. */
-static unsigned char *
-decode_block(const struct reader *r, long *ret_len)
-{
-	EVP_ENCODE_CTX *ctx = EVP_ENCODE_CTX_new();
-	unsigned char  *der = r->body_len > 0 ? OPENSSL_malloc(r->body_len) : NULL;
-	int             n = 0, tail = 0;
-	bool            ok = ctx != NULL && der != NULL;
-
-	if (ok) {
-		EVP_DecodeInit(ctx);
-		ok = EVP_DecodeUpdate(ctx, der, &n, (const void *)r->body, (int)r->body_len) >= 0 &&
-		     EVP_DecodeFinal(ctx, der + n, &tail) == 1;
-	}
-	EVP_ENCODE_CTX_free(ctx);
-	if (!ok) {
-		OPENSSL_clear_free(der, r->body_len);
-		return NULL;
-	}
-	*ret_len = (long)n + tail;
-	return der;
+	drop_block(r);
+	ERR_clear_error();
+	(void)PEM_read_bio(r->text, &r->label, &header, &r->der, &r->der_len); /* sets the label */
+	OPENSSL_free(header);
+	if (r->label != NULL)
+		(void)snprintf(r->last_label, sizeof(r->last_label), "%s", r->label);
+	reason          = ERR_GET_REASON(ERR_peek_last_error());
+	r->is_truncated = reason == PEM_R_BAD_END_LINE;
+	r->number++;
+	return reason != PEM_R_NO_START_LINE && BIO_ctrl_pending(r->text) < left;
 }
 
 static int
 damaged(const struct reader *r, int err, struct fault *f)
 {
-	return fault_plain(f, err, "the %s block at line %u is %s", r->label, r->line,
-			   r->body_len == 0 ? "truncated: it has no END line" : "damaged");
+	return fault_plain(f, err, "PEM block %u is %s", r->number,
+			   r->is_truncated ? "truncated: it has no END line" : "damaged");
 }
 
 static bool
@@ -144,8 +123,8 @@ refuse_other_formats(const char *data, size_t len, struct fault *f)
 		return fault_plain(f, -EINVAL,
 				   "it is encrypted; " MARK_FIX
 				   "decrypt it: " CMD("ansible-vault decrypt FILE"));
-	if (!may_be_der(data))
-		return 0;
+	if (!may_be_der(data)) /* some programs write the NUL at the end of their text */
+		return encoding_refuse_wide(data, len - (data[len - 1] == '\0'), f);
 	if (is_der_of(ASN1_ITEM_rptr(PKCS12), data, len))
 		return fault_plain(f, -EINVAL,
 				   "it is a PKCS#12 archive; " MARK_FIX
@@ -160,12 +139,12 @@ refuse_other_formats(const char *data, size_t len, struct fault *f)
 static int
 not_found(const struct reader *r, const char *what, struct fault *f)
 {
-	if (str_eq(r->label, "PKCS7"))
+	if (str_eq(r->last_label, "PKCS7"))
 		return fault_plain(f, -EINVAL, WHY_PKCS7(""));
-	if (r->line == 0)
+	if (str_empty(r->last_label))
 		return fault_plain(f, -EINVAL, "it holds no %s in PEM or DER format", what);
-	return fault_plain(f, -EINVAL, "it holds no %s; the block at line %u is of type %s", what,
-			   r->line, r->label);
+	return fault_plain(f, -EINVAL, "it holds no %s, but a block of type %s", what,
+			   r->last_label);
 }
 
 /* 0, -EBADMSG or -ENOMEM. */
@@ -183,29 +162,27 @@ add_cert(const unsigned char **der, long len, STACK_OF(X509) * list)
 }
 
 static int
-add_pem_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
+add_pem_certs(const char *data, STACK_OF(X509) * list, struct fault *f)
 {
-	struct reader reader = reader_start(data, len);
-	int           result = 0;
+	_cleanup_(reader_fini) struct reader reader = {0};
+	int                                  result = reader_init(&reader, data, f);
 
+	if (result < 0)
+		return result;
 	while (next_block(&reader)) {
-		const unsigned char *p;
-		unsigned char       *der;
-		long                 n = 0;
+		const unsigned char *der = reader.der;
 		int                  r;
 
-		if (!str_eq(reader.label, "CERTIFICATE") &&
-		    !str_eq(reader.label, "X509 CERTIFICATE"))
+		if (reader.label != NULL && !str_eq(reader.label, PEM_STRING_X509) &&
+		    !str_eq(reader.label, PEM_STRING_X509_OLD))
 			continue;
-		der = decode_block(&reader, &n);
-		p   = der;
-		r   = add_cert(&p, n, list);
+		r = add_cert(&der, reader.der_len, list);
 		/* Windows certificate services give PKCS#7 chains this label. */
 		if (r == -EBADMSG && result == 0)
-			result = der != NULL && is_der_of(ASN1_ITEM_rptr(PKCS7), der, (size_t)n)
+			result = reader.der != NULL && is_der_of(ASN1_ITEM_rptr(PKCS7), reader.der,
+								 (size_t)reader.der_len)
 				     ? fault_plain(f, r, WHY_PKCS7(""))
 				     : damaged(&reader, r, f);
-		OPENSSL_free(der);
 		if (r == -ENOMEM)
 			return fault_plain(f, r, "out of memory");
 	}
@@ -215,7 +192,7 @@ add_pem_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
 }
 
 int
-sec_parse_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
+sec_parse_certs(const char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
 {
 	const unsigned char *p = (const void *)data, *end = p + len;
 	int                  r = refuse_other_formats(data, len, f);
@@ -227,7 +204,7 @@ sec_parse_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
 	if (r == -ENOMEM)
 		return fault_plain(f, r, "out of memory");
 	if (sk_X509_num(list) == 0)
-		return add_pem_certs(data, len, list, f);
+		return add_pem_certs(data, list, f);
 	return r < 0 ? fault_plain(f, r, "certificate %d is damaged", sk_X509_num(list) + 1) : 0;
 }
 
@@ -251,8 +228,6 @@ decode_key(const void *der, long len, EVP_PKEY **ret)
 	const unsigned char *p = der;
 	EVP_PKEY            *key;
 
-	if (der == NULL)
-		return false;
 	key = d2i_PrivateKey(likely_key_type(der, len), NULL, &p, len);
 	p   = der;
 	if (key == NULL)
@@ -263,27 +238,27 @@ decode_key(const void *der, long len, EVP_PKEY **ret)
 }
 
 int
-sec_parse_key(char *data, size_t len, EVP_PKEY **ret, struct fault *f)
+sec_parse_key(const char *data, size_t len, EVP_PKEY **ret, struct fault *f)
 {
-	struct reader reader;
-	int           r = refuse_other_formats(data, len, f);
+	_cleanup_(reader_fini) struct reader reader = {0};
+	int                                  r      = refuse_other_formats(data, len, f);
 
 	if (r < 0 || (may_be_der(data) && decode_key(data, (long)len, ret)))
 		return r;
-	reader = reader_start(data, len);
+	if (reader_init(&reader, data, f) < 0)
+		return -ENOMEM;
 	while (next_block(&reader)) {
-		unsigned char *der;
-		long           n = 0;
-
-		if (!str_ends(reader.label, "PRIVATE KEY") || str_starts(reader.label, "OPENSSH"))
+		if (reader.label == NULL)
+			r = r ?: damaged(&reader, -EINVAL, f);
+		else if (!str_ends(reader.label, "PRIVATE KEY") ||
+			 str_starts(reader.label, "OPENSSH"))
 			continue;
-		if (str_starts(reader.label, "ENCRYPTED") ||
-		    memmem(reader.body, reader.body_len, "DEK-Info:", strlen("DEK-Info:")) != NULL)
-			return fault_plain(f, -EINVAL, WHY_ENCRYPTED);
-		der = decode_block(&reader, &n);
-		r   = decode_key(der, n, ret) ? 0 : damaged(&reader, -EINVAL, f);
-		OPENSSL_clear_free(der, reader.body_len);
-		return r;
+		else if (decode_key(reader.der, reader.der_len, ret))
+			return 0;
+		else /* the word is in the label, or in a header */
+			return strstr(data, "ENCRYPTED") != NULL
+				   ? fault_plain(f, -EINVAL, WHY_ENCRYPTED)
+				   : damaged(&reader, -EINVAL, f);
 	}
-	return not_found(&reader, "TLS private key", f);
+	return r ?: not_found(&reader, "TLS private key", f);
 }

@@ -511,6 +511,7 @@ replicates() {
 	daos_server cert create --key ec:P-256 "$H/new"
 	fails 'is not loaded' dmg system certificates --ca "$H/new/daosCA.crt"
 	fails 'holds no certificate' dmg system certificates --ca "$H/certs/admin.key"
+	fails 'the text is UTF-16' dmg system certificates --ca <(iconv -t UTF-16 "$H/certs/daosCA.crt")
 	cp "$H/new/agent.crt" "$H/2/certs/clients/stray.crt"
 	fails 'stray.crt in client_cert_dir can sign' on 1 dmg system certificates # host 2 is found as a member
 	dmg system certificates -l "$NET.1"

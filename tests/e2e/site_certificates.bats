@@ -109,14 +109,14 @@ policy() { printf '%s\n' 'openssl_conf=a' '[a]' 'ssl_conf=b' '[b]' 'system_defau
 	{ head -n 3 root.crt; printf %s "$(cat second.crt)"; cat root.crt; } >daosCA.crt
 	works
 	run check
-	says "skipping a certificate" "line 1 is truncated"
+	says "skipping a certificate" "block 1 is truncated"
 }
 
-@test "files may be DER, UTF-16, indented, annotated or symbolic links" {
+@test "files may be DER, indented, annotated or symbolic links" {
 	replace server.crt openssl x509 -in server.crt -outform DER
 	replace server.key openssl pkey -in server.key -outform DER
 	replace admin.crt openssl x509 -in admin.crt -text
-	replace admin.crt iconv -t UTF-16 admin.crt
+	replace admin.crt sed G admin.crt
 	replace admin.key sed 's/^/    /' admin.key
 	replace root.crt sed '1s/^/\xef\xbb\xbf/; s/$/\r/' root.crt
 	ln -sf root.crt daosCA.crt
@@ -136,7 +136,11 @@ policy() { printf '%s\n' 'openssl_conf=a' '[a]' 'ssl_conf=b' '[b]' 'system_defau
 	ln -sf gone server.key
 	replace server.crt sed 3d admin.crt
 	replace daosCA.crt true
-	refused "symbolic link to a missing file" "line 1 is damaged" "it is empty"
+	refused "symbolic link to a missing file" "block 1 is damaged" "it is empty"
+	replace server.key iconv -t UTF-16LE admin.key
+	replace server.crt iconv -t UTF-16 admin.crt
+	replace daosCA.crt iconv -t UTF-32 root.crt
+	refused "without a byte order mark" "the text is UTF-16" "the text is UTF-32"
 }
 
 @test "a missing extended key usage is refused on loading" {

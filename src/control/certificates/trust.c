@@ -5,6 +5,7 @@
 #include <daos_control/trust.h>
 
 #include "admin/revocation.pb-c.h"
+#include "common/encoding.h"
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "common/user_file.h"
@@ -275,15 +276,19 @@ read_expected_cas(struct survey *s, struct daosctl_error *e)
 {
 	_cleanup_(freep) char *text = NULL;
 	size_t                 len  = 0;
+	struct fault           f    = FAULT_INIT;
 	int                    r    = user_file_read(s->req->ca_path, MIB, &text, &len);
 
 	r = r ?: sec_identities_of_text(text, len, &s->expected_cas);
 	if (r < 0)
 		return ctl_error_set(e, r, "cannot read %s: %s", s->req->ca_path,
 				     user_file_strerror(r));
-	if (s->expected_cas.list.n == 0)
-		return ctl_error_set(e, -EINVAL, "%s holds no certificate", s->req->ca_path);
-	return 0;
+	if (s->expected_cas.list.n > 0)
+		return 0;
+	if (encoding_refuse_wide(text, len, &f) < 0)
+		return ctl_error_set(e, -EINVAL, "%s holds no certificate: %s", s->req->ca_path,
+				     f.description);
+	return ctl_error_set(e, -EINVAL, "%s holds no certificate", s->req->ca_path);
 }
 
 static int
