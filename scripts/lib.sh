@@ -42,7 +42,7 @@ compiler=gcc python=python3
 build_packages=(
 	gcc meson ninja-build pkg-config libc6-dev libnghttp2-dev libssl-dev libuv1-dev libprotobuf-c-dev
 	protobuf-c-compiler libyaml-dev libjansson-dev libmount-dev libblkid-dev uuid-dev libhwloc-dev
-	libfabric-dev libmicrohttpd-dev libcmocka-dev libraft-dev liblmdb-dev liburing-dev
+	libfabric-dev libmicrohttpd-dev libcmocka-dev libraft-dev liblmdb-dev liburing-dev libmnl-dev
 	libndctl-dev libnvme-dev libjson-c-dev libpcre2-dev zlib1g-dev openssl python3 clang libbpf-dev
 )
 # The package of msgpack-c was renamed after Debian 12.

@@ -64,6 +64,7 @@ BuildRequires: pkgconfig(jansson) >= 2.14
 BuildRequires: pkgconfig(libbpf) >= 1.0
 BuildRequires: pkgconfig(libcrypto) >= 3.0
 BuildRequires: pkgconfig(libmicrohttpd) >= 0.9.72
+BuildRequires: pkgconfig(libmnl) >= 1.0.4
 BuildRequires: pkgconfig(libndctl) >= 71
 BuildRequires: pkgconfig(libnghttp2) >= 1.40
 BuildRequires: pkgconfig(libnvme) >= 1.2

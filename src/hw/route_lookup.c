@@ -1,16 +1,17 @@
 /* Sends RTM_GETROUTE and decodes its answer. The kernel answers within the call, so nothing waits. */
 #include "hw/route_lookup_private.h"
 
+#include <errno.h>
+#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 #include <netinet/in.h>
 #include <string.h>
 
-#define ANSWER_BYTES 8192 /* the kernel's limit for one route */
+#define MESSAGE_BYTES 8192 /* the kernel's limit for one route */
 
-struct request {
-	struct nlmsghdr header;
-	struct rtmsg    route;
-	uint8_t         attributes[3 * RTA_SPACE(sizeof(struct in6_addr))];
+struct answer {
+	struct hw_route route;
+	struct hw_ip    source;
 };
 
 size_t
@@ -36,140 +37,117 @@ hw_route_is_same(const struct hw_route *a, const struct hw_route *b)
 	       memcmp(a->links, b->links, a->n_links * sizeof(a->links[0])) == 0;
 }
 
-/* ---- the question ---- */
-
-static void
-add_attribute(struct request *q, unsigned short type, const void *value, size_t size)
-{
-	const struct rtattr a  = {.rta_len = (unsigned short)RTA_LENGTH(size), .rta_type = type};
-	uint8_t            *at = (uint8_t *)q + q->header.nlmsg_len;
-
-	memcpy(at, &a, sizeof(a));
-	memcpy(at + RTA_LENGTH(0), value, size);
-	q->header.nlmsg_len += RTA_SPACE(size);
-}
-
 static int
-send_query(int fd, const struct hw_route_query *query, unsigned flags)
+note_gateway(const struct nlattr *a, void *arg)
 {
-	size_t         size = hw_ip_size(query->to);
-	struct request q    = {.header = {.nlmsg_len   = offsetof(struct request, attributes),
-					  .nlmsg_type  = RTM_GETROUTE,
-					  .nlmsg_flags = NLM_F_REQUEST},
-			       .route  = {.rtm_family  = query->to->family,
-					  .rtm_dst_len = (uint8_t)(size * 8),
-					  .rtm_flags   = flags}};
+	struct hw_route *route = arg;
 
-	add_attribute(&q, RTA_DST, query->to->bytes, size);
-	if (query->from != NULL) {
-		q.route.rtm_src_len = q.route.rtm_dst_len;
-		add_attribute(&q, RTA_SRC, query->from->bytes, size);
-	}
-	if (query->index != 0)
-		add_attribute(&q, RTA_OIF, &query->index, sizeof(query->index));
-	if (query->to->family == AF_INET) /* otherwise it calls every table "main" */
-		q.route.rtm_flags |= RTM_F_LOOKUP_TABLE;
-	return send(fd, &q, q.header.nlmsg_len, 0) < 0 ? -errno : 0;
-}
-
-/* ---- the answer ---- */
-
-static void
-copy_value(const struct rtattr *a, void *target, size_t size)
-{
-	if (RTA_PAYLOAD(a) == size)
-		memcpy(target, RTA_DATA(a), size);
+	route->has_gateway |=
+	    mnl_attr_get_type(a) == RTA_GATEWAY || mnl_attr_get_type(a) == RTA_VIA;
+	return MNL_CB_OK;
 }
 
 static void
-add_next_hops(struct hw_route *route, const struct rtattr *multipath)
+add_link(struct hw_route *route, int index)
 {
-	const struct rtnexthop *hop  = RTA_DATA(multipath);
-	int                     left = (int)RTA_PAYLOAD(multipath);
+	if (route->n_links < HW_ROUTE_MAX_LINKS)
+		route->links[route->n_links++] = index;
+}
 
+static void
+add_next_hops(struct hw_route *route, const struct rtnexthop *hop, int left)
+{
 	for (; left >= (int)sizeof(*hop) && RTNH_OK(hop, left); hop = RTNH_NEXT(hop)) {
-		int rest = hop->rtnh_len - (int)sizeof(*hop);
-
-		for (const struct rtattr *a = RTNH_DATA(hop); RTA_OK(a, rest);
-		     a                      = RTA_NEXT(a, rest))
-                        route->has_gateway |= a->rta_type == RTA_GATEWAY || a->rta_type == RTA_VIA;
-		if (route->n_links < HW_ROUTE_MAX_LINKS)
-			route->links[route->n_links++] = hop->rtnh_ifindex;
+		(void)mnl_attr_parse_payload(RTNH_DATA(hop), hop->rtnh_len - sizeof(*hop),
+					     note_gateway, route);
+		add_link(route, hop->rtnh_ifindex);
 		left -= RTNH_ALIGN(hop->rtnh_len);
 	}
 }
 
-static void
-decode(const struct nlmsghdr *header, struct hw_route *route, struct hw_ip *source)
+static int
+read_attribute(const struct nlattr *a, void *arg)
 {
-	const struct rtmsg *m    = NLMSG_DATA(header);
-	int                 left = (int)RTM_PAYLOAD(header);
+	struct answer *answer = arg;
+	uint16_t       type = mnl_attr_get_type(a), size = mnl_attr_get_payload_len(a);
 
-	if (m->rtm_type != RTN_UNICAST && m->rtm_type != RTN_LOCAL)
-		return;
-	route->prefix_bits = m->rtm_dst_len;
-	route->is_local    = m->rtm_type == RTN_LOCAL;
-	for (const struct rtattr *a = RTM_RTA(m); RTA_OK(a, left); a = RTA_NEXT(a, left)) {
-		if (a->rta_type == RTA_TABLE) {
-			copy_value(a, &route->table, sizeof(route->table));
-		} else if (a->rta_type == RTA_PRIORITY) {
-			copy_value(a, &route->metric, sizeof(route->metric));
-		} else if (a->rta_type == RTA_GATEWAY || a->rta_type == RTA_VIA) {
-			route->has_gateway = true;
-		} else if (a->rta_type == RTA_OIF && route->n_links < HW_ROUTE_MAX_LINKS) {
-			copy_value(a, &route->links[route->n_links++], sizeof(route->links[0]));
-		} else if (a->rta_type == RTA_MULTIPATH) {
-			add_next_hops(route, a);
-		} else if (a->rta_type == RTA_PREFSRC) {
-			source->family = m->rtm_family;
-			copy_value(a, source->bytes, hw_ip_size(source));
-		}
+	if (type == RTA_TABLE)
+		answer->route.table = mnl_attr_get_u32(a);
+	if (type == RTA_PRIORITY)
+		answer->route.metric = mnl_attr_get_u32(a);
+	if (type == RTA_OIF)
+		add_link(&answer->route, (int)mnl_attr_get_u32(a));
+	if (type == RTA_MULTIPATH)
+		add_next_hops(&answer->route, mnl_attr_get_payload(a), size);
+	if (type == RTA_PREFSRC && size <= sizeof(answer->source.bytes)) {
+		answer->source.family = size == sizeof(struct in_addr) ? AF_INET : AF_INET6;
+		memcpy(answer->source.bytes, mnl_attr_get_payload(a), size);
 	}
+	return note_gateway(a, &answer->route);
 }
 
-/* Each kind of route that rejects packets has an errno of its own, so every refusal means "no route". */
 static int
-ask(int fd, const struct hw_route_query *query, unsigned flags, struct hw_route *route,
-    struct hw_ip *source)
+read_route(const struct nlmsghdr *header, void *arg)
 {
-	union {
-		struct nlmsghdr header;
-		uint8_t         bytes[ANSWER_BYTES];
-	} answer;
-	ssize_t size;
-	int     r = send_query(fd, query, flags);
+	const struct rtmsg *m      = mnl_nlmsg_get_payload(header);
+	struct answer      *answer = arg;
 
-	if (r < 0)
-		return r;
-	size = recv(fd, &answer, sizeof(answer), MSG_TRUNC | MSG_DONTWAIT);
-	if (size < 0)
+	if (m->rtm_type != RTN_UNICAST && m->rtm_type != RTN_LOCAL)
+		return MNL_CB_OK;
+	answer->route.prefix_bits = m->rtm_dst_len;
+	answer->route.is_local    = m->rtm_type == RTN_LOCAL;
+	return mnl_attr_parse(header, sizeof(*m), read_attribute, answer);
+}
+
+static int
+ask(struct mnl_socket *s, const struct hw_route_query *query, unsigned flags, struct answer *answer)
+{
+	_Alignas(struct nlmsghdr) char buf[MESSAGE_BYTES];
+	struct nlmsghdr               *header = mnl_nlmsg_put_header(buf);
+	struct rtmsg                  *m      = mnl_nlmsg_put_extra_header(header, sizeof(*m));
+	size_t                         size   = hw_ip_size(query->to);
+	ssize_t                        n;
+
+	header->nlmsg_type  = RTM_GETROUTE;
+	header->nlmsg_flags = NLM_F_REQUEST;
+	*m                  = (struct rtmsg){.rtm_family  = query->to->family,
+					     .rtm_dst_len = (uint8_t)(size * 8),
+					     .rtm_flags   = flags};
+	if (query->to->family == AF_INET) /* otherwise it calls every table "main" */
+		m->rtm_flags |= RTM_F_LOOKUP_TABLE;
+	mnl_attr_put(header, RTA_DST, size, query->to->bytes);
+	if (query->from != NULL) {
+		m->rtm_src_len = m->rtm_dst_len;
+		mnl_attr_put(header, RTA_SRC, size, query->from->bytes);
+	}
+	if (query->index != 0)
+		mnl_attr_put_u32(header, RTA_OIF, (uint32_t)query->index);
+	n = mnl_socket_sendto(s, header, header->nlmsg_len);
+	if (n >= 0)
+		n = mnl_socket_recvfrom(s, buf, sizeof(buf));
+	if (n < 0)
 		return -errno;
-	if (size > ANSWER_BYTES || !NLMSG_OK(&answer.header, size))
-		return -EMSGSIZE;
-	*route  = (struct hw_route){0};
-	*source = (struct hw_ip){0};
-	if (answer.header.nlmsg_type == RTM_NEWROUTE &&
-	    answer.header.nlmsg_len >= NLMSG_SPACE(sizeof(struct rtmsg)))
-		decode(&answer.header, route, source);
+	/* Each kind of route that rejects packets has an errno of its own, so every refusal means "no route". */
+	(void)mnl_cb_run(buf, (size_t)n, 0, 0, read_route, answer);
 	return 0;
 }
 
 int
-hw_route_socket(void)
+hw_route_lookup(struct mnl_socket *s, const struct hw_route_query *query, struct hw_route *ret)
 {
-	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	struct answer answer = {0};
+	int           r      = ask(s, query, RTM_F_FIB_MATCH, &answer);
 
-	return fd < 0 ? -errno : fd;
+	*ret = answer.route;
+	return r;
 }
 
 int
-hw_route_lookup(int fd, const struct hw_route_query *query, struct hw_route *ret)
+hw_route_source(struct mnl_socket *s, const struct hw_ip *to, struct hw_ip *ret)
 {
-	return ask(fd, query, RTM_F_FIB_MATCH, ret, &(struct hw_ip){0});
-}
+	struct answer answer = {0};
+	int           r      = ask(s, &(struct hw_route_query){.to = to}, 0, &answer);
 
-int
-hw_route_source(int fd, const struct hw_ip *to, struct hw_ip *ret)
-{
-	return ask(fd, &(struct hw_route_query){.to = to}, 0, &(struct hw_route){0}, ret);
+	*ret = answer.source;
+	return r;
 }

@@ -7,6 +7,8 @@
 
 #define HW_ROUTE_MAX_LINKS 64 /* next hops beyond these are left out */
 
+struct mnl_socket;
+
 struct hw_route_query {
 	const struct hw_ip *to;
 	const struct hw_ip *from;  /* NULL: any address */
@@ -27,9 +29,7 @@ size_t hw_ip_size(const struct hw_ip *ip);
 bool   hw_route_has_link(const struct hw_route *route, int index);
 bool   hw_route_is_same(const struct hw_route *a, const struct hw_route *b);
 
-/* The descriptor for the next two, which the caller closes, or a negative errno. */
-int hw_route_socket(void);
 /* The route that such a packet would take. 0 or a negative errno. */
-int hw_route_lookup(int fd, const struct hw_route_query *query, struct hw_route *ret);
+int hw_route_lookup(struct mnl_socket *s, const struct hw_route_query *query, struct hw_route *ret);
 /* The address from which the kernel sends there; all zero without a route. 0 or a negative errno. */
-int hw_route_source(int fd, const struct hw_ip *to, struct hw_ip *ret);
+int hw_route_source(struct mnl_socket *s, const struct hw_ip *to, struct hw_ip *ret);

@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <string.h>
@@ -24,7 +25,7 @@ struct examined_peer {
 };
 
 struct search {
-	int fd;
+	struct mnl_socket *netlink;
 	VEC(struct own_address) addresses;
 	VEC(struct examined_peer) examined;
 	/* For the present peer: the interfaces in its network, and those that need a gateway. */
@@ -179,12 +180,12 @@ examine_address(struct search *s, const struct hw_ip *peer, const struct own_add
 	/* A host that takes part in routing has its address on another interface than its routes. */
 	if (hw_route_has_link(taken, own->index) || memcmp(&own->ip, source, sizeof(*source)) == 0)
 		return add_candidate(s, taken, own->index);
-	r = hw_route_lookup(s->fd, &from, &route);
+	r = hw_route_lookup(s->netlink, &from, &route);
 	if (r < 0)
 		return r;
 	if (hw_route_has_link(&route, own->index))
 		return add_candidate(s, &route, own->index);
-	r = hw_route_lookup(s->fd, &by, &route);
+	r = hw_route_lookup(s->netlink, &by, &route);
 	if (r < 0)
 		return r;
 	if (hw_route_has_link(&route, own->index) &&
@@ -222,7 +223,7 @@ find_next_route(struct search *s, const struct hw_ip *peer, struct hw_route *tak
 		if (!own->has_carrier || !can_send_to(own, peer))
 			continue;
 		r = hw_route_lookup(
-		    s->fd, &(struct hw_route_query){.to = peer, .index = own->index}, &route);
+		    s->netlink, &(struct hw_route_query){.to = peer, .index = own->index}, &route);
 		if (r < 0)
 			return r;
 		if (!hw_route_has_link(&route, own->index))
@@ -259,14 +260,14 @@ examine_peer(struct search *s, const struct hw_ip *peer, struct hw_link_indexes 
 	const struct hw_link_indexes *best;
 	struct hw_route               taken;
 	struct hw_ip                  source;
-	int r = hw_route_lookup(s->fd, &(struct hw_route_query){.to = peer}, &taken);
+	int r = hw_route_lookup(s->netlink, &(struct hw_route_query){.to = peer}, &taken);
 
 	if (r < 0 || has_examined_neighbour(s, peer, &taken))
 		return r;
 	if (vec_push(&s->examined, ((struct examined_peer){*peer, taken})) < 0)
 		return -ENOMEM;
 	s->direct.v.n = s->routed.v.n = 0;
-	r                             = hw_route_source(s->fd, peer, &source);
+	r                             = hw_route_source(s->netlink, peer, &source);
 	if (r == 0 && has_lost_carrier(s, &taken))
 		r = find_next_route(s, peer, &taken, &source);
 	vec_foreach (&s->addresses, own)
@@ -281,7 +282,8 @@ examine_peer(struct search *s, const struct hw_ip *peer, struct hw_link_indexes 
 static void
 search_fini(struct search *s)
 {
-	closep(&s->fd);
+	if (s->netlink != NULL)
+		(void)mnl_socket_close(s->netlink);
 	vec_fini(&s->addresses);
 	vec_fini(&s->examined);
 	vec_fini(&s->direct.v);
@@ -291,8 +293,9 @@ search_fini(struct search *s)
 int
 hw_routes_find_links(const struct hw_ips *peers, struct hw_link_indexes *links)
 {
-	_cleanup_(search_fini) struct search s = {.fd = hw_route_socket()};
-	int                                  r = s.fd < 0 ? s.fd : read_addresses(&s);
+	_cleanup_(search_fini) struct search s = {
+	    .netlink = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC | SOCK_NONBLOCK)};
+	int r = s.netlink == NULL ? -errno : read_addresses(&s);
 
 	vec_foreach (&peers->v, peer)
 		r = r ?: examine_peer(&s, peer, links);
