@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "server/request/rank_space.h"
+#include "server/space/rank_space.h"
 
 #define RANKS  2048
 #define POOLS  500

@@ -19,8 +19,8 @@
 #include "server/request/create_queue.h"
 #include "server/request/message.h"
 #include "server/request/pool_scope.h"
-#include "server/request/rank_choice.h"
-#include "server/request/space_advice.h"
+#include "server/space/rank_choice.h"
+#include "server/space/space_advice.h"
 
 /* Of one dRPC that pool services are given, and of what the leader starts by itself. */
 #define SRV_POOL_TIME_MS   (5 * 60 * 1000ULL)

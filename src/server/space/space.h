@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/operation/operation.h"
-#include "server/request/rank_space.h"
+#include "server/space/rank_space.h"
 
 struct ctl_client;
 struct loop;

@@ -1,5 +1,5 @@
 /* Finds the largest part of the shard that each rank can take. All advice follows from their order. */
-#include "server/request/space_advice.h"
+#include "server/space/space_advice.h"
 
 #include <errno.h>
 #include <inttypes.h>

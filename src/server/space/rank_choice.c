@@ -3,7 +3,7 @@
  * only the last round has to choose among the domains. Ranks where the pool does not fit are dealt
  * after all others, except in the domains that the pool cannot do without.
  */
-#include "server/request/rank_choice.h"
+#include "server/space/rank_choice.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "server/request/rank_choice.h"
+#include "server/space/rank_choice.h"
 
 /* A pool's part on one rank. */
 struct srv_shard {

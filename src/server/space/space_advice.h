@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/str.h"
-#include "server/request/rank_space.h"
+#include "server/space/rank_space.h"
 
 /* Each of these changes alone makes the pool fit. 0: there is none. */
 struct srv_space_advice {

@@ -2,7 +2,7 @@
  * The choice of ranks by their free space, and the advice if none fits. The engines are a model that
  * allocates target by target, and that shares no code with the leader's estimate.
  */
-#include "server/request/rank_space.h"
+#include "server/space/rank_space.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "server/request/space_advice.h"
+#include "server/space/space_advice.h"
 
 #define HOSTS_MAX     12
 #define RANKS_MAX     (2 * HOSTS_MAX)

@@ -1,5 +1,5 @@
 /* The choice of a new pool's ranks, in small examples and in seeded systems. */
-#include "server/request/rank_choice.h"
+#include "server/space/rank_choice.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

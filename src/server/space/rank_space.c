@@ -2,7 +2,7 @@
  * An engine divides a pool evenly among its targets, so the fullest drive limits a rank. A pool does
  * not fit only if the least that it takes is too much, and it fits only if the most is not.
  */
-#include "server/request/rank_space.h"
+#include "server/space/rank_space.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,0 +1,1 @@
+unit_tests = ['rank_choice', 'rank_space']
