@@ -9,7 +9,6 @@
 #include "server/pools/pool_private.h"
 #include "server/releases/releases.h"
 #include "server/space/space.h"
-#include "server/targets/targets.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
     {"ContSetOwner", srv_pool_forward},
@@ -105,14 +104,11 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 	s->group    = deps->group;
 
 	s->poolquery = deps->poolquery;
-	s->targets   = srv_targets_new(s->loop, s->client);
-	s->space =
-	    srv_space_new(&(struct srv_space_deps){s->loop, s->client, s->targets, known_ranks, s});
+	s->space     = srv_space_new(&(struct srv_space_deps){s->loop, s->client, known_ranks, s});
 	s->releases = srv_releases_new(
 	    &(struct srv_releases_deps){s->loop, s->client, s->harness, s->runner, s->poolquery});
 
-	r = s->targets != NULL && s->space != NULL && s->releases != NULL ? srv_pools_init(s)
-									  : -ENOMEM;
+	r = s->space != NULL && s->releases != NULL ? srv_pools_init(s) : -ENOMEM;
 	if (r == 0)
 		r = srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, srv_space_doubt_all, s->space);
 	if (r == 0)
@@ -193,7 +189,6 @@ srv_pools_free(struct srv_pools *s)
 	vec_fini(&s->refusals.ranks);
 	(void)srv_releases_free(s->releases);
 	(void)srv_space_free(s->space);
-	(void)srv_targets_free(s->targets);
 	free(s);
 	return NULL;
 }

@@ -16,7 +16,6 @@
 #include "server/request/pool_name.h"
 #include "server/pools/pool_private.h"
 #include "server/space/space.h"
-#include "server/targets/targets.h"
 
 /* What is known of the pool with the request's UUID. It decides which steps apply. */
 enum progress {
@@ -539,7 +538,7 @@ static const struct srv_step create_steps[] = {
     {"get its turn", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER, .start = create_await_turn,
      .done = create_await_turn_done, .cancel = create_leave_queue},
     {"learn the ranks' targets and space", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER,
-     .start = create_ask_ranks, .done = srv_targets_step_ask_done},
+     .start = create_ask_ranks, .done = srv_space_step_ask_done},
     {"lock the UUID", SRV_NEEDS_LEADER, .start = create_lock},
     {"read the record", SRV_NEEDS_LEADER, .start = create_read_record},
 

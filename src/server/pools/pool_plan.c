@@ -14,7 +14,6 @@
 #include "rpc/message.h"
 #include "server/pools/pool_private.h"
 #include "server/space/space.h"
-#include "server/targets/targets.h"
 
 #define PROP_LABEL  1
 #define PROP_RD_FAC 11
@@ -102,7 +101,7 @@ srv_pool_step_ask_targets(struct srv_pools *s, struct srv_op *op)
 
 	if (engine != NULL && har_embedded_owns_storage(engine))
 		return SRV_STEP_NEXT; /* its pools can mix any numbers */
-	return srv_targets_step_ask(s->targets, op);
+	return srv_space_step_ask_targets(s->space, op);
 }
 
 static int
@@ -267,7 +266,7 @@ list_targets(const struct srv_pools *s, const struct rank_set *ranks,
 	size_t                     n    = 0;
 
 	return rank_set_array(ranks, &list, &n)
-		   ?: srv_targets_list(s->targets, srv_db_get(s->database), list, n, out);
+		   ?: srv_space_list_targets(s->space, srv_db_get(s->database), list, n, out);
 }
 
 /* Where the numbers of targets differ, a rank with an unknown one is the last resort. */
@@ -350,7 +349,8 @@ srv_pool_complete_request(struct srv_pools *s, Mgmt__PoolCreateReq *req, bool *r
 	r = choose_ranks(s, req, ret_is_chosen, f);
 	if (r < 0)
 		return r;
-	r = srv_targets_list(s->targets, srv_db_get(s->database), req->ranks, req->n_ranks, &counts)
+	r = srv_space_list_targets(s->space, srv_db_get(s->database), req->ranks, req->n_ranks,
+				   &counts)
 		?: health_targets_check_creation(&counts, f);
 	if (r < 0)
 		return r;
@@ -657,7 +657,7 @@ dry_run_reply(void *arg)
 
 static const struct srv_step dry_run_steps[] = {
     {"learn the ranks' targets and space", SRV_NEEDS_LEADER | SRV_NEEDS_CALLER,
-     .start = dry_run_ask_ranks, .done = srv_targets_step_ask_done},
+     .start = dry_run_ask_ranks, .done = srv_space_step_ask_done},
     {"reply", SRV_NEEDS_LEADER, .start = dry_run_reply},
 };
 

@@ -65,7 +65,6 @@ struct srv_pools {
 	struct srv_group        *group;
 	struct srv_poolquery    *poolquery;
 
-	struct srv_targets  *targets;
 	struct srv_space    *space;
 	struct srv_releases *releases;
 
@@ -386,7 +385,7 @@ void srv_space_check_fini(struct srv_space_check *check);
  */
 int srv_pool_step_ask_ranks(struct srv_pools *s, struct srv_op *op, const Mgmt__PoolCreateReq *req,
 			    struct srv_space_check *check);
-/* Starts a step that learns the ranks' numbers of targets: see srv_targets_step_ask(). */
+/* Starts a step that learns the ranks' numbers of targets: see srv_space_step_ask_targets(). */
 int  srv_pool_step_ask_targets(struct srv_pools *s, struct srv_op *op);
 void srv_pool_create_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* "" if the request has none. */

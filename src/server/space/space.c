@@ -7,7 +7,6 @@
 #include "common/str.h"
 #include "loop/loop.h"
 #include "server/db/db.h"
-#include "server/targets/targets.h"
 #include "system/system.h"
 #include "transport/fanout.h"
 
@@ -16,10 +15,13 @@
 #define UNKNOWN_MS      10000 /* a silent host must not delay every request */
 
 struct entry {
-	uint32_t              rank;
-	uint64_t              incarnation;
-	uint64_t              poll; /* its number */
-	uint64_t              asked_ms;
+	uint32_t rank;
+	uint64_t incarnation;
+	uint32_t targets; /* 0: its host has given none */
+	uint64_t asked_ms;
+	/* Only some polls ask for the space, which costs a host more. */
+	uint64_t              poll; /* the number of the latest, or 0 */
+	uint64_t              space_asked_ms;
 	bool                  is_doubted;
 	struct srv_rank_space space; /* without targets: its host has given none */
 };
@@ -34,7 +36,6 @@ struct question {
 	struct entry entry;
 	size_t       host;   /* the index of its request */
 	uint64_t     digest; /* of the rank's pools when it was asked */
-	uint32_t     targets;
 };
 
 struct poll {
@@ -86,27 +87,31 @@ find(const struct srv_space *s, const struct sys_member *m)
 	return e != NULL && e->incarnation == m->incarnation ? e : NULL;
 }
 
-/* Takes the drives. Polls can overlap, and the later one counts. */
+/* Takes the drives. Polls can overlap: the later space counts, and silence undoes no targets. */
 static int
 store(struct srv_space *s, struct entry *fresh)
 {
 	struct entry *e = find_rank(s, fresh->rank);
 
-	if (e != NULL && e->poll > fresh->poll)
-		return 0;
-	if (e != NULL) {
-		vec_fini(&e->space.drives);
-	} else {
+	if (e == NULL) {
 		size_t at = rank_table_position(&s->entries, fresh->rank);
 
 		if (vec_reserve(&s->entries, s->entries.n + 1) < 0)
 			return -ENOMEM;
 		e = &s->entries.v[at];
 		memmove(e + 1, e, (s->entries.n++ - at) * sizeof(*e));
+		*e = (struct entry){.rank = fresh->rank};
 	}
-	*e           = *fresh;
-	e->asked_ms  = loop_now_ms(s->deps.loop);
-	fresh->space = (struct srv_rank_space){0};
+	if (e->incarnation == fresh->incarnation && e->targets != 0)
+		fresh->targets = e->targets;
+	if (e->incarnation != fresh->incarnation || e->poll <= fresh->poll) {
+		vec_fini(&e->space.drives);
+		*e                = *fresh;
+		e->space_asked_ms = loop_now_ms(s->deps.loop);
+		fresh->space      = (struct srv_rank_space){0};
+	}
+	e->targets  = fresh->targets;
+	e->asked_ms = loop_now_ms(s->deps.loop);
 	return 0;
 }
 
@@ -162,6 +167,37 @@ srv_space_get_view(const struct srv_space *s, const struct sys_db *db, const str
 	return count_pools(s, db, out);
 }
 
+int
+srv_space_list_targets(const struct srv_space *s, const struct sys_db *db, const uint32_t *ranks,
+		       size_t n, struct health_target_counts *out)
+{
+	for (size_t i = 0; i < n; i++) {
+		const struct sys_member   *m = sys_db_member(db, ranks[i]);
+		const struct entry        *e;
+		struct health_target_count count;
+
+		if (m == NULL)
+			continue;
+		e     = find(s, m);
+		count = (struct health_target_count){m->rank, m->addr, e != NULL ? e->targets : 0};
+		if (vec_push(&out->list, count) < 0)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+int
+srv_space_check_targets(const struct srv_space *s, const struct sys_db *db,
+			const struct sys_pool *pool, const uint32_t *ranks, size_t n,
+			struct fault *f)
+{
+	_cleanup_(health_target_counts_fini) struct health_target_counts service = {0}, added = {0};
+	int r = srv_space_list_targets(s, db, pool->replicas, pool->n_replicas, &service)
+		    ?: srv_space_list_targets(s, db, ranks, n, &added);
+
+	return r ?: health_targets_check_extension(&added, health_targets_of_most(&service), f);
+}
+
 /* ---- the answers ---- */
 
 static void
@@ -212,7 +248,7 @@ poll_on_result(size_t index, const char *host, const struct rpc_status *status,
 	vec_foreach (&p->questions, q) {
 		if (answer == NULL || q->host != index)
 			continue;
-		q->targets = health_targets_of_host(answer);
+		q->entry.targets = health_targets_of_host(answer);
 		for (size_t i = 0; i < answer->n_space; i++)
 			if (answer->space[i]->rank == q->entry.rank)
 				read_space(answer->space[i], &q->entry.space);
@@ -250,12 +286,14 @@ note_usage(struct poll *p, const struct sys_db *db)
 static int
 poll_store(struct poll *p, const struct sys_db *db)
 {
-	int r = note_usage(p, db);
+	int r = p->req.with_space ? note_usage(p, db) : 0;
 
-	vec_foreach (&p->questions, q)
-		r = r ?: srv_targets_note(p->s->deps.targets, q->entry.rank, q->entry.incarnation,
-					  q->targets)
-			     ?: store(p->s, &q->entry);
+	vec_foreach (&p->questions, q) {
+		const struct sys_member *m = sys_db_member(db, q->entry.rank);
+
+		if (r == 0 && m != NULL && m->incarnation == q->entry.incarnation)
+			r = store(p->s, &q->entry);
+	}
 	return r;
 }
 
@@ -278,16 +316,26 @@ srv_space_epoch(const struct srv_space *s)
 }
 
 static bool
-is_due(const struct srv_space *s, const struct sys_member *m, uint64_t epoch, bool is_renewed)
+targets_are_due(const struct srv_space *s, const struct sys_member *m)
 {
 	const struct entry *e = find(s, m);
 
-	if (e == NULL)
+	return (m->state & SYS_MEMBERS_AVAILABLE) != 0 &&
+	       (e == NULL ||
+		(e->targets == 0 && loop_now_ms(s->deps.loop) - e->asked_ms >= UNKNOWN_MS));
+}
+
+static bool
+space_is_due(const struct srv_space *s, const struct sys_member *m, uint64_t epoch, bool is_renewed)
+{
+	const struct entry *e = find(s, m);
+
+	if (e == NULL || e->poll == 0)
 		return true;
 	if (e->poll >= epoch)
 		return false;
 	if (e->space.n_targets == 0)
-		return loop_now_ms(s->deps.loop) - e->asked_ms >= UNKNOWN_MS;
+		return loop_now_ms(s->deps.loop) - e->space_asked_ms >= UNKNOWN_MS;
 	return is_renewed || e->is_doubted;
 }
 
@@ -313,15 +361,15 @@ poll_send(struct poll *p, const struct sys_db *db, const struct srv_space_view *
 					       .on_result = poll_on_result,
 					       .on_done   = poll_on_done,
 					       .arg       = p};
+	uint64_t                      number = p->req.with_space ? ++p->s->n_polls : 0;
 
 	if (hosts == NULL)
 		return -ENOMEM;
-	p->s->n_polls++;
 	vec_foreach (&view->rows, row) {
 		const struct sys_member *m = sys_db_member(db, row->rank);
 		struct question          q = {.entry  = {.rank        = m->rank,
 							 .incarnation = m->incarnation,
-							 .poll        = p->s->n_polls,
+							 .poll        = number,
 							 .is_doubted  = row->is_changing},
 					      .host   = add_host(hosts, &opts.n_hosts, m->addr),
 					      .digest = row->digest};
@@ -333,27 +381,62 @@ poll_send(struct poll *p, const struct sys_db *db, const struct srv_space_view *
 	return ctl_fanout_start(p->s->deps.client, &opts, NULL, NULL);
 }
 
+/* The `start` of a step. It takes the ranks. */
+static int
+ask(struct srv_space *s, struct srv_op *op, struct rank_set *ranks, bool with_space)
+{
+	_cleanup_(srv_space_view_fini) struct srv_space_view view    = {0};
+	_cleanup_(poll_freep) struct poll                   *p       = NULL;
+	struct sys_members                                   members = sys_db_members(op->db);
+	int                                                  r;
+
+	if (rank_set_empty(ranks))
+		return SRV_STEP_NEXT;
+	p = malloc(sizeof(*p));
+	if (p == NULL)
+		return -ENOMEM;
+	*p = (struct poll){.s = s, .op = op, .req = HEALTH__HOST_STATUS_REQ__INIT, .ranks = *ranks};
+	*ranks            = (struct rank_set)RANK_SET_INIT;
+	p->req.with_space = with_space;
+	r                 = with_space ? srv_space_get_view(s, op->db, &p->ranks, &view)
+				       : srv_space_view_init(&view, &members, &p->ranks);
+	r                 = r ?: poll_send(p, op->db, &view);
+	if (r == 0)
+		p = NULL; /* poll_on_done() frees it */
+	return srv_op_wait(r);
+}
+
 int
 srv_space_step_ask(struct srv_space *s, struct srv_op *op, const struct rank_set *ranks,
 		   uint64_t epoch, bool is_renewed)
 {
-	_cleanup_(srv_space_view_fini) struct srv_space_view view    = {0};
-	_cleanup_(poll_freep) struct poll                   *p       = malloc(sizeof(*p));
-	struct sys_members                                   members = sys_db_members(op->db);
-	int                                                  r       = 0;
+	_cleanup_(rank_set_fini) struct rank_set due     = RANK_SET_INIT;
+	struct sys_members                       members = sys_db_members(op->db);
+	int                                      r       = 0;
 
-	if (p == NULL)
-		return -ENOMEM;
-	*p                = (struct poll){.s = s, .op = op, .req = HEALTH__HOST_STATUS_REQ__INIT};
-	p->req.with_space = true;
 	for (size_t i = 0; r == 0 && i < members.n; i++)
 		if (rank_set_has(ranks, members.v[i]->rank) &&
-		    is_due(s, members.v[i], epoch, is_renewed))
-			r = rank_set_add(&p->ranks, members.v[i]->rank);
-	if (r < 0 || rank_set_empty(&p->ranks))
-		return r ?: SRV_STEP_NEXT;
-	r = srv_space_get_view(s, op->db, &p->ranks, &view) ?: poll_send(p, op->db, &view);
-	if (r == 0)
-		p = NULL; /* poll_on_done() frees it */
-	return srv_op_wait(r);
+		    space_is_due(s, members.v[i], epoch, is_renewed))
+			r = rank_set_add(&due, members.v[i]->rank);
+	return r ?: ask(s, op, &due, true);
+}
+
+int
+srv_space_step_ask_targets(struct srv_space *s, struct srv_op *op)
+{
+	_cleanup_(rank_set_fini) struct rank_set due     = RANK_SET_INIT;
+	struct sys_members                       members = sys_db_members(op->db);
+	int                                      r       = 0;
+
+	for (size_t i = 0; r == 0 && i < members.n; i++)
+		if (targets_are_due(s, members.v[i]))
+			r = rank_set_add(&due, members.v[i]->rank);
+	return r ?: ask(s, op, &due, false);
+}
+
+/* A rank may have joined meanwhile. */
+int
+srv_space_step_ask_done(void *arg, const struct srv_outcome *outcome)
+{
+	return outcome->err ?: SRV_STEP_REPEAT;
 }

@@ -1,19 +1,18 @@
-/* The free space of each rank, as the leader has learned it from the hosts. */
+/* The targets and the free space of each rank, as the leader has learned them from the hosts. */
 #pragma once
 
+#include "health/target_counts.h"
 #include "server/operation/operation.h"
 #include "server/space/rank_space.h"
 
 struct ctl_client;
 struct loop;
 struct srv_space;
-struct srv_targets;
 
 /* All borrowed. */
 struct srv_space_deps {
 	struct loop        *loop;
 	struct ctl_client  *client;
-	struct srv_targets *targets; /* gets the answers too, and need not ask again */
 	/* The ranks that a pool is known to have, borrowed. NULL without memory. */
 	const struct rank_set *(*ranks_of)(const struct sys_pool *pool, void *arg);
 	void *arg;
@@ -32,6 +31,10 @@ uint64_t srv_space_epoch(const struct srv_space *s);
  */
 int srv_space_step_ask(struct srv_space *s, struct srv_op *op, const struct rank_set *ranks,
 		       uint64_t epoch, bool is_renewed);
+/* The same for the number of targets of each running rank, which is usually known. */
+int srv_space_step_ask_targets(struct srv_space *s, struct srv_op *op);
+/* The `done` of both. */
+int srv_space_step_ask_done(void *arg, const struct srv_outcome *outcome);
 /* The next request asks these ranks again. */
 void srv_space_doubt(struct srv_space *s, const uint32_t *ranks, size_t n);
 /* A loop_fn: the next request asks all ranks again. */
@@ -40,3 +43,10 @@ void srv_space_doubt_all(void *arg);
 /* Those of the ranks that are members. It is valid until the loop runs again. -ENOMEM. */
 int srv_space_get_view(const struct srv_space *s, const struct sys_db *db,
 		       const struct rank_set *ranks, struct srv_space_view *out);
+/* Adds those of the ranks that are members to *out, which borrows from the database. -ENOMEM. */
+int srv_space_list_targets(const struct srv_space *s, const struct sys_db *db,
+			   const uint32_t *ranks, size_t n, struct health_target_counts *out);
+/* Whether the ranks may extend the pool: 0, -ENOMEM, or -EINVAL with the refusal in f. */
+int srv_space_check_targets(const struct srv_space *s, const struct sys_db *db,
+			    const struct sys_pool *pool, const uint32_t *ranks, size_t n,
+			    struct fault *f);

@@ -1,3 +1,0 @@
-room_sources = files(
-  'targets.c',
-)
