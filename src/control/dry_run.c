@@ -9,16 +9,24 @@
 #include "rpc/policy.h"
 
 void
+ctl_forbid_changes(struct daosctl *c)
+{
+	ctl_client_begin_dry_run(c->client);
+}
+
+void
 ctl_dry_run_begin(struct daosctl *c)
 {
 	c->is_dry_run    = true;
 	c->lacks_dry_run = false;
+	ctl_client_begin_dry_run(c->client);
 }
 
 int
 ctl_dry_run_end(struct daosctl *c, int r)
 {
 	c->is_dry_run = false;
+	ctl_client_end_dry_run(c->client);
 	return c->lacks_dry_run && r == -EOPNOTSUPP ? 0 : r;
 }
 

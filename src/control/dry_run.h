@@ -1,11 +1,14 @@
 /*
  * Runs the functions of a command without their last step. Between the two calls, no change goes to
  * the management service. Its counterpart in PlanSvc goes instead, which the leader checks in the same
- * way. Requests to single hosts are not affected.
+ * way. Any other change is refused.
  */
 #pragma once
 
 #include <daos_control/control.h>
+
+/* For a command that is a dry run as a whole: no change leaves this context any more. */
+void ctl_forbid_changes(struct daosctl *c);
 
 void ctl_dry_run_begin(struct daosctl *c);
 /*

@@ -3,6 +3,7 @@
  */
 #include "transport/client.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -10,6 +11,7 @@
 #include "common/address.h"
 #include "common/crc.h"
 #include "common/version.h"
+#include "rpc/policy.h"
 #include "rpc/reuse.h"
 #include "transport/internal.h"
 #include "transport/unowned.h"
@@ -32,6 +34,7 @@ struct ctl_client {
 	char                  *preferred;
 	char                   memo_name[32]; /* of the preferred host in the session file */
 	struct loop_timer     *standby;
+	unsigned               n_dry_runs;
 };
 
 static uint32_t
@@ -265,6 +268,33 @@ struct ctl_kept_list *
 ctl_client_kept(struct ctl_client *c)
 {
 	return c->kept;
+}
+
+void
+ctl_client_begin_dry_run(struct ctl_client *c)
+{
+	c->n_dry_runs++;
+}
+
+void
+ctl_client_end_dry_run(struct ctl_client *c)
+{
+	assert(c->n_dry_runs > 0);
+	c->n_dry_runs--;
+}
+
+/* Each change by an administrator has an audit id. The methods of servers have none. */
+int
+ctl_client_check_method(const struct ctl_client *c, const char *method, struct fault *f)
+{
+	const struct rpc_policy *policy;
+
+	if (c->n_dry_runs == 0 || method == NULL)
+		return 0;
+	policy = rpc_policy_by_name(method);
+	if (rpc_policy_allows(policy, SEC_COMPONENT_ADMIN) && policy->audit.id == NULL)
+		return 0;
+	return fault_plain(f, -EPERM, "a dry run must not send %s", method);
 }
 
 uint64_t

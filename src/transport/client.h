@@ -57,3 +57,7 @@ const char *ctl_client_host(const struct ctl_client *c, size_t i);
 const char  *ctl_client_sys(const struct ctl_client *c);
 const char  *ctl_client_system(const struct ctl_client *c); /* the system name alone */
 struct loop *ctl_client_loop(const struct ctl_client *c);
+
+/* Until the end, a request that may change something fails to start with -EPERM. They nest. */
+void ctl_client_begin_dry_run(struct ctl_client *c);
+void ctl_client_end_dry_run(struct ctl_client *c);

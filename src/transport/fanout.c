@@ -126,9 +126,11 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 	size_t             n     = named ? opts->n_hosts : ctl_client_host_count(c);
 	const char        *what  = opts->method != NULL ? opts->method : "a check";
 	struct ctl_fanout *fo;
-	int                r = 0;
+	int                     r       = ctl_client_check_method(c, opts->method, f);
 	struct rpc_channel_opts channel = ctl_client_channel(c);
 
+	if (r < 0)
+		return r;
 	channel.connect_ms = opts->connect_ms;
 	if (n == 0) {
 		(void)fault_set(f, FAULT_CLIENT_CONFIG_EMPTY_HOST_LIST, "no hosts to send %s to",

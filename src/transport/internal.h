@@ -34,6 +34,8 @@ unsigned ctl_client_candidates_version(const struct ctl_client *c);
 /* How many of the candidates a request starts with. */
 size_t                ctl_client_candidates_max(const struct ctl_client *c);
 struct ctl_kept_list *ctl_client_kept(struct ctl_client *c);
+/* Every request passes this before it starts. -EPERM: see ctl_client_begin_dry_run(). */
+int ctl_client_check_method(const struct ctl_client *c, const char *method, struct fault *f);
 /* How long connections to the management service stay open. */
 uint64_t ctl_client_keep_ms(const struct ctl_client *c);
 /* The host that answered the last request to the service, or NULL; with keep_open alone. */

@@ -318,7 +318,7 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 {
 	struct ctl_ms_call *call = calloc(1, sizeof(*call));
 	struct loop        *loop = ctl_client_loop(c);
-	int                 r    = 0;
+	int                 r    = ctl_client_check_method(c, opts->method, NULL);
 
 	if (call == NULL)
 		return -ENOMEM;

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "causes.h"
+#include "check.h"
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "common/open_files.h"
@@ -16,6 +17,7 @@
 #include "common/time_parse.h"
 #include "config/duration.h"
 #include "config_file.h"
+#include "control/dry_run.h"
 #include "control/health/host_selection.h"
 #include "control/hostlist_names.h"
 #include "dmg.h"
@@ -225,6 +227,16 @@ dmg_session_cache_dir(void)
 	return dir;
 }
 
+/* The --dry-run of `check start` is upstream's: it starts the checker, which then repairs nothing. */
+static bool
+is_dry_run(const struct cli_call *call)
+{
+	vec_foreach (&call->kept, given)
+		if (str_eq(given->option->long_name, "dry-run"))
+			return call->command->run != dmg_check_start;
+	return false;
+}
+
 static int
 setup(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -251,6 +263,8 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	}
 	call->context = c;
+	if (is_dry_run(call))
+		ctl_forbid_changes(c);
 	if (!g->json)
 		ctl_use_host_names(c);
 	cli_put_stderr(daosctl_config_notices(c));
