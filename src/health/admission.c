@@ -8,10 +8,10 @@
 #include "common/hostlist.h"
 #include "common/name_list.h"
 #include "health/fix_commands.h"
-#include "health/health_private.h"
 #include "health/overlaps.h"
 #include "health/pool_usage.h"
 #include "health/removal_steps.h"
+#include "health/stop_private.h"
 
 struct request {
 	const Health__SystemFacts *facts;

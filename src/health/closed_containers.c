@@ -12,6 +12,7 @@
 #include "common/name_list.h"
 #include "common/uuid.h"
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 
 #define ACKNOWLEDGE RUN_POOL_ACKNOWLEDGE
 #define CHECK_EACH  "check each container on a client: " RUN_INSPECT_CONTAINERS

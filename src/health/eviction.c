@@ -6,7 +6,7 @@
 #include <assert.h>
 
 #include "common/self_heal.h"
-#include "health/health_private.h"
+#include "health/stop_private.h"
 
 static bool
 system_forbids(struct health_run *run)
@@ -141,20 +141,4 @@ health_check_data_movement(struct health_run *run, const char *id, const Health_
 	}
 	health_add_reason(run, id, finding);
 	return false;
-}
-
-void
-health_check_incremental(struct health_run *run, const Health__Pool *pool)
-{
-	if (pool->status->reintegration != HEALTH__POOL_STATUS__REINTEGRATION__INCREMENTAL)
-		return;
-	health_add(run, HEALTH_POOL_INCREMENTAL,
-		   (struct health_finding){
-		       .summary =
-			   "the pool property reintegration is incremental, so keys that are "
-			   "deleted while a rank is out return with it",
-		       .fix  = FIX(SET_REINTEGRATION, RUN_POOL_SET_PROP_REINTEGRATION
-				   "; then restart the engines, which would crash in a "
-				    "reintegration otherwise: " HARM_ROLLING_RESTART),
-		       .pool = pool});
 }

@@ -7,8 +7,8 @@
 #include "common/escape.h"
 #include "common/name_list.h"
 #include "health/closed_containers.h"
-#include "health/health_private.h"
 #include "health/overlaps.h"
+#include "health/run.h"
 
 enum loss_kind {
 	LOSS_REDUNDANCY,

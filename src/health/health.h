@@ -13,6 +13,8 @@
 #define HEALTH_CLOCK_SKEW_MS       500 /* engines refuse each other's messages from 1 s on */
 #define HEALTH_NEARLY_FULL_PERCENT 85
 #define HEALTH_FULL_PERCENT        97
+/* A pool that has become ready counts as in progress until its first probe ends, at most so long. */
+#define HEALTH_NEW_POOL_MS 10000
 /* Further problems with the same id are merged into one more line. */
 #define HEALTH_LINES_PER_CHECK 32
 
@@ -219,11 +221,3 @@ bool health_ranks_within(const struct rank_set *part, const struct rank_set *who
  * have not are unavailable during the stop. They lose data only if the pool excludes the ranks.
  */
 #define HEALTH_STOP_CONTAINERS "STOP_CONTAINER_REDUNDANCY"
-
-/*
- * Whether the system survives stopping the hosts with hosts[i] set; i is the index in facts->hosts.
- * The report is OK; ERROR with the reasons; or WARN for a yes with conditions. The conditions are
- * the problems of severity WARN, and can also stand beside reasons. Errors as above.
- */
-int health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts,
-		      struct health_report *ret);

@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/health_private.h"
 #include "health/planned.h"
 #include "health/removal_steps.h"
+#include "health/stop_private.h"
 #include "health/verdict.h"
 
 /* ---- a step of a rolling restart ---- */

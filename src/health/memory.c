@@ -51,7 +51,7 @@ health_check_memory(struct health_run *run, const Health__Host *host)
 }
 
 void
-health_warn_of_memory(struct health_run *run, const struct health_stop *stop)
+health_warn_of_memory(struct health_run *run, const bool *stop)
 {
 	for (size_t i = 0; i < run->facts->n_hosts; i++) {
 		const Health__Host                      *host  = run->facts->hosts[i];
@@ -59,7 +59,7 @@ health_warn_of_memory(struct health_run *run, const struct health_stop *stop)
 		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 		char                                     summary[HEALTH_TEXT_SIZE];
 
-		if (!stop->hosts[i] || facts == NULL || facts->memory == NULL ||
+		if (!stop[i] || facts == NULL || facts->memory == NULL ||
 		    facts->memory->n_ranks == 0)
 			continue;
 		add_ranks(run, facts->memory, &ranks);

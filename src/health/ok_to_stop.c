@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/health_private.h"
+#include "health/stop_private.h"
 #include "health/upstream.h"
 
 void
@@ -551,9 +551,9 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct he
 	stop.is_question = stop.is_final = true;
 	health_assume_reserved_down(&run);
 	(void)health_check_stop(&run, &stop);
-	health_warn_of_unreported(&run, &stop);
+	health_warn_of_unreported(&run, stop.hosts);
 	if (needs_reboot_check(&run, &stop))
 		health_check_reboot(&run, &stop);
-	health_warn_of_memory(&run, &stop);
+	health_warn_of_memory(&run, stop.hosts);
 	return health_run_finish(&run, ret);
 }

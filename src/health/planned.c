@@ -5,56 +5,15 @@
 #include <stdio.h>
 
 #include "health/drain.h"
-#include "health/health_private.h"
 #include "health/pool_space.h"
+#include "health/rank_sets.h"
 #include "health/steps.h"
+#include "health/stop_private.h"
 
 #define CANNOT_MOVE "the embedded engine cannot move the values of these ranks"
 #define REFUSED     "STOP_POOL_DRAIN"
 /* For the fullest target. It is below POOL_FULL, because the data that moves spreads unevenly too. */
 #define DRAINED_PERCENT_MAX 90
-
-int
-health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_set *ret)
-{
-	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
-	int r = rank_set_parse(&all, text, NULL) < 0 ? -EBADMSG : 0;
-
-	rank_set_fini(ret);
-	for (uint64_t rank = 0; r == 0 && rank_set_next(ranks, &rank); rank++)
-		if (rank_set_has(&all, (uint32_t)rank))
-			r = rank_set_add(ret, (uint32_t)rank);
-	return r;
-}
-
-bool
-health_ranks_overlap(struct health_run *run, const char *text, const struct rank_set *ranks)
-{
-	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
-
-	health_note_error(run, health_ranks_among(text, ranks, &found));
-	return !rank_set_empty(&found);
-}
-
-bool
-health_pool_uses(struct health_run *run, const Health__PoolStatus *status,
-		 const struct rank_set *ranks)
-{
-	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
-
-	health_note_error(run, health_used_among(status, ranks, &found));
-	return !rank_set_empty(&found);
-}
-
-bool
-health_pool_lacks(struct health_run *run, const Health__PoolStatus *status,
-		  const struct rank_set *ranks)
-{
-	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
-
-	health_note_error(run, health_out_among(status, ranks, &found));
-	return !rank_set_empty(&found);
-}
 
 /* ---- draining ---- */
 

@@ -1,17 +1,17 @@
 /* Judgements for planned work: stopping and draining hosts, and waiting for pools. No I/O. */
 #pragma once
 
-#include "admin/reservation.h"
 #include "common/str.h"
 #include "health/health.h"
+#include "health/reservations.h"
 
-/* A pool that has become ready counts as in progress until its first probe ends, at most so long. */
-#define HEALTH_NEW_POOL_MS 10000
-
-/* The reservation of facts->hosts[index]; NULL: it has none. */
-const Admin__Reservation *health_host_reservation(const Health__SystemFacts *facts, size_t index);
-/* The same for all hosts at once. The caller frees the array. NULL: out of memory. */
-const Admin__Reservation **health_reservations_by_host(const Health__SystemFacts *facts);
+/*
+ * Whether the system survives stopping the hosts with hosts[i] set; i is the index in facts->hosts.
+ * The report is OK; ERROR with the reasons; or WARN for a yes with conditions. The conditions are
+ * the problems of severity WARN, and can also stand beside reasons. Errors as above.
+ */
+int health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts,
+		      struct health_report *ret);
 
 enum health_purpose {
 	HEALTH_FOR_HOLD,    /* the pools keep the ranks, and wait for them */
@@ -68,5 +68,3 @@ enum health_progress {
 /* Returns enum health_progress or a negative errno. Unless the goal is reached, `why` gets a line. */
 int health_progress(const Health__SystemFacts *facts, const struct rank_set *ranks,
 		    enum health_goal goal, struct strbuf *why);
-/* The ranks of a text such as "0-3" that are among `ranks`. *ret is replaced. -EBADMSG, -ENOMEM. */
-int health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_set *ret);

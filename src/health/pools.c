@@ -6,6 +6,22 @@
 #include "health/pool_fixes.h"
 #include "health/pool_space.h"
 
+static void
+check_incremental(struct health_run *run, const Health__Pool *pool)
+{
+	if (pool->status->reintegration != HEALTH__POOL_STATUS__REINTEGRATION__INCREMENTAL)
+		return;
+	health_add(run, HEALTH_POOL_INCREMENTAL,
+		   (struct health_finding){
+		       .summary =
+			   "the pool property reintegration is incremental, so keys that are "
+			   "deleted while a rank is out return with it",
+		       .fix  = FIX(SET_REINTEGRATION, RUN_POOL_SET_PROP_REINTEGRATION
+				   "; then restart the engines, which would crash in a "
+				    "reintegration otherwise: " HARM_ROLLING_RESTART),
+		       .pool = pool});
+}
+
 /* Writes fail when one target is full, so the fullest target counts. */
 static void
 check_tier(const struct pool_check *c, const Health__PoolTier *tier)
@@ -96,7 +112,7 @@ check_pool(struct pool_check *c)
 	health_check_rebuild(c->run, c->pool, &c->loss);
 	health_check_default_class(c->run, c->pool);
 	check_self_heal(c);
-	health_check_incremental(c->run, c->pool);
+	check_incremental(c->run, c->pool);
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
 	health_check_missing_answers(c->run, c->pool, &c->loss);

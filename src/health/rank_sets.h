@@ -12,3 +12,5 @@ bool health_ranks_meet(const struct rank_set *set, const struct rank_set *other)
 int health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
 			 size_t *ret);
 int health_ranks_remove(struct rank_set *set, const struct rank_set *other);
+/* The ranks of a text such as "0-3" that are among `ranks`. *ret is replaced. -EBADMSG, -ENOMEM. */
+int health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_set *ret);

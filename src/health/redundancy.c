@@ -421,3 +421,16 @@ health_ranks_meet(const struct rank_set *set, const struct rank_set *other)
 	}
 	return false;
 }
+
+int
+health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
+	int r = rank_set_parse(&all, text, NULL) < 0 ? -EBADMSG : 0;
+
+	rank_set_fini(ret);
+	for (uint64_t rank = 0; r == 0 && rank_set_next(ranks, &rank); rank++)
+		if (rank_set_has(&all, (uint32_t)rank))
+			r = rank_set_add(ret, (uint32_t)rank);
+	return r;
+}

@@ -9,8 +9,8 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/health_private.h"
 #include "health/pool_usage.h"
+#include "health/stop_private.h"
 
 #define SEATS_MAX 16 /* a service has at most 9, and more only while it replaces some */
 

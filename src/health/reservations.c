@@ -3,7 +3,6 @@
 
 #include "common/timestamp.h"
 #include "health/health_private.h"
-#include "health/verdict.h"
 
 static int
 compare_address(const void *address, const void *element)
@@ -398,6 +397,16 @@ health_check_awaited(struct health_run *run, const Health__Pool *pool,
 	health_note_error(run, rank_set_intersect(&ranks, &run->maintained_ranks, &maintained));
 	if (rank_set_empty(&maintained))
 		report_awaited(run, &ranks);
+}
+
+void
+health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS_SIZE])
+{
+	(void)snprintf(out, HEALTH_PLAN_OPTIONS_SIZE, "%s%s%.0u",
+		       plan->drain     ? " --drain"
+		       : plan->degrade ? " --degrade"
+				       : "",
+		       plan->max_hosts != 0 ? " --max-hosts " : "", plan->max_hosts);
 }
 
 static void

@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <limits.h>
 
-#include "health/health_private.h"
+#include "health/stop_private.h"
 
 /* Bounds the time if the rule refuses for a reason that no counter has. Later hosts then go alone. */
 #define REFUSALS_MAX 64

@@ -221,7 +221,7 @@ static const struct health_finding unreported_state = {
 	STEP(INSPECT, "follow \"Check what the servers do not report\" in docs/trial.md")}};
 
 void
-health_warn_of_unreported(struct health_run *run, const struct health_stop *stop)
+health_warn_of_unreported(struct health_run *run, const bool *stop)
 {
 	bool is_all = health_service_is_upstream(run);
 
@@ -230,14 +230,14 @@ health_warn_of_unreported(struct health_run *run, const struct health_stop *stop
 		struct health_finding finding = unreported_storage;
 
 		finding.host = host;
-		if (stop->hosts[i] && (is_upstream(host) || (is_all && !health_host_facts(host))))
+		if (stop[i] && (is_upstream(host) || (is_all && !health_host_facts(host))))
 			health_add_condition(run, HEALTH_STOP_UNCHECKED, finding);
 	}
 	for (size_t i = 0; i < run->facts->n_hosts; i++) {
 		struct health_finding finding = unreported_state;
 
 		finding.host = run->facts->hosts[i];
-		if (!stop->hosts[i] && is_upstream(finding.host))
+		if (!stop[i] && is_upstream(finding.host))
 			health_add_condition(run, HEALTH_STOP_UNCHECKED, finding);
 	}
 }

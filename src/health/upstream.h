@@ -10,7 +10,6 @@
 #include "health/facts.pb-c.h"
 
 struct health_run;
-struct health_stop;
 
 /* The condition of a yes that rests on facts which such a server does not report. */
 #define HEALTH_STOP_UNCHECKED "STOP_UNCHECKED"
@@ -37,4 +36,4 @@ const Health__Host *health_find_incompatible(const struct health_run *run);
 /* Leaves only steps that work with the system's servers. Call it after the last change of a step. */
 void health_adapt_advice(struct health_run *run);
 /* Adds a condition for each thing that the stop depends on, and that the servers do not report. */
-void health_warn_of_unreported(struct health_run *run, const struct health_stop *stop);
+void health_warn_of_unreported(struct health_run *run, const bool *stop);

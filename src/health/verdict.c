@@ -138,16 +138,6 @@ check_no_new_error(const Health__SystemFacts *facts, const Admin__Reservation *p
 	return err < 0 ? err : HEALTH_REACHED;
 }
 
-void
-health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS_SIZE])
-{
-	(void)snprintf(out, HEALTH_PLAN_OPTIONS_SIZE, "%s%s%.0u",
-		       plan->drain     ? " --drain"
-		       : plan->degrade ? " --degrade"
-				       : "",
-		       plan->max_hosts != 0 ? " --max-hosts " : "", plan->max_hosts);
-}
-
 static bool
 is_drained_for_maintenance(const Admin__Reservation *r)
 {

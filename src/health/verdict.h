@@ -31,8 +31,3 @@ int health_judge_stop(const Health__SystemFacts *facts, const char *name,
  * all may go; it returns 1 if that step is early (removal_steps.h). Errors as for health_evaluate().
  */
 int health_choose_step(const Health__SystemFacts *facts, const char *name, struct rank_set *ranks);
-/* The options of dmg that continue a plan as it began, each after a space: " --drain". */
-#define HEALTH_PLAN_OPTIONS_SIZE 40
-void health_plan_options(const Admin__Reservation *plan, char out[HEALTH_PLAN_OPTIONS_SIZE]);
-/* Why the drain or the reintegration of a reservation is stalled; NULL: it is not. */
-const char *health_reservation_stall(const Admin__Reservation *r);

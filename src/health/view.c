@@ -1,5 +1,6 @@
 /* Conclusions about single hosts and ranks that several checks need. */
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 
 #define LEADER_SILENT_MS 3000 /* three election timeouts */
 #define CATCH_UP_MS      2000 /* a follower applies a change within a heartbeat */
@@ -323,4 +324,33 @@ health_pool_avoids(struct health_run *run, const Health__Pool *pool, const struc
 	health_note_error(
 	    run, rank_set_parse(&absent, pool->ranks_without_directory, NULL) < 0 ? -EBADMSG : 0);
 	return health_ranks_within(ranks, &absent);
+}
+
+bool
+health_ranks_overlap(struct health_run *run, const char *text, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
+
+	health_note_error(run, health_ranks_among(text, ranks, &found));
+	return !rank_set_empty(&found);
+}
+
+bool
+health_pool_uses(struct health_run *run, const Health__PoolStatus *status,
+		 const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
+
+	health_note_error(run, health_used_among(status, ranks, &found));
+	return !rank_set_empty(&found);
+}
+
+bool
+health_pool_lacks(struct health_run *run, const Health__PoolStatus *status,
+		  const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
+
+	health_note_error(run, health_out_among(status, ranks, &found));
+	return !rank_set_empty(&found);
 }

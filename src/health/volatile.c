@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "common/engine_faults.h"
-#include "health/health_private.h"
+#include "health/stop_private.h"
 
 #define REASON "STOP_VOLATILE_STORAGE"
 /* The facts do not tell whether a host's service has one. */
@@ -229,6 +229,6 @@ health_may_reboot(const Health__SystemFacts *facts, const bool *hosts, struct he
 		return r;
 	health_stop_init(&stop, &run, hosts, HEALTH_FOR_HOLD);
 	health_check_reboot(&run, &stop);
-	health_warn_of_memory(&run, &stop);
+	health_warn_of_memory(&run, stop.hosts);
 	return health_run_finish(&run, ret);
 }

@@ -10,6 +10,7 @@
 #include "health/conditions.h"
 #include "health/fitness.h"
 #include "health/health.h"
+#include "health/planned.h"
 #include "health/upstream.h"
 #include "security/expiry.h"
 

@@ -4,6 +4,7 @@
  */
 #include "control/health/health_collect.h"
 #include "health/planned.h"
+#include "health/rank_sets.h"
 
 #define PAUSE_MIN_MS  50
 #define PAUSE_MAX_MS  2000

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/planned.h"
+#include "health/rank_sets.h"
 #include "server/absence/machine_private.h"
 
 #define SECURE_MS          30000 /* for the pools to start waiting */

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "common/str.h"
-#include "health/planned.h"
+#include "health/health.h"
 #include "server/health/drive_facts.h"
 #include "server/health/former_domains.h"
 #include "server/health/health_private.h"

@@ -7,7 +7,7 @@
 #include "common/der.h"
 #include "embedded/pool_ext.h"
 #include "harness/settings.h"
-#include "health/planned.h"
+#include "health/health.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 #include "rpc/message.h"

@@ -7,7 +7,6 @@
 
 #include "common/ranks.h"
 #include "embedded/pool_ext.h"
-#include "health/planned.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 #include "server/pools/pool_private.h"

@@ -1,5 +1,5 @@
 /* If the whole system has one release, no pool is asked. Otherwise each pool's map says who takes part. */
-#include "health/planned.h"
+#include "health/rank_sets.h"
 #include "loop/loop.h"
 #include "server/poolquery/poolquery.h"
 #include "server/releases/releases_private.h"

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "common/str.h"
+#include "health/planned.h"
 
 #define HOSTS  6
 #define POOLS  2000

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "health/health.h"
+#include "health/planned.h"
 
 #define HOSTS 5
 
