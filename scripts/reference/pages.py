@@ -68,7 +68,7 @@ def checks(tree: Tree, text: str) -> str:
                               flags=re.M)
         if count != 1:
             raise Mismatch(f"check {check} needs a paragraph with its meaning but no severity, and one with the remedy")
-    source = tree.read("src/health/*.[ch]")
+    source = tree.read("src/health/*.[ch]") + tree.read("src/maintenance/*.[ch]")
     text = join(text, "Pool condition", names(r'\[HEALTH_CONDITION_\w+\] *= "(\w+)"', source))
     text = join(text, "Note", names(r'health_note\)\{\s*\.id *= "(\w+)"', source))
     return join(text, "Finding", names(r'"(STOP_[A-Z_]+)"', source))

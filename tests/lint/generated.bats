@@ -4,7 +4,7 @@
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	(cd "$SOURCE_DIR" && cp -r --parents scripts/{make-reference,reference} docs/reference packaging/monitoring \
-		src/{common,config,health,rpc,server/exporter} src/cmd/*.in.md src/qualify/releases.py "$BATS_TEST_TMPDIR")
+		src/{common,config,health,maintenance,rpc,server/exporter} src/cmd/*.in.md src/qualify/releases.py "$BATS_TEST_TMPDIR")
 }
 
 # refuses MESSAGE...

@@ -5,9 +5,9 @@
 #include "common/hostlist.h"
 #include "control/health/health_collect.h"
 #include "health/closed_containers.h"
-#include "health/drain.h"
-#include "health/exclusion.h"
-#include "health/planned.h"
+#include "maintenance/drain.h"
+#include "maintenance/exclusion.h"
+#include "maintenance/planned.h"
 
 #define LIMIT_MS 2000 /* only a server that hangs uses it up */
 

@@ -4,7 +4,7 @@
 #include <daos_control/system_health.h>
 
 struct ctl_health_purpose {
-	bool        for_maintenance; /* see health/fitness.h */
+	bool        for_maintenance; /* see maintenance/fitness.h */
 	const char *without;         /* the hosts that may be away then; may be NULL */
 };
 

@@ -8,10 +8,10 @@
 #include "control/health/health_fitness.h"
 #include "control/health/health_notes.h"
 #include "health/conditions.h"
-#include "health/fitness.h"
 #include "health/health.h"
-#include "health/planned.h"
 #include "health/upstream.h"
+#include "maintenance/fitness.h"
+#include "maintenance/planned.h"
 #include "security/expiry.h"
 
 #define CONDITIONS HEALTH_STOP_CONTAINERS "," HEALTH_STOP_UNCHECKED

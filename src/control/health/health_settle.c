@@ -3,8 +3,8 @@
  * over only what became of them. Later pools are not added, so a stream of them cannot prolong the wait.
  */
 #include "control/health/health_collect.h"
-#include "health/planned.h"
 #include "health/rank_sets.h"
+#include "maintenance/planned.h"
 
 #define PAUSE_MIN_MS  50
 #define PAUSE_MAX_MS  2000

@@ -4,7 +4,7 @@
 #include <daos_control/maintenance.h>
 
 #include "control/health/health_collect.h"
-#include "health/admission.h"
+#include "maintenance/admission.h"
 
 struct ctl_work {
 	struct daosctl       *c;

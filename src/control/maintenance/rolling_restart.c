@@ -8,7 +8,7 @@
 #include "health/default_class.h"
 #include "health/engine_notes.h"
 #include "health/rank_sets.h"
-#include "health/steps.h"
+#include "maintenance/steps.h"
 
 #define TRIES    8 /* while other reservations change */
 #define CONTINUE CMD_HARM(ROLLING_RESTART, "dmg system rolling-restart%s")

@@ -12,8 +12,8 @@
 #include "control/request.h"
 #include "control/server_version.h"
 #include "control/system/exclude.h"
-#include "health/drain.h"
 #include "health/pool_usage.h"
+#include "maintenance/drain.h"
 
 static uint32_t *
 list_ranks(struct ctl_arena *a, const struct rank_set *ranks, size_t *ret_n)

@@ -10,7 +10,7 @@
 #include "control/health/health_collect.h"
 #include "control/server_version.h"
 #include "control/system/named_hosts.h"
-#include "health/exclusion.h"
+#include "maintenance/exclusion.h"
 #include "mgmt/system.pb-c.h"
 
 static int

@@ -8,7 +8,7 @@
 #include <assert.h>
 
 #include "common/advice.h"
-#include "health/steps.h"
+#include "maintenance/steps.h"
 #include "rpc/message.h"
 #include "server/absence/machine_private.h"
 

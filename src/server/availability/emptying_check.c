@@ -1,10 +1,10 @@
-/* Finds the ranks that an engine may have had, collects new facts, and lets health/emptying.h judge them. */
+/* Finds the ranks that an engine may have had, collects new facts, and lets maintenance/emptying.h judge them. */
 #include "server/availability/emptying_check.h"
 
 #include "admin/address.pb-c.h"
 #include "common/advice.h"
 #include "health/closed_containers.h"
-#include "health/emptying.h"
+#include "maintenance/emptying.h"
 #include "server/availability/availability_private.h"
 #include "server/health/health.h"
 

@@ -4,8 +4,8 @@
  */
 #include <stdio.h>
 
-#include "health/admission.h"
 #include "health/rank_sets.h"
+#include "maintenance/admission.h"
 #include "rpc/message.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"

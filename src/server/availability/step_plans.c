@@ -1,6 +1,6 @@
 /* PlanSteps: a forecast, of which nothing is stored. A large plan takes too long for the state loop. */
-#include "health/steps.h"
 #include "loop/job.h"
+#include "maintenance/steps.h"
 #include "rpc/message.h"
 #include "server/availability/availability_private.h"
 #include "server/health/health.h"

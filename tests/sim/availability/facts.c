@@ -1,6 +1,6 @@
 /* Describes the world as server/health would, and asks the product's rules whether hosts may stop. */
 #include "common/str.h"
-#include "health/admission.h"
+#include "maintenance/admission.h"
 #include "sim.h"
 
 #define TIER_BYTES 1000

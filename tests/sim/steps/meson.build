@@ -1,5 +1,5 @@
-steps_sim_deps = [room_link['health']]
-foreach room : ['proto', 'common', 'health']
+steps_sim_deps = [room_link['maintenance']]
+foreach room : ['proto', 'common', 'health', 'maintenance']
   steps_sim_deps += room_headers[room]
 endforeach
 steps_sim = executable('steps_sim', files('main.c', 'site.c'), dependencies: steps_sim_deps)

@@ -1,7 +1,7 @@
 /* The facts of a synthetic system. Host i has the ranks from i * ranks_per_host on. */
 #pragma once
 
-#include "health/steps.h"
+#include "maintenance/steps.h"
 
 enum placement {
 	PLACE_SPREAD, /* the replicas of a service are in different racks */

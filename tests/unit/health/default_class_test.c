@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "health/exclusion.h"
 #include "health/health.h"
+#include "maintenance/exclusion.h"
 
 #define RANKS_MAX 24
 #define TOO_FEW   "POOL_TOO_FEW_DOMAINS"

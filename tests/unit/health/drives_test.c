@@ -10,10 +10,10 @@
 #include "common/der.h"
 #include "common/engine_faults.h"
 #include "common/str.h"
-#include "health/admission.h"
-#include "health/emptying.h"
-#include "health/exclusion.h"
-#include "health/planned.h"
+#include "maintenance/admission.h"
+#include "maintenance/emptying.h"
+#include "maintenance/exclusion.h"
+#include "maintenance/planned.h"
 
 #define HOSTS      4
 #define LAST       (HOSTS - 1)

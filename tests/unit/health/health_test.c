@@ -14,7 +14,7 @@
 #include "common/str.h"
 #include "health/closed_containers.h"
 #include "health/conditions.h"
-#include "health/planned.h"
+#include "maintenance/planned.h"
 
 #define HOSTS   40
 #define RANKS   (2 * HOSTS)

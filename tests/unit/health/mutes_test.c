@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "common/str.h"
-#include "health/planned.h"
+#include "maintenance/planned.h"
 
 #define HOSTS  6
 #define POOLS  2000

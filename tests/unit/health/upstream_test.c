@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "health/health.h"
-#include "health/planned.h"
+#include "maintenance/planned.h"
 
 #define HOSTS 5
 

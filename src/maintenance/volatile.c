@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "common/engine_faults.h"
-#include "health/stop_private.h"
+#include "maintenance/stop_private.h"
 
 #define REASON "STOP_VOLATILE_STORAGE"
 /* The facts do not tell whether a host's service has one. */

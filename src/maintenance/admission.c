@@ -1,6 +1,6 @@
 /* Chooses the treatment of the hosts, judges it with health_may_stop(), and builds the decision. */
 #include "health/engine_notes.h"
-#include "health/admission.h"
+#include "maintenance/admission.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -10,8 +10,8 @@
 #include "health/fix_commands.h"
 #include "health/overlaps.h"
 #include "health/pool_usage.h"
-#include "health/removal_steps.h"
-#include "health/stop_private.h"
+#include "maintenance/removal_steps.h"
+#include "maintenance/stop_private.h"
 
 struct request {
 	const Health__SystemFacts *facts;

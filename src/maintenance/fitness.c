@@ -1,5 +1,5 @@
 /* Every check stops maintenance unless it stands here. */
-#include "health/fitness.h"
+#include "maintenance/fitness.h"
 
 enum effect { STOPS, NEVER_STOPS, STOPS_UNLESS_AWAY };
 

@@ -2,7 +2,7 @@
  * Counts the ranks as down, and judges each pool that uses one of them. Unlike a stop, an exclusion
  * also harms if the ranks are down already, because the pools then give up waiting for them.
  */
-#include "health/exclusion.h"
+#include "maintenance/exclusion.h"
 
 #include "common/escape.h"
 #include "common/name_list.h"

@@ -1,8 +1,8 @@
 /* The checks of a stop. They add their reasons to a run of the module health. */
 #pragma once
 
-#include "health/planned.h"
 #include "health/run.h"
+#include "maintenance/planned.h"
 
 /* ---- ok_to_stop.c ---- */
 

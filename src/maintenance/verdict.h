@@ -1,7 +1,7 @@
 /* What the leader asks before it stops ranks. No I/O. */
 #pragma once
 
-#include "health/planned.h"
+#include "maintenance/planned.h"
 
 /* The reason against the restart of a rank whose storage has failed. */
 #define HEALTH_STOP_STORAGE "STOP_STORAGE_FAILED"

@@ -1,7 +1,7 @@
 /* The leader's decision on a request to take hosts out of service. No I/O. */
 #pragma once
 
-#include "health/verdict.h"
+#include "maintenance/verdict.h"
 
 /* It points into the facts and the request. */
 struct health_admission {

@@ -1,5 +1,5 @@
 /* The leader's verdicts on requests and reservations. health_test.c has the reasons themselves. */
-#include "health/admission.h"
+#include "maintenance/admission.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "common/engine_faults.h"
-#include "health/exclusion.h"
-#include "health/planned.h"
+#include "maintenance/exclusion.h"
+#include "maintenance/planned.h"
 
 #define HOSTS 6
 

@@ -6,7 +6,7 @@
 #include <assert.h>
 
 #include "common/self_heal.h"
-#include "health/stop_private.h"
+#include "maintenance/stop_private.h"
 
 static bool
 system_forbids(struct health_run *run)

@@ -1,7 +1,7 @@
 /* Groups hosts into steps that the system can spare at once. No I/O. */
 #pragma once
 
-#include "health/planned.h"
+#include "maintenance/planned.h"
 
 /* The reservations of a step change together, and must fit in one log entry. */
 #define HEALTH_STEP_HOSTS_MAX 128

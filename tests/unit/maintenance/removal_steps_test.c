@@ -1,5 +1,5 @@
 /* The steps of a removal, on a made-up system with one pool. */
-#include "health/removal_steps.h"
+#include "maintenance/removal_steps.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "health/admission.h"
+#include "maintenance/admission.h"
 
 #define HOSTS   7
 #define ENGINES 2

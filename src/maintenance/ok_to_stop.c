@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/stop_private.h"
 #include "health/upstream.h"
+#include "maintenance/stop_private.h"
 
 void
 health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,

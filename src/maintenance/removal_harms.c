@@ -1,5 +1,5 @@
 /* The reasons against a removal that concern the pools after it. They are judged once, before the drain. */
-#include "health/stop_private.h"
+#include "maintenance/stop_private.h"
 
 #define RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
 

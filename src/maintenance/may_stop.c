@@ -5,10 +5,10 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/planned.h"
-#include "health/removal_steps.h"
-#include "health/stop_private.h"
-#include "health/verdict.h"
+#include "maintenance/planned.h"
+#include "maintenance/removal_steps.h"
+#include "maintenance/stop_private.h"
+#include "maintenance/verdict.h"
 
 /* ---- a step of a rolling restart ---- */
 

@@ -1,7 +1,7 @@
 /* The reasons against a stop that would mix engines of different releases, or move data among them. */
 #include "health/rank_sets.h"
 #include "health/releases.h"
-#include "health/stop_private.h"
+#include "maintenance/stop_private.h"
 
 /* Whether the ranks would start a release that their pool does not run yet, beside one that stays. */
 static bool

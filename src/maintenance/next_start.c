@@ -1,8 +1,8 @@
 /* The reasons against a stop of hosts or ranks that are known to be unable to start again. */
 #include <string.h>
 
-#include "health/stop_private.h"
-#include "health/verdict.h"
+#include "maintenance/stop_private.h"
+#include "maintenance/verdict.h"
 
 static bool
 blames_disk(const char *cause)

@@ -1,13 +1,13 @@
 /* Applies health_may_stop() to a stored reservation, and judges the steps of a rolling restart. */
-#include "health/verdict.h"
+#include "maintenance/verdict.h"
 
 #include <assert.h>
 #include <stdio.h>
 
 #include "common/crc.h"
 #include "health/fix_commands.h"
-#include "health/removal_steps.h"
-#include "health/steps.h"
+#include "maintenance/removal_steps.h"
+#include "maintenance/steps.h"
 
 enum health_purpose
 health_purpose_of(const Admin__Reservation *r)

@@ -1,14 +1,14 @@
 /* Whether hosts can be drained, and how far the pools have come. */
-#include "health/planned.h"
+#include "maintenance/planned.h"
 
 #include <assert.h>
 #include <stdio.h>
 
-#include "health/drain.h"
 #include "health/pool_space.h"
 #include "health/rank_sets.h"
-#include "health/steps.h"
-#include "health/stop_private.h"
+#include "maintenance/drain.h"
+#include "maintenance/steps.h"
+#include "maintenance/stop_private.h"
 
 #define CANNOT_MOVE "the embedded engine cannot move the values of these ranks"
 #define REFUSED     "STOP_POOL_DRAIN"

@@ -4,13 +4,13 @@
  * each pool: a step takes as many hosts as all services can spare, and each service then fills its
  * seats again. The other reasons against a removal are in planned.c and ok_to_stop.c.
  */
-#include "health/removal_steps.h"
+#include "maintenance/removal_steps.h"
 
 #include <assert.h>
 #include <stdio.h>
 
 #include "health/pool_usage.h"
-#include "health/stop_private.h"
+#include "maintenance/stop_private.h"
 
 #define SEATS_MAX 16 /* a service has at most 9, and more only while it replaces some */
 

@@ -4,12 +4,12 @@
  * a step that it refuses is halved. It judges all pools for the first step, which is the one that
  * begins. In the forecast of the others it leaves out the pools for which the counters are exact.
  */
-#include "health/steps.h"
+#include "maintenance/steps.h"
 
 #include <assert.h>
 #include <limits.h>
 
-#include "health/stop_private.h"
+#include "maintenance/stop_private.h"
 
 /* Bounds the time if the rule refuses for a reason that no counter has. Later hosts then go alone. */
 #define REFUSALS_MAX 64

@@ -2,7 +2,7 @@
  * Each rule is applied to all pools before the next one, so the refusal that protects the most comes
  * first. Nobody is told to drain or exclude a rank that cannot be emptied afterwards.
  */
-#include "health/emptying.h"
+#include "maintenance/emptying.h"
 
 #include <stdio.h>
 

@@ -1,0 +1,17 @@
+room_sources = files(
+  'admission.c',
+  'emptying.c',
+  'eviction.c',
+  'exclusion.c',
+  'fitness.c',
+  'may_stop.c',
+  'mixed_stop.c',
+  'next_start.c',
+  'ok_to_stop.c',
+  'planned.c',
+  'removal_harms.c',
+  'removal_steps.c',
+  'steps.c',
+  'verdict.c',
+  'volatile.c',
+)
