@@ -146,7 +146,7 @@ cfg_qualification_parse(const char *text, size_t size, struct cfg_qualification 
 			struct fault *f)
 {
 	size_t                   skip = encoding_mark_size(text, size);
-	struct cfg_qualification q = {0};
+	struct cfg_qualification q    = {0};
 	json_error_t             error;
 	json_auto_t *root   = json_loadb(text + skip, size - skip, JSON_REJECT_DUPLICATES, &error);
 	json_int_t   format = json_integer_value(json_object_get(root, "format"));

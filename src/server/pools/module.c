@@ -105,8 +105,8 @@ srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret)
 
 	s->poolquery = deps->poolquery;
 	s->space     = srv_space_new(&(struct srv_space_deps){s->loop, s->client, known_ranks, s});
-	s->releases = srv_releases_new(
-	    &(struct srv_releases_deps){s->loop, s->client, s->harness, s->runner, s->poolquery});
+	s->releases  = srv_releases_new(
+            &(struct srv_releases_deps){s->loop, s->client, s->harness, s->runner, s->poolquery});
 
 	r = s->space != NULL && s->releases != NULL ? srv_pools_init(s) : -ENOMEM;
 	if (r == 0)

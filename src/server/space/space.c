@@ -353,14 +353,14 @@ add_host(const char **hosts, size_t *n_hosts, const char *address)
 static int
 poll_send(struct poll *p, const struct sys_db *db, const struct srv_space_view *view)
 {
-	_cleanup_(freep) const char **hosts = (const char **)calloc(view->rows.n, sizeof(*hosts));
-	struct ctl_fanout_opts        opts  = {.service   = &health__health_svc__descriptor,
-					       .method    = "HostStatus",
-					       .req       = &p->req.base,
-					       .hosts     = hosts,
-					       .on_result = poll_on_result,
-					       .on_done   = poll_on_done,
-					       .arg       = p};
+	_cleanup_(freep) const char **hosts  = (const char **)calloc(view->rows.n, sizeof(*hosts));
+	struct ctl_fanout_opts        opts   = {.service   = &health__health_svc__descriptor,
+						.method    = "HostStatus",
+						.req       = &p->req.base,
+						.hosts     = hosts,
+						.on_result = poll_on_result,
+						.on_done   = poll_on_done,
+						.arg       = p};
 	uint64_t                      number = p->req.with_space ? ++p->s->n_polls : 0;
 
 	if (hosts == NULL)

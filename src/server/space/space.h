@@ -11,8 +11,8 @@ struct srv_space;
 
 /* All borrowed. */
 struct srv_space_deps {
-	struct loop        *loop;
-	struct ctl_client  *client;
+	struct loop       *loop;
+	struct ctl_client *client;
 	/* The ranks that a pool is known to have, borrowed. NULL without memory. */
 	const struct rank_set *(*ranks_of)(const struct sys_pool *pool, void *arg);
 	void *arg;

@@ -38,14 +38,14 @@ expect_clean(const char *text)
 static void
 every_form_gives_the_same_entries(void **state)
 {
-	static const char *const texts[]     = {
-            CLEAN,
-            ("\ufeff" CLEAN),
-            "# team\r\nA::OWNER@:rw\r\n\r\nA:G:b\u00fcro staff@:r\r\n\x1a",
-            ("# \xef\xb7\x93team\n" CLEAN),
-            "# team\rA::OWNER@:rw\rA:G:b\u00fcro staff@:r",
-            "\t# team\n A : : OWNER@ : rw\u00a0\n\ufeffA:G:\tb\u00fcro staff@ :r\n",
-        };
+	static const char *const texts[] = {
+	    CLEAN,
+	    ("\ufeff" CLEAN),
+	    "# team\r\nA::OWNER@:rw\r\n\r\nA:G:b\u00fcro staff@:r\r\n\x1a",
+	    ("# \xef\xb7\x93team\n" CLEAN),
+	    "# team\rA::OWNER@:rw\rA:G:b\u00fcro staff@:r",
+	    "\t# team\n A : : OWNER@ : rw\u00a0\n\ufeffA:G:\tb\u00fcro staff@ :r\n",
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
 		expect_clean(texts[i]);

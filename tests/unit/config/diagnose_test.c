@@ -122,7 +122,7 @@ test_utf16(void **state)
 {
 	static const uint16_t valid[]  = u"\ufeffname: a\r\n";
 	static const uint32_t wide[]   = U"\ufeffname: a\r\n";
-	static const uint16_t text[] = u"\ufeffname: a\r\nport:\u00a05\r\nprovider: b\r\n";
+	static const uint16_t text[]   = u"\ufeffname: a\r\nport:\u00a05\r\nprovider: b\r\n";
 	struct cfg_problems   problems = CFG_PROBLEMS_INIT;
 	struct cfg_server    *cfg      = NULL;
 
