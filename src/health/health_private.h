@@ -1,7 +1,7 @@
 /* The checks, and what only they share. */
 #pragma once
 
-#include "health/run.h"
+#include "health/health_run.h"
 
 void health_shared_loss_free(struct health_shared_loss *shared);
 

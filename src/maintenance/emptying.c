@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "common/advice.h"
-#include "health/run.h"
+#include "health/health_run.h"
 
 #define BY_FORMAT "\"Replace a drive by a format\" in docs/repair.md"
 #define REPEAT    "; then repeat the format"

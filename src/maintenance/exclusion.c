@@ -8,7 +8,7 @@
 #include "common/name_list.h"
 #include "health/closed_containers.h"
 #include "health/overlaps.h"
-#include "health/run.h"
+#include "health/health_run.h"
 
 enum loss_kind {
 	LOSS_REDUNDANCY,

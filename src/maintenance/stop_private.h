@@ -1,7 +1,7 @@
 /* The checks of a stop. They add their reasons to a run of the module health. */
 #pragma once
 
-#include "health/run.h"
+#include "health/health_run.h"
 #include "maintenance/planned.h"
 
 /* ---- ok_to_stop.c ---- */
