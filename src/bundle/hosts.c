@@ -90,7 +90,7 @@ bundle_hosts_parse(const char *text, struct cfg_list *names, char **ret_folded, 
 	struct expansion       x     = {.f = f};
 	int                    r     = plain != NULL ? hostset_new(&x.names) : -ENOMEM;
 
-	r = r ?: encoding_refuse_wide(text, strlen(text), f) ?: expand(plain, &x);
+	r = r ?: expand(plain, &x);
 	if (r == 0 && hostset_count(x.names) == 0)
 		r = fault_plain(f, -EINVAL, "the list is empty");
 	r = r ?: hostset_each(x.names, append, names);

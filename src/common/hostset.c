@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/address.h"
+#include "common/encoding.h"
 #include "common/hostlist.h"
 #include "common/hostlist_private.h"
 
@@ -229,8 +230,10 @@ int
 hostset_insert(struct hostset *s, const char *text, struct fault *f)
 {
 	_cleanup_(host_ranges_fini) struct host_ranges added = {0};
-	int                                            r     = host_ranges_parse(&added, text, f);
+	int r = encoding_refuse_wide(text, strlen(text), f);
 
+	/* A list can be the text of a file, as in -l "$(cat FILE)". */
+	r = r ?: host_ranges_parse(&added, text + encoding_mark_size(text, strlen(text)), f);
 	return r < 0 ? r : add_all(s, &added);
 }
 

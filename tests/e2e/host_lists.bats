@@ -41,11 +41,13 @@ queried() { admin -j system query --hosts "$1" | jq -r '[.response.members[].add
 @test "a list with several ranges in a name is taken wholly or not at all" {
 	named_system head r1n1 r1n2 r2n1 r2n2
 	all="$NET.2 $NET.3 $NET.4 $NET.5"
-	for list in 'r[1-2]n[1-2]' $'r1n1\nr1n2\nr2n1\nr2n2'; do
+	for list in 'r[1-2]n[1-2]' $'r1n1\nr1n2\nr2n1\nr2n2' $'\xef\xbb\xbfr1n1\r\nr1n2\r\nr2n1\r\nr2n2\r'; do
 		[ "$(queried "$list")" = "$all" ]
 		admin -j system hosts "$list" | jq -e '.response.hosts | length == 4'
 		admin -j system maintenance plan "$list" | jq -e '.response.steps | length == 4'
 	done
+	run -1 admin system hosts $'\xff\xfer1n1'
+	[[ $output == *'the text is UTF-16LE'* ]]
 	run -1 admin system maintenance enter 'r[1-3]n[1-2]'
 	[[ $output == *'r3n1 is neither a replica nor the host of a rank'* && -z $(in_maintenance) ]]
 	run -0 admin system maintenance enter 'r[1-2]n[1-2]' --force
