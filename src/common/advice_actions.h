@@ -1,6 +1,6 @@
 /*
  * The actions that a fix can advise: ADVICE_ACTION(constant, name, facts it needs, what it destroys).
- * The names are a public interface: add new ones, never rename one. docs/health.md lists them.
+ * The names are a public interface: add new ones, never rename one. actions.in.md lists them.
  *
  * No include guard: it is included once for each use of the table.
  */

@@ -6,7 +6,7 @@
 
 #include "health/health.h"
 
-/* The gravest first. The names are a public interface; docs/health.md lists them. */
+/* The gravest first. The names are a public interface; checks.in.md lists them. */
 enum health_pool_condition {
 	HEALTH_CONDITION_UNAVAILABLE,
 	HEALTH_CONDITION_HELD,

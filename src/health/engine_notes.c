@@ -61,7 +61,7 @@ health_note_next_engines(const Health__SystemFacts *facts, const struct rank_set
 	add_ranks(out, &unqualified);
 	strbuf_addf(out,
 		    " will start engine %s%s, which runs without corrections and may return wrong "
-		    "data; see docs/engine-faults.md, and test it first with daos_qualify",
+		    "data; see docs/uncorrected-engines.md, and test it first with daos_qualify",
 		    health_version_name(version), is_mixed ? " or another" : "");
 }
 
@@ -168,5 +168,5 @@ health_note_unseen_faults(const Health__SystemFacts *facts, const Admin__Reserva
 	if ((faults & ENGINE_FAULT_STUCK_DRAINS) != 0)
 		strbuf_add(out, ". If a host fails during its drain, clients can block until it "
 				"returns");
-	strbuf_add(out, "; see docs/engine-faults.md");
+	strbuf_add(out, "; see docs/uncorrected-engines.md");
 }

@@ -10,7 +10,8 @@
 #include "common/engine_faults.h"
 #include "health/facts.pb-c.h"
 
-#define HEALTH_FOLLOW_ONLY_REPLICA "follow \"A pool with one service replica\" in docs/repair.md"
+#define HEALTH_FOLLOW_ONLY_REPLICA                                                                 \
+	"follow \"A pool with one service replica\" in docs/engine-faults.md"
 
 enum health_work {
 	HEALTH_WORK_RESTART, /* ranks stop, and stay in the pool */

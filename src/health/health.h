@@ -20,7 +20,7 @@
 
 enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 
-/* The ids are a public interface: add new ones, never rename one. docs/health.md lists them. */
+/* The ids are a public interface: add new ones, never rename one. checks.in.md explains them. */
 #define HEALTH_CHECKS(X)                                                                           \
 	X(SYSTEM_UNREACHABLE, ERROR)                                                               \
 	X(SYSTEM_UNFORMATTED, ERROR)                                                               \

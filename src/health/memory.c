@@ -4,7 +4,7 @@
  */
 #include "health/health_private.h"
 
-#define FIX_MOVE "follow \"Storage in memory\" in docs/maintenance.md"
+#define FIX_MOVE "follow \"Storage in memory\" in docs/environments.md"
 
 static void
 add_ranks(struct health_run *run, const Health__StateInMemory *memory, struct rank_set *ranks)

@@ -10,7 +10,7 @@ struct health_run;
 /* Every warning and every fix gives this reason. */
 #define HEALTH_OVERLAP_RISK                                                                        \
 	"an engine lacks the correction of overlapping changes, so a change during a rebuild can " \
-	"block writes or lose data (\"Changes during a rebuild\" in docs/engine-faults.md)"
+	"block writes or lose data (\"Overlapping changes\" in docs/uncorrected-engines.md)"
 
 /* Whether the pool uses any of the ranks, and a change of it would now trigger the fault. */
 bool health_change_overlaps(struct health_run *run, const Health__Pool *pool,

@@ -117,7 +117,7 @@ fix_for_stuck(const struct health_run *run, const struct rank_set *ranks)
 	struct health_fix fix = FIXES(
 	    STEP(START_RANKS, FIX_BRING_BACK),
 	    STEP(INSPECT, "The pool's engines lack the correction of stuck drains, so no exclusion "
-			  "frees it; see \"Stuck drains\" in docs/engine-faults.md"));
+			  "frees it; see \"Stuck drains\" in docs/uncorrected-engines.md"));
 
 	rank_set_foreach(ranks, number)
 	{

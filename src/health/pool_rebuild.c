@@ -46,13 +46,13 @@ fix_for_failing_rebuild(const Health__PoolStatus *status)
 		    INSPECT,
 		    "if the engines log \"Akey punch is not supported\", restart them with "
 		    "corrections. Destroying the pool's snapshots also ends the failures, but has "
-		    "a risk; see \"Failing rebuilds\" in docs/engine-faults.md. For other causes "
-		    "no remedy is known");
+		    "a risk; see \"Failing rebuilds\" in docs/uncorrected-engines.md. For other "
+		    "causes no remedy is known");
 	if (error == -DER_SHUTDOWN)
 		return FIX(INSPECT,
 			   "if a returning rank logs \"failed to destroy\", stop and start "
 			   "that rank, and reintegrate it, as in \"Racing opens\" in "
-			   "docs/engine-faults.md. For other causes no remedy is known");
+			   "docs/uncorrected-engines.md. For other causes no remedy is known");
 	return FIX(INSPECT, "no remedy is known for this error; the engine logs name its cause");
 }
 

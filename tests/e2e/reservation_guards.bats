@@ -127,7 +127,7 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	[ -z "$(dmg system stop --ranks "${ranks_by_engine[0]}" 2>&1 >/dev/null)" ]
 	dmg_json system stop >"$H/out" 2>&1
 	cat "$H/out"
-	jq -r '.response.warnings[]' "$H/out" | grep "^rank ${ranks_by_engine[1]} had uncommitted writes.*; rank ${ranks_by_engine[2]} had partial .*docs/engine-faults.md"
+	jq -r '.response.warnings[]' "$H/out" | grep "^rank ${ranks_by_engine[1]} had uncommitted writes.*; rank ${ranks_by_engine[2]} had partial .*docs/uncorrected-engines.md"
 	[ "$(jq -c '[.status, .error]' "$H/out")" = '[0,null]' ]
 }
 

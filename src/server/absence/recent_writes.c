@@ -267,5 +267,5 @@ avail_stop_warning(const struct sys_host_view *hosts, size_t n, const struct ran
 		 "partial erasure-coded updates, and the parity of the latest may stay wrong");
 	if (r < 0 || out.len == 0 || strbuf_error(&out) != 0)
 		return NULL;
-	return str_format("%ssee docs/engine-faults.md", strbuf_str(&out));
+	return str_format("%ssee docs/uncorrected-engines.md", strbuf_str(&out));
 }
