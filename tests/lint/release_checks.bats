@@ -20,7 +20,7 @@ setup() {
 	done
 	for program in scripts/{build,package}; do install /dev/stdin "$program" <<<'#!/bin/sh'; done
 	touch src/{server,corrections}/a.c packaging/ansible/a.yml tests/unit/a.c tests/upstream/{corrections,overlaps,data}.bats
-	printf '%s\n' 'Prose.' '```sh' 'dmg' '```' >docs/page.md
+	printf '%s\n' 'Prose.' '```sh' 'dmg' '```' >docs/deploy.md
 	for engine in old new; do
 		install -D /dev/stdin ../bin-$engine/daos_engine <<<$engine
 		echo "export UPSTREAM_BIN=$BATS_TEST_TMPDIR/bin-$engine" >../$engine
@@ -58,9 +58,9 @@ due_after() {
 @test "a change makes due only the checks that it can affect" {
 	local always='fresh/bookworm fresh/trixie campaign/tiers' found
 	run -0 checks
-	[ "$(due_after docs/page.md s/Prose/Text/)" = "$always" ]
+	[ "$(due_after docs/deploy.md s/Prose/Text/)" = "$always" ]
 	[ "$(due_after tests/upstream/data.bats)" = "$always upstream/data" ]
-	[[ $(due_after docs/page.md s/dmg/daos/) == *install/deb*upstream/data* ]]
+	[[ $(due_after docs/deploy.md s/dmg/daos/) == *install/deb*upstream/data* ]]
 	found=$(due_after packaging/ansible/a.yml)
 	[[ $found == *install/ansible-engines* && $found != *upstream/* && $found != *campaign/faults* ]]
 	found=$(due_after src/server/a.c)
