@@ -1,7 +1,7 @@
 ---
 namespace: daos
 name: control_plane
-version: 0.11.0
+version: 0.12.0
 readme: README.md
 description: Sets up, changes, upgrades and reboots a DAOS system with this control plane
 authors: [The DAOS control plane project]
