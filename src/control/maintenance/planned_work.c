@@ -151,7 +151,7 @@ check_service(struct ctl_work *w)
 				     "the system database cannot be read; " MARK_FIX
 				     "find the cause: " CMD("dmg system health"));
 	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Health__Host *host = facts->hosts[i];
+		const Health__Host *host     = facts->hosts[i];
 		const char         *outdated = health_outdated_release(host);
 
 		if (host->role == HEALTH__HOST__ROLE__MEMBER)

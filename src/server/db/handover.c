@@ -90,12 +90,12 @@ srv_db_save(const struct srv_db *s, Handover__Database *ret)
 	if (s->db != NULL)
 		sys_db_info(s->db, &info);
 	handover__database__init(ret);
-	ret->mounted        = s->life.resume_to != SRV_LIFE_UNMOUNTED;
-	ret->serving        = srv_db_is_serving(s);
-	ret->applied_index  = info.last_applied;
-	ret->is_fresh       = s->life.view.is_fresh && info.n_servers == 0;
-	ret->had_database   = s->life.view.had_database || info.n_servers > 0;
-	ret->retired        = s->life.state == SRV_LIFE_RETIRED;
+	ret->mounted       = s->life.resume_to != SRV_LIFE_UNMOUNTED;
+	ret->serving       = srv_db_is_serving(s);
+	ret->applied_index = info.last_applied;
+	ret->is_fresh      = s->life.view.is_fresh && info.n_servers == 0;
+	ret->had_database  = s->life.view.had_database || info.n_servers > 0;
+	ret->retired       = s->life.state == SRV_LIFE_RETIRED;
 }
 
 static struct srv_life_memory

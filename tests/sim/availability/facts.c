@@ -71,8 +71,8 @@ describe_host(struct world *w, unsigned i, uint32_t index, struct host_facts *h)
 	h->facts.database     = &h->database;
 	h->facts.copy         = i < REPLICAS ? &h->copy : NULL;
 	h->facts.engines      = h->engines;
-	h->facts.n_engines                           = 1;
-	h->database.is_leader                        = w->leader.host == BIT(i);
+	h->facts.n_engines    = 1;
+	h->database.is_leader = w->leader.host == BIT(i);
 	h->database.state =
 	    i < REPLICAS ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
 	h->engine.rank  = i;

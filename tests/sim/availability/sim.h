@@ -88,21 +88,21 @@ enum old_rule {
 /* What a client does next for a host. */
 
 struct host {
-	uint64_t       boot_ms, join_ms, heal_ms; /* when these are due */
-	uint64_t       changed_ms;                /* its rank went up or down */
-	uint64_t       reachable_ms;              /* since when its server answers */
-	uint64_t       swim_ms;                   /* when SWIM notices that change */
-	int64_t        skew_ms;
-	char           uri[32];  /* of its engine */
-	bool           is_blank; /* it boots once without its storage, and is formatted */
-	bool           awaits_release; /* dmg has started its rank, and ends the maintenance next */
-	uint32_t       faults;        /* of its engine */
-	uint64_t       dead_ms;       /* for which it could have been excluded from the system */
-	uint64_t       evicted_ms;    /* for which its reservation has waited for nothing */
-	uint64_t       stalled_ms;    /* for which its drain or reintegration has stood still */
-	uint64_t       forced_ms;     /* of the latest exit --force */
-	uint64_t       unreserved_ms; /* when it last had no reservation */
-	uint64_t       excluded_by;   /* the term that began a degraded stop of its dead rank */
+	uint64_t boot_ms, join_ms, heal_ms; /* when these are due */
+	uint64_t changed_ms;                /* its rank went up or down */
+	uint64_t reachable_ms;              /* since when its server answers */
+	uint64_t swim_ms;                   /* when SWIM notices that change */
+	int64_t  skew_ms;
+	char     uri[32];        /* of its engine */
+	bool     is_blank;       /* it boots once without its storage, and is formatted */
+	bool     awaits_release; /* dmg has started its rank, and ends the maintenance next */
+	uint32_t faults;         /* of its engine */
+	uint64_t dead_ms;        /* for which it could have been excluded from the system */
+	uint64_t evicted_ms;     /* for which its reservation has waited for nothing */
+	uint64_t stalled_ms;     /* for which its drain or reintegration has stood still */
+	uint64_t forced_ms;      /* of the latest exit --force */
+	uint64_t unreserved_ms;  /* when it last had no reservation */
+	uint64_t excluded_by;    /* the term that began a degraded stop of its dead rank */
 };
 
 /* What the administrator was told about a rank. */
@@ -353,8 +353,8 @@ bool leader_allows_exclusion(struct world *w);
 
 /* ---- reserve.c: Reserve and Release. The results are those of the rules. ---- */
 
-int  leader_reserve(struct world *w, Admin__ReserveReq req);
-int  leader_release(struct world *w, unsigned slot, bool force);
+int leader_reserve(struct world *w, Admin__ReserveReq req);
+int leader_release(struct world *w, unsigned slot, bool force);
 
 /* ---- facts.c ---- */
 

@@ -76,9 +76,9 @@ revoked_certificates_in_use_are_errors(void **state)
 static void
 the_fix_names_whose_certificate_is_revoked(void **state)
 {
-	hosts[2].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
-	hosts[2].failure = HEALTH__HOST__FAILURE__TLS;
-	hosts[2].facts   = NULL;
+	hosts[2].contact     = HEALTH__HOST__CONTACT__UNREACHABLE;
+	hosts[2].failure     = HEALTH__HOST__FAILURE__TLS;
+	hosts[2].facts       = NULL;
 	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OTHER;
 	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "clocks"), 1);
 	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_PEER_REVOKED;
@@ -103,10 +103,10 @@ a_host_without_a_route_may_have_a_firewall(void **state)
 static void
 servers_that_refuse_a_handshake_need_no_start(void **state)
 {
-	hosts[2].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
-	hosts[2].failure = HEALTH__HOST__FAILURE__TLS;
-	hosts[2].facts   = NULL;
-	facts.no_answer  = true;
+	hosts[2].contact     = HEALTH__HOST__CONTACT__UNREACHABLE;
+	hosts[2].failure     = HEALTH__HOST__FAILURE__TLS;
+	hosts[2].facts       = NULL;
+	facts.no_answer      = true;
 	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_OWN_UNTRUSTED;
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "that the servers do not trust"), 1);
 	hosts[2].tls_failure = HEALTH__HOST__TLS_FAILURE__TLS_PEER_UNTRUSTED;

@@ -50,8 +50,8 @@ add_host(unsigned i, unsigned engines)
 	s.host_facts[i].database  = &s.databases[i];
 	s.host_facts[i].copy      = &s.copy;
 	s.host_facts[i].engines   = s.engine_list[i];
-	s.host_facts[i].n_engines    = engines;
-	s.databases[i].is_leader     = i == 0;
+	s.host_facts[i].n_engines = engines;
+	s.databases[i].is_leader  = i == 0;
 	s.databases[i].state =
 	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
 	for (unsigned k = 0; k < engines; k++) {

@@ -53,7 +53,7 @@ add_host(unsigned i)
 	s.host_facts[i].copy      = &s.copy;
 	s.host_facts[i].engines   = &s.engine_list[i];
 	s.host_facts[i].n_engines = 1;
-	s.databases[i].is_leader                                   = i == 0;
+	s.databases[i].is_leader  = i == 0;
 	s.databases[i].state =
 	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
 	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
