@@ -178,7 +178,8 @@ str_eq_nocase(const char *a, const char *b)
 bool
 str_starts(const char *s, const char *prefix)
 {
-	return strncmp(s, prefix, strlen(prefix)) == 0;
+	/* Scans call this at each position of a text, where most prefixes differ at once. */
+	return (*s == *prefix || *prefix == '\0') && strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
 bool

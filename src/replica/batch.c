@@ -50,11 +50,7 @@ rep_crc32(uint32_t crc, const uint8_t *p, size_t len)
 bool
 rep_all_zero(const uint8_t *p, size_t len)
 {
-	for (size_t i = 0; i < len; i++) {
-		if (p[i] != 0)
-			return false;
-	}
-	return true;
+	return len == 0 || (p[0] == 0 && memcmp(p, p + 1, len - 1) == 0);
 }
 
 /*
