@@ -1,6 +1,5 @@
 # Real programs end to end, driven by bats, each file in a network of its own. Each file is one test; its cases are counted one by one.
 bats = find_program('bats', required: false)
-isolated = find_program('isolated')
 api_example = executable('api_example', '../../docs/examples/example.c', include_directories: public_include,
   link_with: [libdaos_control, libdaos_embedded])
 every_rpc_deps = [ext['protobuf-c']]

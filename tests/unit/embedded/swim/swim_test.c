@@ -32,6 +32,7 @@ struct node {
 	unsigned     deaths, returns;
 	uint64_t     last_death_ms;
 	uint32_t     last_dead;
+	VEC(struct letter) post;
 };
 
 struct world {
@@ -39,8 +40,7 @@ struct world {
 	uint64_t    now, random;
 	unsigned    loss; /* per mille */
 	struct node nodes[RANKS_MAX];
-	VEC(struct letter) post;
-	size_t sent;
+	size_t      sent;
 };
 
 static uint64_t
@@ -72,24 +72,25 @@ world_init(struct world *w, unsigned n, const struct swim_params *p, uint64_t se
 static void
 world_fini(struct world *w)
 {
-	for (unsigned i = 0; i < w->n; i++)
+	for (unsigned i = 0; i < w->n; i++) {
 		swim_free(w->nodes[i].swim);
-	vec_fini(&w->post);
+		vec_fini(&w->nodes[i].post);
+	}
 }
 
 static void
 take_output(struct world *w, struct node *x, struct swim_output *out)
 {
 	vec_foreach (&out->messages, m) {
-		char               bytes[SWIM_MESSAGE_BYTES];
-		struct letter      l   = {.at = w->now + 1 + draw(w, 5)};
-		const struct node *to  = &w->nodes[m->to];
-		size_t             len = swim_message_pack(m, bytes);
+		char          bytes[SWIM_MESSAGE_BYTES];
+		struct letter l   = {.at = w->now + 1 + draw(w, 5)};
+		struct node  *to  = &w->nodes[m->to];
+		size_t        len = swim_message_pack(m, bytes);
 
 		assert_int_equal(swim_message_unpack(bytes, len, &l.m), 0);
 		w->sent++;
 		if (to->side == x->side && !to->deaf && draw(w, 1000) >= w->loss)
-			assert_int_equal(vec_push(&w->post, l), 0);
+			assert_int_equal(vec_push(&to->post, l), 0);
 	}
 	vec_foreach (&out->changes, c) {
 		assert_int_not_equal(c->before, c->now.state);
@@ -105,20 +106,19 @@ take_output(struct world *w, struct node *x, struct swim_output *out)
 }
 
 static void
-deliver(struct world *w)
+deliver(struct world *w, struct node *x)
 {
-	for (size_t i = 0; i < w->post.n;) {
-		struct node       *x = &w->nodes[w->post.v[i].m.to];
+	for (size_t i = 0; i < x->post.n && x->stopped_until <= w->now;) {
 		struct swim_output out;
 		struct letter      l;
 
-		if (w->post.v[i].at > w->now || x->stopped_until > w->now) {
+		if (x->post.v[i].at > w->now) {
 			i++;
 			continue;
 		}
 		out = (struct swim_output){0};
-		l   = w->post.v[i];
-		vec_remove(&w->post, i);
+		l   = x->post.v[i];
+		vec_remove(&x->post, i);
 		swim_receive(x->swim, w->now, &l.m, &out);
 		take_output(w, x, &out);
 	}
@@ -139,7 +139,8 @@ run(struct world *w, uint64_t ms)
 			assert_true(x->step_at > w->now);
 			take_output(w, x, &out);
 		}
-		deliver(w);
+		for (unsigned i = 0; i < w->n; i++)
+			deliver(w, &w->nodes[i]);
 	}
 }
 
