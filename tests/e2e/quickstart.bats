@@ -8,6 +8,9 @@ teardown() {
 	rm -rf "${CLONE:-$Q}"
 }
 
+# The script keeps these. Its own keys take seconds.
+give_certificates() { AGENT_KEY=rsa:2048 make_certs && mkdir -p "$Q" && cp -rp "$BATS_FILE_TMPDIR/certs" "$Q"; }
+
 quickstart() { "$TOP/scripts/quickstart" --build "$BUILD_DIR" --dir "$Q" "$@" 3>&-; }
 
 @test "from nothing to a joined rank, again without harm, stop, start, wipe" {
@@ -64,6 +67,7 @@ type_commands() {
 	Q=$CLONE/build/quickstart
 	mkdir -p "$CLONE/scripts" "$Q"
 	cd "$CLONE"
+	give_certificates
 	ln -s "$TOP"/scripts/{test,lib.sh,summary.sh} scripts
 	# It uses the programs under test, and leaves a quick start of the real tree alone.
 	install /dev/stdin scripts/quickstart <<-END
@@ -88,6 +92,7 @@ type_commands() {
 }
 
 @test "another port than the system was made with is refused" {
+	give_certificates
 	run quickstart --port "$(free_port)" --scm dir
 	[ "$status" = 0 ]
 	run quickstart --port 1

@@ -43,7 +43,7 @@ def piece(token: str, macros: dict[str, str]) -> str | None:
         return re.sub(r"\\(.)", lambda m: {"n": "\n", "t": "\t"}.get(m[1], m[1]), token[1:-1])
     if token in OPERANDS:
         return HOSTS if token == "HOST_ARG" else OPERAND
-    if re.fullmatch(r"PRI[du]\d+", token):
+    if token.startswith(("PRId", "PRIu")):
         return "u"
     return macros.get(token)
 
