@@ -512,12 +512,6 @@ note_kept_options(struct parser *p)
 	return 0;
 }
 
-static int
-by_text(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* "`a', `b' and `c'" with a verb for one or many. */
 static int
 fail_missing(struct parser *p, const char *what, char **names, size_t n, const char *verb)
@@ -566,7 +560,7 @@ check_required_options(struct parser *p)
 		}
 	}
 	if (r == 0 && names.n > 0) {
-		qsort(names.v, names.n, sizeof(*names.v), by_text);
+		qsort(names.v, names.n, sizeof(*names.v), str_order);
 		r = fail_missing(p, "flag", names.v, names.n, "specified");
 	}
 	vec_foreach (&names, name)

@@ -17,12 +17,6 @@ by_device(const void *a, const void *b)
 	return d != 0 ? d : (x->priority > y->priority) - (x->priority < y->priority);
 }
 
-static int
-by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Prints the interfaces in the form in which dmg has those of a remote host. */
 static int
 print_fabric(struct cli_call *call, const struct hw_fabric *fab)
@@ -48,7 +42,7 @@ print_fabric(struct cli_call *call, const struct hw_fabric *fab)
 		provs[i] = f->provider;
 	}
 	qsort(ifs, n, sizeof(*ifs), by_device);
-	qsort(provs, n, sizeof(*provs), by_text);
+	qsort(provs, n, sizeof(*provs), str_order);
 	for (size_t i = 0; i < n; i++)
 		if (m == 0 || !str_eq(provs[m - 1], provs[i]))
 			provs[m++] = provs[i];

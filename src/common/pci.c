@@ -2,6 +2,7 @@
  * PCI addresses: text, order, sets, and the mapping of devices behind a VMD to the VMD.
  */
 #include "common/pci.h"
+#include "common/sorted.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -155,16 +156,8 @@ pci_set_fini(struct pci_set *set)
 static size_t
 find(const struct pci_set *set, const struct pci_addr *a, bool *ret_found)
 {
-	size_t lo = 0, hi = set->n;
+	size_t lo = sorted_position(i, set->n, pci_addr_compare(&set->v[i], a) < 0);
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (pci_addr_compare(&set->v[mid], a) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
 	*ret_found = lo < set->n && pci_addr_compare(&set->v[lo], a) == 0;
 	return lo;
 }

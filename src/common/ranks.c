@@ -3,6 +3,7 @@
  * printing them as one.
  */
 #include "common/ranks.h"
+#include "common/sorted.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -88,17 +89,7 @@ widths_fit(const struct rank_range *a, const struct rank_range *b, uint8_t *ret)
 static size_t
 lower_bound(const struct rank_set *set, uint64_t rank)
 {
-	size_t lo = 0, hi = set->n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (set->v[mid].hi < rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, set->n, set->v[i].hi < rank);
 }
 
 /* Takes range b into a: b overlaps a, or touches it with a fitting width. Ranges that overlap without one

@@ -190,6 +190,12 @@ str_ends(const char *s, const char *suffix)
 	return n >= m && strcmp(s + n - m, suffix) == 0;
 }
 
+int
+str_order(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
 /* strtoull accepts blanks and signs; we do not. */
 static bool
 starts_like_number(const char *s, int base)

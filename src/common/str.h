@@ -57,6 +57,8 @@ bool	    str_eq(const char *a, const char *b);
 bool	    str_eq_nocase(const char *a, const char *b);
 bool	    str_starts(const char *s, const char *prefix);
 bool	    str_ends(const char *s, const char *suffix);
+/* For qsort() and bsearch() over an array of strings. */
+int	    str_order(const void *a, const void *b);
 static inline bool
 str_empty(const char *s)
 {

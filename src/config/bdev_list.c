@@ -8,12 +8,6 @@
 #include "config/config_private.h"
 
 static int
-compare_names(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
-static int
 add_addr(struct pci_set *set, const char *name, struct fault *f)
 {
 	struct pci_addr a;
@@ -66,7 +60,7 @@ cfg_bdev_list_parse(const char *const *names, size_t n, struct cfg_list *list, b
 		    "bdev_list: PCI addresses and other devices (%.200s) cannot be mixed",
 		    out.v[0]);
 	if (r == 0 && out.n > 0)
-		qsort(out.v, out.n, sizeof(*out.v), compare_names);
+		qsort(out.v, out.n, sizeof(*out.v), str_order);
 	if (r == 0)
 		r = print_addrs(&addrs, &out);
 	if (r < 0) {

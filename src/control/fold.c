@@ -159,12 +159,6 @@ ctl_fold_status(struct ctl_fold *f, const char *host, const struct rpc_status *s
 
 /* ---- canonical text ---- */
 
-static int
-by_text(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 typedef void (*element_fn)(struct strbuf *out, const void *element);
 
 /* A list as a set: texts of the elements in sorted order. */
@@ -187,7 +181,7 @@ add_set(struct strbuf *out, const char *name, const void *v, size_t n, size_t si
 	if (got < n)
 		out->error = -ENOMEM;
 	else
-		qsort(texts, n, sizeof(*texts), by_text);
+		qsort(texts, n, sizeof(*texts), str_order);
 	for (size_t i = 0; i < got; i++) {
 		if (got == n)
 			strbuf_addf(out, "%s;", texts[i]);

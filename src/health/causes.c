@@ -1,4 +1,5 @@
 /* Links each finding to the finding that causes it. */
+#include "common/sorted.h"
 #include "health/health_private.h"
 
 #define CAUSES(cause, ...)                                                                         \
@@ -97,16 +98,9 @@ compare_hosts(const void *left, const void *right)
 static const struct health_item *
 cause_of_host(const struct candidates *c, const Health__Host *host)
 {
-	size_t low = 0, high = c->of_hosts.n;
+	size_t low =
+	    sorted_position(i, c->of_hosts.n, (uintptr_t)c->of_hosts.v[i]->host < (uintptr_t)host);
 
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if ((uintptr_t)c->of_hosts.v[middle]->host < (uintptr_t)host)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	if (low < c->of_hosts.n && c->of_hosts.v[low]->host == host)
 		return preferred(c->general, c->of_hosts.v[low]);
 	return c->general;

@@ -10,12 +10,6 @@ struct domains {
 	VEC(const char *) names;
 };
 
-static int
-compare_names(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 int
 health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
 		     size_t *ret)
@@ -32,7 +26,7 @@ health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, c
 			r = vec_push(&domains.names, name);
 	}
 	if (domains.names.n > 1)
-		qsort(domains.names.v, domains.names.n, sizeof(const char *), compare_names);
+		qsort(domains.names.v, domains.names.n, sizeof(const char *), str_order);
 	for (size_t i = 1; i < domains.names.n; i++)
 		count -= str_eq(domains.names.v[i], domains.names.v[i - 1]);
 	vec_fini(&domains.names);

@@ -1,4 +1,5 @@
 /* Conclusions about single hosts and ranks that several checks need. */
+#include "common/sorted.h"
 #include "health/health_private.h"
 #include "health/rank_sets.h"
 
@@ -143,25 +144,16 @@ health_replica_lags(const struct health_run *run, const Health__Host *host)
 	       newest->data_version - own->data_version > BEHIND_CHANGES;
 }
 
-static int
-compare_rank(const void *key, const void *element)
-{
-	uint32_t a = *(const uint32_t *)key, b = (*(Health__Rank *const *)element)->rank;
-
-	return (a > b) - (a < b);
-}
-
 size_t
 health_rank_index(const struct health_run *run, uint32_t rank)
 {
-	Health__Rank *const *found = NULL;
+	Health__Rank *const *v = run->facts->ranks;
+	size_t               n = run->facts->n_ranks, at;
 
-	if (rank < run->facts->n_ranks && run->facts->ranks[rank]->rank == rank)
+	if (rank < n && v[rank]->rank == rank)
 		return rank; /* most systems have no gap in their ranks */
-	if (run->facts->n_ranks > 0)
-		found = bsearch(&rank, run->facts->ranks, run->facts->n_ranks,
-				sizeof(Health__Rank *), compare_rank);
-	return found != NULL ? (size_t)(found - run->facts->ranks) : run->facts->n_ranks;
+	at = sorted_position(i, n, v[i]->rank < rank);
+	return at < n && v[at]->rank == rank ? at : n;
 }
 
 const Health__Rank *

@@ -84,12 +84,6 @@ refuse_take(struct request *x, int error_number, char *text)
 
 /* ---- the hosts ---- */
 
-static int
-compare_texts(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* A host gets a reservation if it has a rank. For maintenance, a voter without ranks gets one too. */
 static bool
 choose_hosts(struct request *x)
@@ -106,10 +100,10 @@ choose_hosts(struct request *x)
 	}
 	for (size_t i = 0; i < n; i++)
 		addresses[i] = x->asked->addresses[i];
-	qsort(addresses, n, sizeof(*addresses), compare_texts);
+	qsort(addresses, n, sizeof(*addresses), str_order);
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		x->chosen[i] = bsearch(&facts->hosts[i]->address, addresses, n, sizeof(*addresses),
-				       compare_texts) != NULL;
+				       str_order) != NULL;
 		x->n_chosen += x->chosen[i];
 	}
 	for (size_t i = 0; i < facts->n_ranks; i++) {

@@ -11,16 +11,8 @@
 #include "certificate_private.h"
 #include "common/crc.h"
 #include "common/fs.h"
+#include "common/sorted.h"
 #include "common/str.h"
-
-static int
-compare_sums(const void *left, const void *right)
-{
-	uint32_t a = *(const uint32_t *)left;
-	uint32_t b = *(const uint32_t *)right;
-
-	return (a > b) - (a < b);
-}
 
 uint32_t
 sec_tls_ca_digest(struct sec_tls *tls, uint32_t *ret_count)
@@ -39,7 +31,7 @@ sec_tls_ca_digest(struct sec_tls *tls, uint32_t *ret_count)
 
 		sums[i] = crc32c(0, ASN1_STRING_get0_data(key), (size_t)ASN1_STRING_length(key));
 	}
-	qsort(sums, (size_t)n, sizeof(*sums), compare_sums);
+	qsort(sums, (size_t)n, sizeof(*sums), u32_order);
 	for (int i = 0; i < n; i++) {
 		if (i > 0 && sums[i] == sums[i - 1])
 			continue;

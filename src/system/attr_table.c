@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "common/sorted.h"
 #include "common/str.h"
 #include "system/state_private.h"
 #include "system/system.h"
@@ -16,17 +17,7 @@
 size_t
 sys_state_attr_slot(const struct sys_state *s, const char *key)
 {
-	size_t lo = 0, hi = s->attrs.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(s->attrs.v[mid].key, key) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, s->attrs.n, strcmp(s->attrs.v[i].key, key) < 0);
 }
 
 size_t

@@ -12,6 +12,7 @@
 
 #include "common/message_marks.h"
 #include "common/record_frame.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -420,14 +421,6 @@ sys_snapshot_pack_comparable(const struct sys_state *s, void **ret, size_t *ret_
 }
 
 static int
-compare_ids(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
-static int
 check_ids(const Sysdb__Snapshot *snap, struct fault *f)
 {
 	_cleanup_(freep) uint32_t *ids = calloc(snap->n_domains + 1, sizeof(*ids));
@@ -436,7 +429,7 @@ check_ids(const Sysdb__Snapshot *snap, struct fault *f)
 		return -ENOMEM;
 	for (size_t i = 0; i < snap->n_domains; i++)
 		ids[i] = snap->domains[i]->id;
-	qsort(ids, snap->n_domains, sizeof(*ids), compare_ids);
+	qsort(ids, snap->n_domains, sizeof(*ids), u32_order);
 	for (size_t i = 1; i < snap->n_domains; i++) {
 		if (ids[i] == ids[i - 1])
 			return fault_plain(f, -EPROTO,

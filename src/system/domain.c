@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/ranks.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -59,17 +60,7 @@ sys_domain_free(struct sys_domain *root)
 static size_t
 child_slot(const struct sys_domain *d, const char *name)
 {
-	size_t lo = 0, hi = d->n_children;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(d->children[mid]->name, name) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, d->n_children, strcmp(d->children[i]->name, name) < 0);
 }
 
 static struct sys_domain *

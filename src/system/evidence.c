@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "common/sorted.h"
 #include "system/membership.h"
 
 #define NOT_RUNNING (SYS_MEMBER_STOPPED | SYS_MEMBER_ERRORED)
@@ -45,22 +46,13 @@ sys_member_may_vote(const struct sys_member *m)
 
 /* ---- lookups ---- */
 
-static int
-compare_rank(const void *rank, const void *member)
-{
-	uint32_t x = *(const uint32_t *)rank, y = (*(const struct sys_member *const *)member)->rank;
-
-	return (x > y) - (x < y);
-}
-
 /* NULL: no member. */
 static struct votes *
 votes_of(const struct sys_evidence *e, uint32_t rank)
 {
-	const struct sys_member *const *m =
-	    e->ms.n == 0 ? NULL : bsearch(&rank, e->ms.v, e->ms.n, sizeof(*m), compare_rank);
+	size_t at = sorted_position(i, e->ms.n, e->ms.v[i]->rank < rank);
 
-	return m != NULL ? &e->votes[m - e->ms.v] : NULL;
+	return at < e->ms.n && e->ms.v[at]->rank == rank ? &e->votes[at] : NULL;
 }
 
 static int

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/sorted.h"
 #include "common/str.h"
 
 #include "system/transitions_private.h"
@@ -156,19 +157,9 @@ sys_member_same(const struct sys_member *a, const struct sys_member *b)
 const struct sys_member *
 sys_members_by_rank(const struct sys_members *ms, uint32_t rank)
 {
-	size_t lo = 0, hi = ms->n;
+	size_t at = sorted_position(i, ms->n, ms->v[i]->rank < rank);
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (ms->v[mid]->rank == rank)
-			return ms->v[mid];
-		if (ms->v[mid]->rank < rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return NULL;
+	return at < ms->n && ms->v[at]->rank == rank ? ms->v[at] : NULL;
 }
 
 const struct sys_member *

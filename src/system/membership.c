@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/ranks.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -90,31 +91,17 @@ sys_group_map(const struct sys_members *ms, struct sys_group_member *ret)
 	return n;
 }
 
-static int
-compare_texts(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static int
-compare_ranks(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static bool
 has_addr(const char *const *sorted, size_t n, const char *addr)
 {
-	return n > 0 && bsearch(&addr, sorted, n, sizeof(*sorted), compare_texts) != NULL;
+	return n > 0 && bsearch(&addr, sorted, n, sizeof(*sorted), str_order) != NULL;
 }
 
 void
 sys_addrs_sort(const char **addrs, size_t n)
 {
 	if (n > 0)
-		qsort(addrs, n, sizeof(*addrs), compare_texts);
+		qsort(addrs, n, sizeof(*addrs), str_order);
 }
 
 size_t
@@ -131,7 +118,7 @@ sys_members_filter(const struct sys_members *ms, uint32_t mask, const uint32_t *
 		if (!any_state && (m->state & mask) == 0)
 			continue;
 		if ((n_ranks > 0 &&
-		     bsearch(&m->rank, ranks, n_ranks, sizeof(*ranks), compare_ranks) == NULL) ||
+		     bsearch(&m->rank, ranks, n_ranks, sizeof(*ranks), u32_order) == NULL) ||
 		    (n_addrs > 0 && !has_addr(addrs, n_addrs, m->addr)))
 			continue;
 		ret[n++] = m;

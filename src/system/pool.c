@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/sorted.h"
 #include "common/str.h"
 
 const char *
@@ -67,20 +68,9 @@ sys_pool_dup(const struct sys_pool *p, struct sys_pool *ret)
 const struct sys_pool *
 sys_pools_by_uuid(const struct sys_pools *ps, const struct uuid *uuid)
 {
-	size_t lo = 0, hi = ps->n;
+	size_t at = sorted_position(i, ps->n, strcmp(ps->v[i]->uuid.s, uuid->s) < 0);
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-		int    c   = strcmp(ps->v[mid]->uuid.s, uuid->s);
-
-		if (c == 0)
-			return ps->v[mid];
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return NULL;
+	return at < ps->n && strcmp(ps->v[at]->uuid.s, uuid->s) == 0 ? ps->v[at] : NULL;
 }
 
 const struct sys_pool *

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/ranks.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "system/state_private.h"
 
@@ -47,17 +48,7 @@ sys_state_pools_share(const struct sys_state *s, struct sys_state *fork)
 static size_t
 slot(const struct sys_state *s, const char *uuid)
 {
-	size_t lo = 0, hi = s->pools.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(s->pools.v[mid]->uuid.s, uuid) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, s->pools.n, strcmp(s->pools.v[i]->uuid.s, uuid) < 0);
 }
 
 int

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/sorted.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -82,17 +83,7 @@ sys_state_members(const struct sys_state *s)
 static size_t
 member_slot(const struct sys_state *s, uint32_t rank)
 {
-	size_t lo = 0, hi = s->members.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (s->members.v[mid]->rank < rank)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, s->members.n, s->members.v[i]->rank < rank);
 }
 
 static struct sys_domain *

@@ -26,12 +26,6 @@ by_device(const void *a, const void *b)
 	return d != 0 ? d : strcmp(x->provider, y->provider);
 }
 
-static int
-by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void
 take_providers(struct ctl_arena *a, struct daosctl_host_fabric *h)
 {
@@ -42,7 +36,7 @@ take_providers(struct ctl_arena *a, struct daosctl_host_fabric *h)
 		return;
 	for (size_t i = 0; i < h->n_ifs; i++)
 		v[i] = h->ifs[i].provider;
-	qsort(v, h->n_ifs, sizeof(*v), by_text);
+	qsort(v, h->n_ifs, sizeof(*v), str_order);
 	for (size_t i = 0; i < h->n_ifs; i++)
 		if (n == 0 || !str_eq(v[n - 1], v[i]))
 			v[n++] = v[i];

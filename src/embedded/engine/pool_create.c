@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "common/sorted.h"
 #include "common/str.h"
 #include "embedded/pool_ext.h"
 #include "engine/elog.h"
@@ -120,14 +121,6 @@ fill_response(struct creation *c, const Mgmt__PoolQueryResp *q, struct rank_set 
 	return 0;
 }
 
-static int
-compare(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 static void
 looked(int32_t status, const void *body, size_t len, void *arg)
 {
@@ -152,7 +145,7 @@ looked(int32_t status, const void *body, size_t len, void *arg)
 		undo(c, status);
 		return;
 	}
-	qsort(c->replicas, c->n_replicas, sizeof(*c->replicas), compare);
+	qsort(c->replicas, c->n_replicas, sizeof(*c->replicas), u32_order);
 	resp.n_tier_bytes = PS_TIERS;
 	resp.svc_reps     = c->replicas;
 	resp.n_svc_reps   = c->n_replicas;

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/sorted.h"
 #include "fabric/node_private.h"
 
 #define ASK_FIRST_MS 1000
@@ -24,16 +25,8 @@ struct fab_call {
 static struct fab_call **
 find(struct fab_node *n, uint64_t sequence)
 {
-	size_t low = 0, high = n->calls.n;
+	size_t low = sorted_position(i, n->calls.n, n->calls.v[i]->sequence < sequence);
 
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (n->calls.v[middle]->sequence < sequence)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	return low < n->calls.n && n->calls.v[low]->sequence == sequence ? &n->calls.v[low] : NULL;
 }
 

@@ -9,6 +9,8 @@
 
 #include <stdio.h>
 
+#include "common/sorted.h"
+
 #define IN(state) (1U << (state))
 
 void
@@ -86,14 +88,6 @@ read_domains(const uint32_t *v, size_t n, uint32_t *ret_n_domains, size_t *ret_h
 	return 0;
 }
 
-static int
-compare_ranks(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 static int32_t
 check_ranks(const uint32_t *ranks, size_t n)
 {
@@ -103,7 +97,7 @@ check_ranks(const uint32_t *ranks, size_t n)
 	if (v == NULL)
 		return -DER_NOMEM;
 	memcpy(v, ranks, n * sizeof(*v));
-	qsort(v, n, sizeof(*v), compare_ranks);
+	qsort(v, n, sizeof(*v), u32_order);
 	for (size_t i = 0; i < n; i++) {
 		if (v[i] > RANK_MAX || (i > 0 && v[i] == v[i - 1]))
 			r = -DER_INVAL;

@@ -234,12 +234,6 @@ on_statuses(void *arg)
 }
 
 static int
-by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static int
 ask_hosts(struct start *x, const struct ctl_rank_target *targets, size_t n)
 {
 	struct sys_members                 ms    = sys_db_members(srv_availability_db(x->s));
@@ -260,7 +254,7 @@ ask_hosts(struct start *x, const struct ctl_rank_target *targets, size_t n)
 	opts.n_hosts = sys_members_addrs(&ms, addrs); /* sorted */
 	for (size_t i = 0; i < n; i++) {
 		const char **host =
-		    bsearch(&targets[i].addr, addrs, opts.n_hosts, sizeof(*addrs), by_text);
+		    bsearch(&targets[i].addr, addrs, opts.n_hosts, sizeof(*addrs), str_order);
 
 		if (host != NULL)
 			x->starts[host - addrs] = true;

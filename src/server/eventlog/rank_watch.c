@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "common/crc.h"
+#include "common/rank_table.h"
 #include "common/rank_text.h"
 #include "server/eventlog/eventlog_private.h"
 #include "system/reservation.h"
@@ -168,24 +169,17 @@ srv_rank_watch_flush(struct srv_eventlog *s)
 		compare(s, db, true);
 }
 
-static int
-compare_rank(const void *rank, const void *element)
-{
-	uint32_t a = *(const uint32_t *)rank, b = ((const struct srv_seen_rank *)element)->rank;
-
-	return (a > b) - (a < b);
-}
-
 static bool
 is_expected_down(const struct srv_rank_watch *w, const struct sys_db *db, uint32_t rank)
 {
 	const struct sys_member    *m      = sys_db_member(db, rank);
+	size_t                      at     = rank_table_position(&w->seen, rank);
 	const struct srv_seen_rank *before = NULL;
 
 	if (m == NULL)
 		return false; /* a restore may have forgotten it */
-	if (w->seen.n > 0)
-		before = bsearch(&rank, w->seen.v, w->seen.n, sizeof(*w->seen.v), compare_rank);
+	if (at < w->seen.n && w->seen.v[at].rank == rank)
+		before = &w->seen.v[at];
 	return is_stopped_on_purpose(m, before) || is_in_planned_work(db, rank);
 }
 

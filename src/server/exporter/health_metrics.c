@@ -275,12 +275,6 @@ static const struct pool_family {
 
 /* ---- conditions ---- */
 
-static int
-compare_words(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Without memory both families are left out. */
 static void
 print_conditions(const Health__SystemFacts *facts, const struct health_report *report,
@@ -297,7 +291,7 @@ print_conditions(const Health__SystemFacts *facts, const struct health_report *r
 			       TM_LABELS(POOL_LABELS(facts->pools[i]), "condition",
 					 health_condition_name(found.pools[i])),
 			       1);
-	qsort((void *)found.ranks, facts->n_ranks, sizeof(const char *), compare_words);
+	qsort((void *)found.ranks, facts->n_ranks, sizeof(const char *), str_order);
 	tm_page_family(p, "daos_system_rank_conditions", "gauge",
 		       "Ranks by their condition, as the status names it.");
 	for (size_t i = 0, end = 0; i < facts->n_ranks; i = end) {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "common/crc.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "rpc/message.h"
 #include "server/health/health_private.h"
@@ -13,17 +14,7 @@
 static size_t
 position(const struct srv_health *s, const char *address)
 {
-	size_t low = 0, high = s->hosts.n;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (strcmp(s->hosts.v[middle]->address, address) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return sorted_position(i, s->hosts.n, strcmp(s->hosts.v[i]->address, address) < 0);
 }
 
 /* Marks the host as listed, and adds it if it is new. NULL without memory. */

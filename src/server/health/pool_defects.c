@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "common/sorted.h"
 #include "common/str.h"
 #include "server/health/health_private.h"
 
@@ -228,14 +229,6 @@ find_shards(struct srv_defects *d, const struct srv_health_pool *pool, const uin
 }
 
 static int
-compare_rank(const void *key, const void *element)
-{
-	uint32_t a = *(const uint32_t *)key, b = (*(const struct sys_member *const *)element)->rank;
-
-	return (a > b) - (a < b);
-}
-
-static int
 find_replicas(struct srv_defects *d, const struct srv_health_pool *pool, const uint8_t *uuid,
 	      Health__Pool *ret)
 {
@@ -243,11 +236,10 @@ find_replicas(struct srv_defects *d, const struct srv_health_pool *pool, const u
 	int                                      r      = 0;
 
 	for (size_t i = 0; r == 0 && d->members.n > 0 && i < ret->n_service_ranks; i++) {
-		const struct sys_member *const *member =
-		    bsearch(&ret->service_ranks[i], (const void *)d->members.v, d->members.n,
-			    sizeof(struct sys_member *), compare_rank);
+		uint32_t rank = ret->service_ranks[i];
+		size_t   at   = sorted_position(k, d->members.n, d->members.v[k]->rank < rank);
 		const struct srv_listing *l =
-		    member != NULL ? &d->listings[member - d->members.v] : NULL;
+		    at < d->members.n && d->members.v[at]->rank == rank ? &d->listings[at] : NULL;
 
 		if (l != NULL && is_valid_for(l, pool) &&
 		    srv_uuids_have(&l->pools->serviceless_uuids, uuid))

@@ -3,6 +3,7 @@
  * which requests cannot be answered, and whether the pool is silent without a reason.
  */
 #include "common/crc.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "harness/settings.h"
 #include "health/pool_usage.h"
@@ -47,17 +48,7 @@ pool_free(struct srv_known_pool *pool)
 static size_t
 position_of(const struct srv_poolquery *s, const struct uuid *uuid)
 {
-	size_t low = 0, high = s->known.n;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (strcmp(s->known.v[middle]->uuid.s, uuid->s) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return sorted_position(i, s->known.n, strcmp(s->known.v[i]->uuid.s, uuid->s) < 0);
 }
 
 struct srv_known_pool *

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/sorted.h"
 #include "server/poolrecords/poolrecords_private.h"
 #include "system/defect.h"
 
@@ -49,17 +50,7 @@ wake(struct srv_poolrecords *s)
 static size_t
 slot(const struct srv_poolrecords *s, const struct uuid *pool)
 {
-	size_t lo = 0, hi = s->states.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(s->states.v[mid].pool.s, pool->s) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, s->states.n, strcmp(s->states.v[i].pool.s, pool->s) < 0);
 }
 
 struct srv_record_state *

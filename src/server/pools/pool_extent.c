@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/ranks.h"
+#include "common/sorted.h"
 #include "health/pool_probe.h"
 #include "server/pools/pool_private.h"
 #include "server/space/space.h"
@@ -15,17 +16,7 @@
 static size_t
 position(const struct srv_pools *s, const struct uuid *pool)
 {
-	size_t lo = 0, hi = s->extents.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(s->extents.v[mid].pool.s, pool->s) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, s->extents.n, strcmp(s->extents.v[i].pool.s, pool->s) < 0);
 }
 
 static struct srv_pool_extent *

@@ -70,12 +70,6 @@ srv_host_list_parse(const char *text, struct srv_host_list *ret, struct fault *f
 	return r;
 }
 
-static int
-compare_addrs(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Of several addresses of a name, the lowest that a member has counts. NULL: none has any. */
 static const char *const *
 find_member(const char *host, const struct loop_ip *ips, const char *const *members, size_t n)
@@ -84,7 +78,7 @@ find_member(const char *host, const struct loop_ip *ips, const char *const *memb
 	uint32_t           lowest = UINT32_MAX;
 
 	if (ips == NULL || ips->n_all == 0)
-		return bsearch(&host, members, n, sizeof(*members), compare_addrs);
+		return bsearch(&host, members, n, sizeof(*members), str_order);
 	for (size_t i = 0; i <= ips->n_all; i++) {
 		char               ip[INET_ADDRSTRLEN], text[INET_ADDRSTRLEN + 24];
 		const char        *addr = text;
@@ -97,7 +91,7 @@ find_member(const char *host, const struct loop_ip *ips, const char *const *memb
 			(void)inet_pton(AF_INET, ips->s, &a);
 		(void)inet_ntop(AF_INET, &a, ip, sizeof(ip)); /* it fits */
 		(void)snprintf(text, sizeof(text), "%s%s", ip, address_port_suffix(host));
-		member = bsearch(&addr, members, n, sizeof(*members), compare_addrs);
+		member = bsearch(&addr, members, n, sizeof(*members), str_order);
 		if (member != NULL && ntohl(a.s_addr) < lowest) {
 			found  = member;
 			lowest = ntohl(a.s_addr);

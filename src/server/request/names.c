@@ -9,6 +9,7 @@
 
 #include "common/address.h"
 #include "common/hostlist.h"
+#include "common/sorted.h"
 #include "common/str.h"
 #include "common/vec.h"
 #include "common/version.h"
@@ -87,17 +88,7 @@ job_free(struct job *j)
 static size_t
 slot(const struct srv_names *n, const char *name)
 {
-	size_t lo = 0, hi = n->known.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(n->known.v[mid].name, name) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return sorted_position(i, n->known.n, strcmp(n->known.v[i].name, name) < 0);
 }
 
 static struct known *
