@@ -35,19 +35,11 @@ agent_fabric_table_from_config(struct agent_fabric_table *t, const struct cfg_ag
 }
 
 static bool
-lists(const struct cfg_list *list, const char *name)
-{
-	vec_foreach (list, entry)
-		if (str_eq(*entry, name))
-			return true;
-	return false;
-}
-
-static bool
 is_excluded(const struct cfg_agent *cfg, const char *name)
 {
-	return lists(&cfg->exclude_fabric_ifaces, name) ||
-	       (cfg->include_fabric_ifaces.n > 0 && !lists(&cfg->include_fabric_ifaces, name));
+	return cfg_list_has(&cfg->exclude_fabric_ifaces, name) ||
+	       (cfg->include_fabric_ifaces.n > 0 &&
+		!cfg_list_has(&cfg->include_fabric_ifaces, name));
 }
 
 static int

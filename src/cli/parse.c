@@ -563,9 +563,7 @@ check_required_options(struct parser *p)
 		qsort(names.v, names.n, sizeof(*names.v), str_order);
 		r = fail_missing(p, "flag", names.v, names.n, "specified");
 	}
-	vec_foreach (&names, name)
-		free(*name);
-	vec_fini(&names);
+	vec_free_all(&names);
 	return r;
 }
 
@@ -585,9 +583,7 @@ check_required_words(struct parser *p)
 	}
 	if (r == 0 && names.n > 0)
 		r = fail_missing(p, "argument", names.v, names.n, "provided");
-	vec_foreach (&names, name)
-		free(*name);
-	vec_fini(&names);
+	vec_free_all(&names);
 	return r;
 }
 

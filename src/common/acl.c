@@ -20,9 +20,7 @@
 void
 acl_fini(struct acl *acl)
 {
-	vec_foreach (&acl->entries, e)
-		free(*e);
-	vec_fini(&acl->entries);
+	vec_free_all(&acl->entries);
 	free(acl->owner);
 	free(acl->owner_group);
 	*acl = (struct acl){0};

@@ -421,9 +421,7 @@ add_with_port(const char *host, void *arg)
 void
 hostlist_free_hosts(char **hosts, size_t n)
 {
-	for (size_t i = 0; i < n; i++)
-		free(hosts[i]);
-	free(hosts);
+	str_list_free(hosts, n);
 }
 
 int

@@ -284,16 +284,6 @@ merge_read(struct merge *m, struct fault *f)
 	return 0;
 }
 
-/* Names are compared letter by letter here: `VOS` in the list does not stand for `vos=` in the mask. */
-static bool
-is_wanted(const struct merge *m, const char *name)
-{
-	vec_foreach (&m->wanted, w)
-		if (str_eq(*w, name))
-			return true;
-	return false;
-}
-
 static bool
 is_assigned(const struct merge *m, const char *name)
 {
@@ -310,7 +300,7 @@ merge_restrict(struct merge *m)
 	for (size_t i = 0; i < m->assignments.n;) {
 		const struct assignment *a = &m->assignments.v[i];
 
-		if (a->level < LEVEL_ERR && !is_wanted(m, a->name))
+		if (a->level < LEVEL_ERR && !str_is_among(a->name, m->wanted.v, m->wanted.n))
 			vec_remove(&m->assignments, i);
 		else
 			i++;

@@ -59,6 +59,13 @@ bool	    str_starts(const char *s, const char *prefix);
 bool	    str_ends(const char *s, const char *suffix);
 /* For qsort() and bsearch() over an array of strings. */
 int	    str_order(const void *a, const void *b);
+/* Whether one of the n strings equals s. The array may be const or not. */
+#define str_is_among(s, v, n)                                                                      \
+	str_is_among_const((s), _Generic(&*(v), char **: (const char *const *)(v),                 \
+					 char *const *: (const char *const *)(v), default: (v)), (n))
+bool	    str_is_among_const(const char *s, const char *const *v, size_t n);
+/* Frees n strings and their array. */
+void	    str_list_free(char **v, size_t n);
 static inline bool
 str_empty(const char *s)
 {

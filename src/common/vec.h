@@ -53,3 +53,11 @@ int vec_reserve_raw(void **v, size_t *cap, size_t want, size_t elem_size);
 		(vec)->n   = 0;                                                                    \
 		(vec)->cap = 0;                                                                    \
 	} while (0)
+
+/* For a vector of pointers that owns what they point to. */
+#define vec_free_all(vec)                                                                          \
+	do {                                                                                       \
+		vec_foreach (vec, _vec_p)                                                          \
+			free(*_vec_p);                                                             \
+		vec_fini(vec);                                                                     \
+	} while (0)

@@ -23,10 +23,7 @@ upstream_has_provider(const char *provider)
 	static const char *const names[] = {"ofi+cxi",         "ofi+opx",   "ofi+tcp",
 					    "ofi+tcp;ofi_rxm", "ofi+verbs", "ofi+verbs;ofi_rxm"};
 
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (str_eq(provider, names[i]))
-			return true;
-	return str_starts(provider, "ucx+");
+	return str_is_among(provider, names, ARRAY_SIZE(names)) || str_starts(provider, "ucx+");
 }
 
 /* A scan also lists providers that upstream's engine refuses, such as ofi+sockets. They must be asked for. */

@@ -19,18 +19,13 @@ cfg_list_add(struct cfg_list *l, const char *s)
 bool
 cfg_list_has(const struct cfg_list *l, const char *s)
 {
-	vec_foreach (l, item)
-		if (str_eq(*item, s))
-			return true;
-	return false;
+	return str_is_among(s, l->v, l->n);
 }
 
 void
 cfg_list_fini(struct cfg_list *l)
 {
-	vec_foreach (l, item)
-		free(*item);
-	vec_fini(l);
+	vec_free_all(l);
 }
 
 int

@@ -12,15 +12,6 @@
 #define MAX_NUMBER 64 /* longer text is no number */
 
 static bool
-is_one_of(const char *text, const char *const *words, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (str_eq(text, words[i]))
-			return true;
-	return false;
-}
-
-static bool
 resolve_word(const char *text, struct scalar *ret)
 {
 	static const char *const nulls[]  = {"", "~", "null", "Null", "NULL"};
@@ -29,12 +20,12 @@ resolve_word(const char *text, struct scalar *ret)
 	static const char *const lies[]   = {"n",     "N",     "no",  "No",  "NO", "false",
 					     "False", "FALSE", "off", "Off", "OFF"};
 
-	if (is_one_of(text, nulls, ARRAY_SIZE(nulls))) {
+	if (str_is_among(text, nulls, ARRAY_SIZE(nulls))) {
 		ret->kind = SCALAR_NULL;
-	} else if (is_one_of(text, truths, ARRAY_SIZE(truths))) {
+	} else if (str_is_among(text, truths, ARRAY_SIZE(truths))) {
 		ret->kind    = SCALAR_BOOL;
 		ret->boolean = true;
-	} else if (is_one_of(text, lies, ARRAY_SIZE(lies))) {
+	} else if (str_is_among(text, lies, ARRAY_SIZE(lies))) {
 		ret->kind = SCALAR_BOOL;
 	} else {
 		return false;

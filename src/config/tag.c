@@ -22,10 +22,7 @@ is_typed(const char *name)
 					    "null",        "merge",       "python/int",
 					    "python/long", "python/bool", "python/none"};
 
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (str_eq(name, names[i]))
-			return true;
-	return false;
+	return str_is_among(name, names, ARRAY_SIZE(names));
 }
 
 static int

@@ -226,9 +226,7 @@ daos26_free(struct daos26 *d)
 {
 	if (d == NULL)
 		return NULL;
-	vec_foreach (&d->servers, server)
-		free(*server);
-	vec_fini(&d->servers);
+	vec_free_all(&d->servers);
 	free(d);
 	return NULL;
 }

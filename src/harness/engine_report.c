@@ -47,9 +47,7 @@ har_output_summary(const struct output_ring *o, struct strbuf *b)
 void
 har_notify_clear(struct notify *n)
 {
-	for (size_t k = 0; k < n->n.n_secondary_uris; k++)
-		free(n->secondary_uris[k]);
-	free(n->secondary_uris);
+	str_list_free(n->secondary_uris, n->n.n_secondary_uris);
 	free(n->secondary_nctxs);
 	free(n->uri);
 	free(n->drpc_path);

@@ -27,9 +27,7 @@
 void
 har_list_fini(struct har_list *l)
 {
-	vec_foreach (&l->items, s)
-		free(*s);
-	vec_fini(&l->items);
+	vec_free_all(&l->items);
 }
 
 static int

@@ -258,10 +258,7 @@ health_check_unlisted_ranks(struct health_run *run)
 bool
 health_host_lists(const Health__HostFacts *facts, const char *address)
 {
-	for (size_t i = 0; i < facts->n_configured_replicas; i++)
-		if (str_eq(facts->configured_replicas[i], address))
-			return true;
-	return false;
+	return str_is_among(address, facts->configured_replicas, facts->n_configured_replicas);
 }
 
 /* A former replica whose host has left the system. */

@@ -134,12 +134,8 @@ health_pool_probe_free(struct health_pool_probe *p)
 {
 	if (p == NULL)
 		return NULL;
-	vec_foreach (&p->texts, text)
-		free(*text);
-	vec_fini(&p->texts);
-	vec_foreach (&p->partial_targets, row)
-		free(*row);
-	vec_fini(&p->partial_targets);
+	vec_free_all(&p->texts);
+	vec_free_all(&p->partial_targets);
 	health_survey_fini(&p->survey);
 	rank_set_fini(&p->returning);
 	rank_set_fini(&p->details.not_down);

@@ -608,9 +608,7 @@ health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req,
 void
 health_admission_fini(struct health_admission *a)
 {
-	vec_foreach (&a->memory, p)
-		free(*p);
-	vec_fini(&a->memory);
+	vec_free_all(&a->memory);
 	vec_fini(&a->notes);
 	vec_fini(&a->names);
 	vec_fini(&a->disabled);

@@ -22,10 +22,8 @@ static const char *const shared_keys[] = {
 static bool
 is_shared(const char *key)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(shared_keys); i++)
-		if (str_eq(key, shared_keys[i]))
-			return true;
-	return str_starts(key, SYS_ATTR_PROP);
+	return str_is_among(key, shared_keys, ARRAY_SIZE(shared_keys)) ||
+	       str_starts(key, SYS_ATTR_PROP);
 }
 
 static bool

@@ -43,20 +43,12 @@ rpc_code_name(enum rpc_code code)
 	return (unsigned)code < ARRAY_SIZE(names) ? names[code] : "Unknown";
 }
 
-static void
-free_replicas(char **replicas, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		free(replicas[i]);
-	free(replicas);
-}
-
 void
 rpc_status_fini(struct rpc_status *s)
 {
 	free(s->message);
 	free(s->leader_hint);
-	free_replicas(s->replicas, s->n_replicas);
+	str_list_free(s->replicas, s->n_replicas);
 	free(s->pool_uuid);
 	free(s->pool_label);
 	*s = (struct rpc_status)RPC_STATUS_INIT;

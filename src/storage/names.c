@@ -57,9 +57,7 @@ stor_names_list(const char *dir, unsigned kinds, struct stor_names *names)
 void
 stor_names_fini(struct stor_names *names)
 {
-	vec_foreach (&names->list, name)
-		free(*name);
-	vec_fini(&names->list);
+	vec_free_all(&names->list);
 }
 
 bool

@@ -260,7 +260,5 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 void
 stor_plan_text_fini(struct stor_plan_text *t)
 {
-	vec_foreach (&t->lines, line)
-		free(*line);
-	vec_fini(&t->lines);
+	vec_free_all(&t->lines);
 }

@@ -63,9 +63,7 @@ expand(struct stor_tier *t, const pbin_nvme_ctrlrs *scanned)
 static void
 free_devices(struct stor_tier *t)
 {
-	for (size_t i = 0; i < t->n_devices; i++)
-		free(t->devices[i]);
-	free(t->devices);
+	str_list_free(t->devices, t->n_devices);
 }
 
 int

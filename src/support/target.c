@@ -79,9 +79,7 @@ sup_target_archive(const struct sup_target *t, struct fault *f)
 static void
 words_fini(struct words *w)
 {
-	vec_foreach (w, word)
-		free(*word);
-	vec_fini(w);
+	vec_free_all(w);
 }
 
 static int

@@ -62,14 +62,6 @@ sys_member_may_change(enum sys_member_state from, enum sys_member_state to)
 	return false;
 }
 
-static void
-free_strings(char **v, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		free(v[i]);
-	free(v);
-}
-
 void
 sys_member_fini(struct sys_member *m)
 {
@@ -77,7 +69,7 @@ sys_member_fini(struct sys_member *m)
 		return;
 	free(m->info);
 	free(m->uri);
-	free_strings(m->secondary_uris, m->n_secondary_uris);
+	str_list_free(m->secondary_uris, m->n_secondary_uris);
 	free(m->secondary_nctxs);
 	free(m->fault_domain);
 	*m = (struct sys_member)SYS_MEMBER_INIT;

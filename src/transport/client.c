@@ -48,14 +48,6 @@ system_random(uint32_t bound, void *arg)
 	return bound > 0 ? v % bound : 0;
 }
 
-static void
-free_list(char **v, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		free(v[i]);
-	free(v);
-}
-
 struct ctl_client *
 ctl_client_free(struct ctl_client *c)
 {
@@ -68,8 +60,8 @@ ctl_client_free(struct ctl_client *c)
 	(void)loop_timer_free(c->standby);
 	(void)ctl_kept_list_free(c->kept);
 	free(c->preferred);
-	free_list(c->hosts, c->n_hosts);
-	free_list(c->learned, c->n_learned);
+	str_list_free(c->hosts, c->n_hosts);
+	str_list_free(c->learned, c->n_learned);
 	free(c->system);
 	free(c->sys);
 	free(c);
@@ -140,11 +132,11 @@ ctl_client_set_hosts(struct ctl_client *c, const char *const *hosts, size_t n, s
 		else if (r != 0 || v[i] == NULL)
 			r = fault_plain(f, -ENOMEM, "out of memory");
 		if (r != 0) {
-			free_list(v, i);
+			str_list_free(v, i);
 			return r;
 		}
 	}
-	free_list(c->hosts, c->n_hosts);
+	str_list_free(c->hosts, c->n_hosts);
 	c->hosts   = v;
 	c->n_hosts = n;
 	c->hosts_version++;
@@ -163,27 +155,18 @@ ctl_client_set_learned_hosts(struct ctl_client *c, const char *const *hosts, siz
 	for (size_t i = 0; i < n; i++) {
 		v[i] = strdup(hosts[i]);
 		if (v[i] == NULL) {
-			free_list(v, i);
+			str_list_free(v, i);
 			return -ENOMEM;
 		}
 		kept = kept || (c->preferred != NULL && str_eq(c->preferred, hosts[i]));
 	}
-	free_list(c->learned, c->n_learned);
+	str_list_free(c->learned, c->n_learned);
 	c->learned   = v;
 	c->n_learned = n;
 	c->hosts_version++;
 	if (!kept)
 		ctl_client_prefer(c, NULL);
 	return 0;
-}
-
-static bool
-is_default_host(const struct ctl_client *c, const char *host)
-{
-	for (size_t i = 0; i < c->n_hosts; i++)
-		if (str_eq(c->hosts[i], host))
-			return true;
-	return false;
 }
 
 const char *
@@ -193,7 +176,7 @@ ctl_client_candidate(const struct ctl_client *c, size_t i)
 		return c->hosts[i];
 	i -= c->n_hosts;
 	for (size_t k = 0; k < c->n_learned; k++)
-		if (!is_default_host(c, c->learned[k]) && i-- == 0)
+		if (!str_is_among(c->learned[k], c->hosts, c->n_hosts) && i-- == 0)
 			return c->learned[k];
 	return NULL;
 }

@@ -30,10 +30,8 @@ is_another_replica(const struct ctl_leader_watch *w, const struct ctl_host_state
 {
 	if (str_eq(leader->leader, w->name))
 		return false;
-	for (size_t i = 0; i < leader->n_replicas; i++)
-		if (str_eq(leader->replicas[i], w->name))
-			return true;
-	return leader->n_silent_replicas > 0;
+	return str_is_among(w->name, leader->replicas, leader->n_replicas) ||
+	       leader->n_silent_replicas > 0;
 }
 
 static void

@@ -113,14 +113,6 @@ ctl_status_weight(const struct rpc_status *s)
 
 /* ---- the plan ---- */
 
-static void
-free_hosts(char **v, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		free(v[i]);
-	free(v);
-}
-
 static char **
 copy_hosts(const char *const *hosts, size_t n)
 {
@@ -129,7 +121,7 @@ copy_hosts(const char *const *hosts, size_t n)
 	for (size_t i = 0; v != NULL && i < n; i++) {
 		v[i] = strdup(hosts[i]);
 		if (v[i] == NULL) {
-			free_hosts(v, i);
+			str_list_free(v, i);
 			return NULL;
 		}
 	}
@@ -143,7 +135,7 @@ go_to(struct ctl_plan *p, const char *const *hosts, size_t n)
 
 	if (v == NULL) /* the hosts at hand must do */
 		return;
-	free_hosts(p->hosts, p->n_hosts);
+	str_list_free(p->hosts, p->n_hosts);
 	p->hosts   = v;
 	p->n_hosts = n;
 	p->pointed = true;
@@ -175,7 +167,7 @@ is_at_start(const struct ctl_plan *p)
 static void
 forget_dead(struct ctl_plan *p)
 {
-	free_hosts(p->dead, p->n_dead);
+	str_list_free(p->dead, p->n_dead);
 	p->dead   = NULL;
 	p->n_dead = 0;
 }
@@ -195,10 +187,7 @@ ctl_plan_dead(struct ctl_plan *p, const char *host)
 static bool
 is_dead(const struct ctl_plan *p, const char *host)
 {
-	for (size_t i = 0; i < p->n_dead; i++)
-		if (str_eq(p->dead[i], host))
-			return true;
-	return false;
+	return str_is_among(host, p->dead, p->n_dead);
 }
 
 /* Returns whether a host is left. */
@@ -241,8 +230,8 @@ ctl_plan_init(struct ctl_plan *p, const char *const *hosts, size_t n, unsigned r
 	p->hosts = copy_hosts(hosts, n);
 	if (p->start != NULL && p->hosts != NULL)
 		return 0;
-	free_hosts(p->start, p->start ? n : 0);
-	free_hosts(p->hosts, p->hosts ? n : 0);
+	str_list_free(p->start, p->start ? n : 0);
+	str_list_free(p->hosts, p->hosts ? n : 0);
 	*p = (struct ctl_plan){0};
 	return -ENOMEM;
 }
@@ -256,8 +245,8 @@ ctl_plan_redirect(struct ctl_plan *p, const char *const *hosts, size_t n)
 void
 ctl_plan_fini(struct ctl_plan *p)
 {
-	free_hosts(p->start, p->n_start);
-	free_hosts(p->hosts, p->n_hosts);
+	str_list_free(p->start, p->n_start);
+	str_list_free(p->hosts, p->n_hosts);
 	forget_dead(p);
 	*p = (struct ctl_plan){0};
 }

@@ -168,9 +168,7 @@ ctl_event_filter_init(struct ctl_event_filter *f, const struct daosctl_events_re
 void
 ctl_event_filter_fini(struct ctl_event_filter *f)
 {
-	vec_foreach (&f->hosts, host)
-		free(*host);
-	vec_fini(&f->hosts);
+	vec_free_all(&f->hosts);
 	rank_set_fini(&f->ranks);
 	rank_set_fini(&f->host_ranks);
 }

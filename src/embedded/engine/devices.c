@@ -300,9 +300,7 @@ eng_devices_close(struct eng_devices *list)
 {
 	vec_foreach (&list->list, d)
 		eng_device_close(d);
-	vec_foreach (&list->absent, name)
-		free(*name);
-	vec_fini(&list->absent);
+	vec_free_all(&list->absent);
 	vec_fini(&list->missing);
 	vec_fini(&list->list);
 }

@@ -10,9 +10,7 @@
 void
 eng_notes_fini(struct eng_notes *notes)
 {
-	vec_foreach (&notes->warnings, text)
-		free(*text);
-	vec_fini(&notes->warnings);
+	vec_free_all(&notes->warnings);
 }
 
 void

@@ -336,15 +336,6 @@ struct choice {
 	size_t               n_taken;
 };
 
-static bool
-is_taken(const struct choice *c, uint32_t rank)
-{
-	for (size_t i = 0; i < c->n_taken; i++)
-		if (c->taken[i] == rank)
-			return true;
-	return false;
-}
-
 static size_t
 taken_in_domain(const struct choice *c, uint32_t domain)
 {
@@ -372,7 +363,7 @@ choose_one(const struct choice *c, uint32_t (*pick)(void *arg), void *arg)
 	vec_foreach (&c->map->ranks, r) {
 		size_t n;
 
-		if (r->dead || is_taken(c, r->rank))
+		if (r->dead || rank_is_among(r->rank, c->taken, c->n_taken))
 			continue;
 		n = taken_in_domain(c, r->domain);
 		if (n > least)

@@ -34,9 +34,7 @@ ps_pool_copy(const struct ps_pool *p, struct ps_pool *ret)
 void
 ps_handle_fini(struct ps_handle *h)
 {
-	vec_foreach (&h->groups, g)
-		free(*g);
-	vec_fini(&h->groups);
+	vec_free_all(&h->groups);
 }
 
 void

@@ -163,15 +163,6 @@ select_ranks(const struct sys_members *ms, const Admin__ReserveReq *req, struct 
 }
 
 static bool
-is_voter(const struct avail_edit_input *in, const char *address)
-{
-	for (size_t i = 0; address != NULL && i < in->n_voters; i++)
-		if (str_eq(in->voters[i], address))
-			return true;
-	return false;
-}
-
-static bool
 asks_for_drain(const Admin__ReserveReq *req)
 {
 	return req->phase != ADMIN__RESERVATION__PHASE__DOWN;
@@ -500,7 +491,7 @@ reserve_all(struct editor *e, const Admin__ReserveReq *req)
 
 		if (ranks == NULL)
 			return -ENOMEM;
-		if (str_empty(ranks) && !is_voter(e->in, address))
+		if (str_empty(ranks) && !str_is_among(address, e->in->voters, e->in->n_voters))
 			return fault_plain(e->fault, -ENOENT,
 					   "%.64s has no such rank; " MARK_FIX
 					   "see " CMD_NAME("dmg system query -v"),

@@ -41,9 +41,7 @@ srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *t
 void
 srv_db_job_fini(struct srv_db_job *job)
 {
-	vec_foreach (&job->replicas, address)
-		free(*address);
-	vec_fini(&job->replicas);
+	vec_free_all(&job->replicas);
 	job->takeover = srv_takeover_free(job->takeover);
 }
 

@@ -52,9 +52,7 @@ srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n)
 		s->host->net.replicas = fresh;
 		fresh                 = old;
 	}
-	vec_foreach (&fresh, a)
-		free(*a);
-	vec_fini(&fresh);
+	vec_free_all(&fresh);
 	return r;
 }
 

@@ -62,15 +62,6 @@ has_check(const char *probe, const char *name)
 	return false;
 }
 
-static bool
-is_excluded(const struct srv_probe_request *req, const char *name)
-{
-	for (size_t i = 0; i < req->n_exclude; i++)
-		if (str_eq(req->exclude[i], name))
-			return true;
-	return false;
-}
-
 static unsigned
 unknown_check(const char *probe, unsigned status, struct strbuf *body)
 {
@@ -98,7 +89,8 @@ run_probe(const char *probe, const char *only, const struct srv_probe_request *r
 	for (const struct check *c = checks; c < checks + ARRAY_SIZE(checks); c++) {
 		const char *reason;
 
-		if (!str_eq(c->probe, probe) || is_excluded(req, c->name) ||
+		if (!str_eq(c->probe, probe) ||
+		    str_is_among(c->name, req->exclude, req->n_exclude) ||
 		    (!str_empty(only) && !str_eq(c->name, only)))
 			continue;
 		reason = c->fn(status);

@@ -55,8 +55,6 @@ srv_domain_facts_add(struct srv_domain_facts *memory, const struct sys_db *db,
 void
 srv_domain_facts_fini(struct srv_domain_facts *memory)
 {
-	vec_foreach (&memory->blocks, block)
-		free(*block);
-	vec_fini(&memory->blocks);
+	vec_free_all(&memory->blocks);
 	sys_former_domains_fini(&memory->table);
 }

@@ -54,9 +54,7 @@ srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_m
 void
 srv_defects_fini(struct srv_defects *d)
 {
-	vec_foreach (&d->texts, text)
-		free(*text);
-	vec_fini(&d->texts);
+	vec_free_all(&d->texts);
 	vec_foreach (&d->shards, x) {
 		rank_set_fini(&x->absent);
 		rank_set_fini(&x->failed);

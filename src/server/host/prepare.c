@@ -373,12 +373,8 @@ srv_net_learn_replicas(struct srv_net *net, const char *const *replicas, size_t 
 void
 srv_net_fini(struct srv_net *net)
 {
-	vec_foreach (&net->configured, a)
-		free(*a);
-	vec_fini(&net->configured);
-	vec_foreach (&net->replicas, a)
-		free(*a);
-	vec_fini(&net->replicas);
+	vec_free_all(&net->configured);
+	vec_free_all(&net->replicas);
 	vec_fini(&net->aliases);
 }
 

@@ -192,10 +192,7 @@ fill_hint(const struct srv_mgmt *s, Mgmt__ClientNetHint *hint)
 static bool
 at_replica(const struct srv_mgmt *s, const char *addr)
 {
-	for (size_t i = 0; i < s->host->net.replicas.n; i++)
-		if (str_eq(s->host->net.replicas.v[i], addr))
-			return true;
-	return false;
+	return str_is_among(addr, s->host->net.replicas.v, s->host->net.replicas.n);
 }
 
 static bool

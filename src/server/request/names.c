@@ -78,9 +78,7 @@ job_free(struct job *j)
 			break;
 		}
 	}
-	for (size_t i = 0; i < j->n_names; i++)
-		free(j->names[i]);
-	free(j->names);
+	str_list_free(j->names, j->n_names);
 	free(j);
 }
 

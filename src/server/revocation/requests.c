@@ -209,10 +209,7 @@ check_lockout(const struct srv_revocation *s, const struct srv_waiting_call *w, 
 static bool
 is_replica(const struct srv_revocation *s, const char *address)
 {
-	vec_foreach (&s->deps.host->net.replicas, replica)
-		if (str_eq(*replica, address))
-			return true;
-	return false;
+	return str_is_among(address, s->deps.host->net.replicas.v, s->deps.host->net.replicas.n);
 }
 
 static int
