@@ -1,3 +1,4 @@
+#include "common/clock.h"
 #include "common/histogram.h"
 
 #include <time.h>
@@ -29,8 +30,5 @@ histogram_add(struct histogram *h, uint64_t duration_ns)
 uint64_t
 histogram_clock_ns(void)
 {
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t); /* this clock always exists */
-	return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
+	return clock_ns(CLOCK_MONOTONIC);
 }

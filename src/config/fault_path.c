@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/spawn.h"
 #include "config/config_private.h"
 
@@ -138,15 +138,6 @@ start_script(const char *script, pid_t *ret_pid, int *ret_fd)
 	return r;
 }
 
-static int64_t
-now_ms(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
-}
-
 /* Reads until the script closes its output. 0, -ETIME, -EFBIG or a read error. */
 static int
 read_output(int fd, int64_t deadline, char buf[MAX_OUTPUT])
@@ -155,7 +146,7 @@ read_output(int fd, int64_t deadline, char buf[MAX_OUTPUT])
 
 	for (;;) {
 		struct pollfd p    = {.fd = fd, .events = POLLIN};
-		int64_t       left = deadline - now_ms();
+		int64_t       left = deadline - (int64_t)clock_ms(CLOCK_MONOTONIC);
 		ssize_t       n;
 
 		if (left <= 0 || poll(&p, 1, (int)left) == 0)
@@ -186,7 +177,7 @@ wait_for_end(pid_t pid, int64_t deadline)
 	if (fd < 0)
 		return -errno;
 	do {
-		left = deadline - now_ms();
+		left = deadline - (int64_t)clock_ms(CLOCK_MONOTONIC);
 		n    = left > 0 ? poll(&p, 1, (int)left) : 0;
 	} while (n < 0 && errno == EINTR);
 	return n == 0 ? -ETIME : 0;
@@ -213,7 +204,7 @@ run_script(const char *script, char buf[MAX_OUTPUT], struct fault *f)
 	pid_t                 pid    = -1;
 	int                   status = 0, r;
 
-	deadline = now_ms() + CFG_FAULT_CB_TIMEOUT_MS;
+	deadline = (int64_t)clock_ms(CLOCK_MONOTONIC) + CFG_FAULT_CB_TIMEOUT_MS;
 	buf[0]   = '\0';
 	r        = start_script(script, &pid, &fd);
 	if (r == -EACCES || r == -EPERM)

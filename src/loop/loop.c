@@ -5,6 +5,7 @@
 
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/fd_io.h"
 #include "common/thread_guard.h"
 #include "loop/loop_private.h"
@@ -125,11 +126,8 @@ loop_now_ms(const struct loop *l)
 uint64_t
 loop_wall_ms(const struct loop *l)
 {
-	struct timespec ts;
-
 	(void)l; /* a simulated loop will keep its own wall clock */
-	clock_gettime(CLOCK_REALTIME, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
+	return clock_ms(CLOCK_REALTIME);
 }
 
 void *

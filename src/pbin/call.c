@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/foreign_phrases.h"
 #include "common/fs.h"
 #include "common/log.h"
@@ -46,15 +46,6 @@ struct run {
 	uint64_t      begin_ms;
 	uint64_t      limit_ms;
 };
-
-static uint64_t
-now_ms(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t); /* this clock always exists */
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* ---- finding it ---- */
 
@@ -225,7 +216,7 @@ exchange(struct run *run)
 	uint64_t      report_ms = REPORT_MS;
 
 	while (p[1].fd >= 0 || p[2].fd >= 0 || p[3].fd >= 0) {
-		uint64_t spent_ms = now_ms() - run->begin_ms;
+		uint64_t spent_ms = clock_ms(CLOCK_MONOTONIC) - run->begin_ms;
 		int      n;
 
 		if (spent_ms >= run->limit_ms)
@@ -360,7 +351,7 @@ pbin_call(const struct pbin_opts *o, const char *method, const struct pbin_messa
 		return r;
 	run.left        = text;
 	run.method      = method;
-	run.begin_ms    = now_ms();
+	run.begin_ms    = clock_ms(CLOCK_MONOTONIC);
 	run.limit_ms    = o->timeout_ms ? o->timeout_ms : PBIN_TIMEOUT_MS;
 	r               = start(&run);
 	started         = run.pid > 0;

@@ -8,20 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/marks.h"
 
 #define ADDRESS_MS 2000 /* for an address of a name that has further ones */
-
-static uint64_t
-now_ms(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* Until the socket is ready for `events` or the time is over. */
 static int
@@ -30,14 +21,14 @@ wait_for(int fd, short events, uint64_t end_ms)
 	struct pollfd p = {.fd = fd, .events = events};
 
 	for (;;) {
-		uint64_t now = now_ms();
+		uint64_t now = clock_ms(CLOCK_MONOTONIC);
 		int      n   = now < end_ms ? poll(&p, 1, (int)MIN(end_ms - now, 60000)) : 0;
 
 		if (n > 0)
 			return 0;
 		if (n < 0 && errno != EINTR)
 			return -errno;
-		if (now_ms() >= end_ms)
+		if (clock_ms(CLOCK_MONOTONIC) >= end_ms)
 			return -ETIMEDOUT;
 	}
 }
@@ -81,7 +72,10 @@ open_host(const char *host, uint16_t port, uint64_t end_ms, int *ret, struct fau
 				   gai_strerror(r));
 	r = -EHOSTUNREACH;
 	for (const struct addrinfo *a = list; r != 0 && a != NULL; a = a->ai_next)
-		r = connect_to(a, a->ai_next != NULL ? MIN(end_ms, now_ms() + ADDRESS_MS) : end_ms,
+		r = connect_to(a,
+			       a->ai_next != NULL
+				   ? MIN(end_ms, clock_ms(CLOCK_MONOTONIC) + ADDRESS_MS)
+				   : end_ms,
 			       ret);
 	freeaddrinfo(list);
 	return r == 0 ? 0
@@ -166,7 +160,7 @@ http_get(const char *host, uint16_t port, const char *path, uint64_t limit_ms, s
 	_cleanup_(freep) char               *request =
 	    str_format("GET /%s HTTP/1.0\r\nHost: %s:%u\r\n\r\n", path, host, port);
 	_cleanup_(closep) int fd     = -EBADF;
-	uint64_t              end_ms = now_ms() + limit_ms;
+	uint64_t              end_ms = clock_ms(CLOCK_MONOTONIC) + limit_ms;
 	unsigned              status = 0;
 	char                 *body   = NULL;
 	int                   r;

@@ -5,8 +5,8 @@
  */
 #include <endian.h>
 #include <string.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/crc.h"
 #include "store/check.h"
 #include "store/store_private.h"
@@ -271,19 +271,10 @@ struct pending {
 	    touched_ms; /* monotonic: what an earlier run of the engine left is cleared anyway */
 };
 
-static uint64_t
-now_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
 static int
 put_pending(struct shard *s, MDB_txn *txn, uint64_t version, uint64_t size_bytes)
 {
-	struct pending p    = {.size_bytes = size_bytes, .touched_ms = now_ms()};
+	struct pending p    = {.size_bytes = size_bytes, .touched_ms = clock_ms(CLOCK_MONOTONIC)};
 	MDB_val        key  = {.mv_data = &version, .mv_size = sizeof(version)};
 	MDB_val        data = {.mv_data = &p, .mv_size = sizeof(p)};
 
@@ -345,7 +336,7 @@ value_clear_pending(struct shard *s, MDB_txn *txn)
 static int
 begin(struct shard *s, MDB_txn *txn, struct job *j)
 {
-	uint64_t room = s->room_pages * PAGE, now = now_ms();
+	uint64_t room = s->room_pages * PAGE, now = clock_ms(CLOCK_MONOTONIC);
 	int      r;
 
 	if (s->bulk != NULL)

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/fs.h"
 #include "common/inherit.h"
 #include "common/log.h"
@@ -39,15 +40,6 @@ static struct {
 	pid_t  children[SRV_CHILDREN_MAX]; /* of the crashed program */
 	size_t n_children;
 } recovery;
-
-static uint64_t
-now_ms(clockid_t clock)
-{
-	struct timespec t = {0};
-
-	(void)clock_gettime(clock, &t); /* the clock exists */
-	return ((uint64_t)t.tv_sec * 1000) + ((uint64_t)t.tv_nsec / 1000000);
-}
 
 /* ---- what happened ---- */
 
@@ -126,8 +118,8 @@ count_crash(struct srv_crash_note *note)
 
 	note->signum = 0;
 	crashes->count++;
-	crashes->last_ms      = now_ms(CLOCK_MONOTONIC);
-	crashes->last_wall_ms = now_ms(CLOCK_REALTIME);
+	crashes->last_ms      = clock_ms(CLOCK_MONOTONIC);
+	crashes->last_wall_ms = clock_ms(CLOCK_REALTIME);
 	timestamp_utc(crashes->last_wall_ms / 1000 * 1000000000, time);
 	if (note->hung)
 		strbuf_addf(&text, "daos_server hung and was aborted at %s; ", time);
@@ -205,10 +197,10 @@ srv_recovery_begin(char *const *argv)
 		return false;
 	recovery.active = true;
 	(void)prctl(PR_SET_NAME, basename(argv[0])); /* the kernel calls it "exe" */
-	if (now_ms(CLOCK_MONOTONIC) - note->attempt_ms >= STABLE_MS)
+	if (clock_ms(CLOCK_MONOTONIC) - note->attempt_ms >= STABLE_MS)
 		note->attempts = 0;
 	delay_s          = srv_recovery_delay_s(note->attempts++);
-	note->attempt_ms = now_ms(CLOCK_MONOTONIC);
+	note->attempt_ms = clock_ms(CLOCK_MONOTONIC);
 	crashed          = note->signum != 0;
 	if (crashed)
 		count_crash(note);

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/str.h"
 #include "common/thread_guard.h"
 #include "server/daemon/crash.h"
@@ -50,15 +51,6 @@ read_state(void)
 	return name_end[2];
 }
 
-static uint64_t
-read_cpu_ms(void)
-{
-	struct timespec t = {0};
-
-	(void)clock_gettime(dog.cpu_clock, &t); /* the main thread exists */
-	return ((uint64_t)t.tv_sec * 1000) + ((uint64_t)t.tv_nsec / 1000000);
-}
-
 /* Returns false when the watchdog is to stop. */
 static bool
 sleep_one_period(void)
@@ -74,14 +66,14 @@ sleep_one_period(void)
 static void *
 watch(void *arg)
 {
-	uint64_t cpu_ms  = read_cpu_ms();
+	uint64_t cpu_ms  = clock_ms(dog.cpu_clock);
 	uint64_t hung_ms = 0;
 
 	thread_guard();
 	while (sleep_one_period()) {
 		uint64_t before_ms = cpu_ms;
 
-		cpu_ms = read_cpu_ms();
+		cpu_ms = clock_ms(dog.cpu_clock);
 		if (atomic_exchange(&dog.has_beaten, false))
 			hung_ms = 0;
 		else
