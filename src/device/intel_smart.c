@@ -4,6 +4,8 @@
  */
 #include "intel_smart.h"
 
+#include "common/little_endian.h"
+
 #define LOG_DIRECTORY 0xc0
 #define LOG_SMART     0xca
 #define ATTRIBUTES    13
@@ -38,20 +40,10 @@ struct directory_entry {
 	uint8_t reserved;
 };
 
-static int64_t
-little_endian(const uint8_t *bytes, size_t n)
-{
-	int64_t value = 0;
-
-	while (n-- > 0)
-		value = value << 8 | bytes[n];
-	return value;
-}
-
 static void
 set_attribute(const struct attribute *a, struct pbin_nvme_health *h)
 {
-	int64_t raw = little_endian(a->raw, sizeof(a->raw));
+	int64_t raw = (int64_t)le_get(a->raw, sizeof(a->raw));
 
 	switch (a->code) {
 	case PROGRAM_FAILS:
@@ -64,9 +56,9 @@ set_attribute(const struct attribute *a, struct pbin_nvme_health *h)
 		break;
 	case WEAR_LEVELING:
 		h->wear_leveling_cnt_norm = a->normalized;
-		h->wear_leveling_cnt_min  = little_endian(&a->raw[0], 2);
-		h->wear_leveling_cnt_max  = little_endian(&a->raw[2], 2);
-		h->wear_leveling_cnt_avg  = little_endian(&a->raw[4], 2);
+		h->wear_leveling_cnt_min  = (int64_t)le_get(&a->raw[0], 2);
+		h->wear_leveling_cnt_max  = (int64_t)le_get(&a->raw[2], 2);
+		h->wear_leveling_cnt_avg  = (int64_t)le_get(&a->raw[4], 2);
 		break;
 	case END_TO_END_ERRORS:
 		h->endtoend_err_cnt_raw = raw;
@@ -85,7 +77,7 @@ set_attribute(const struct attribute *a, struct pbin_nvme_health *h)
 		break;
 	case THERMAL_THROTTLE:
 		h->thermal_throttle_status    = a->raw[0];
-		h->thermal_throttle_event_cnt = little_endian(&a->raw[1], 4);
+		h->thermal_throttle_event_cnt = (int64_t)le_get(&a->raw[1], 4);
 		break;
 	case RETRY_BUFFER_OVERFLOWS:
 		h->retry_buffer_overflow_cnt = raw;

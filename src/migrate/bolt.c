@@ -9,6 +9,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/little_endian.h"
+
 #define MAGIC          0xED0CDAEDU
 #define FORMAT         2
 #define HEADER_BYTES   16 /* of a page, and of a bucket's value */
@@ -36,16 +38,6 @@ enum {
 	META_BYTES      = 64,
 };
 
-static uint64_t
-get(const uint8_t *p, size_t bytes)
-{
-	uint64_t value = 0;
-
-	while (bytes-- > 0)
-		value = value << 8 | p[bytes];
-	return value;
-}
-
 bool
 mig_bytes_equal(struct mig_bytes bytes, const char *text)
 {
@@ -72,9 +64,9 @@ meta_at(struct mig_bytes file, size_t offset)
 	if (file.len < offset + HEADER_BYTES + META_BYTES)
 		return NULL;
 	meta = file.p + offset + HEADER_BYTES;
-	if (get(meta + META_MAGIC, 4) != MAGIC)
+	if (le_get(meta + META_MAGIC, 4) != MAGIC)
 		return NULL;
-	return get(meta + META_CHECKSUM, 8) == meta_checksum(meta) ? meta : NULL;
+	return le_get(meta + META_CHECKSUM, 8) == meta_checksum(meta) ? meta : NULL;
 }
 
 int
@@ -86,23 +78,24 @@ mig_bolt_open(struct mig_bytes file, struct mig_bolt *ret, struct fault *f)
 
 	for (size_t at = PAGE_BYTES_MIN; second == NULL && at <= PAGE_BYTES_MAX; at *= 2) {
 		second = meta_at(file, at);
-		if (second != NULL && get(second + META_PAGE_BYTES, 4) != at)
+		if (second != NULL && le_get(second + META_PAGE_BYTES, 4) != at)
 			second = NULL;
 	}
 	db.lost_meta = meta == NULL || second == NULL;
-	if (meta == NULL || (second != NULL && get(second + META_TXN, 8) > get(meta + META_TXN, 8)))
+	if (meta == NULL ||
+	    (second != NULL && le_get(second + META_TXN, 8) > le_get(meta + META_TXN, 8)))
 		meta = second;
 	if (meta == NULL)
 		return fault_plain(f, -EPROTO,
 				   "not a bbolt database, or both meta pages are damaged");
-	if (get(meta + META_FORMAT, 4) != FORMAT)
+	if (le_get(meta + META_FORMAT, 4) != FORMAT)
 		return fault_plain(f, -EPROTO, "unknown bbolt format %" PRIu64,
-				   get(meta + META_FORMAT, 4));
-	db.page_bytes = get(meta + META_PAGE_BYTES, 4);
+				   le_get(meta + META_FORMAT, 4));
+	db.page_bytes = le_get(meta + META_PAGE_BYTES, 4);
 	if (db.page_bytes < PAGE_BYTES_MIN || db.page_bytes > PAGE_BYTES_MAX)
 		return fault_plain(f, -EPROTO, "invalid page size %zu", db.page_bytes);
-	db.n_pages = MIN(get(meta + META_PAGES, 8), file.len / db.page_bytes);
-	db.root    = get(meta + META_ROOT, 8);
+	db.n_pages = MIN(le_get(meta + META_PAGES, 8), file.len / db.page_bytes);
+	db.root    = le_get(meta + META_ROOT, 8);
 	*ret       = db;
 	return 0;
 }
@@ -128,9 +121,9 @@ static int
 visit_pair(struct walk *w, struct mig_bytes page, size_t element)
 {
 	const uint8_t   *e     = page.p + element;
-	uint64_t         at    = element + get(e + LEAF_POS, 4);
-	struct mig_bytes key   = {.len = get(e + LEAF_KEY_BYTES, 4)};
-	struct mig_bytes value = {.len = get(e + LEAF_VALUE_BYTES, 4)};
+	uint64_t         at    = element + le_get(e + LEAF_POS, 4);
+	struct mig_bytes key   = {.len = le_get(e + LEAF_KEY_BYTES, 4)};
+	struct mig_bytes value = {.len = le_get(e + LEAF_VALUE_BYTES, 4)};
 
 	if (at + key.len + value.len > page.len)
 		return damaged(w, page, "a value ends outside the page");
@@ -149,8 +142,8 @@ visit_pair(struct walk *w, struct mig_bytes page, size_t element)
 static int
 walk_elements(struct walk *w, struct mig_bytes page, unsigned depth)
 {
-	uint64_t kind  = get(page.p + PAGE_KIND, 2);
-	size_t   bytes = get(page.p + PAGE_COUNT, 2) * ELEMENT_BYTES;
+	uint64_t kind  = le_get(page.p + PAGE_KIND, 2);
+	size_t   bytes = le_get(page.p + PAGE_COUNT, 2) * ELEMENT_BYTES;
 	int      r     = 0;
 
 	if (kind != KIND_BRANCH && kind != KIND_LEAF)
@@ -159,11 +152,12 @@ walk_elements(struct walk *w, struct mig_bytes page, unsigned depth)
 		return 0;
 	/* The first key follows the last element. A count that is too low would cut the log short. */
 	if (bytes == 0 || HEADER_BYTES + bytes > page.len ||
-	    get(page.p + HEADER_BYTES + (kind == KIND_LEAF ? LEAF_POS : BRANCH_POS), 4) != bytes)
+	    le_get(page.p + HEADER_BYTES + (kind == KIND_LEAF ? LEAF_POS : BRANCH_POS), 4) != bytes)
 		return damaged(w, page, "its number of elements is wrong");
 	for (size_t at = HEADER_BYTES; r == 0 && at < HEADER_BYTES + bytes; at += ELEMENT_BYTES)
-		r = kind == KIND_LEAF ? visit_pair(w, page, at)
-				      : walk_page(w, get(page.p + at + BRANCH_CHILD, 8), depth + 1);
+		r = kind == KIND_LEAF
+			? visit_pair(w, page, at)
+			: walk_page(w, le_get(page.p + at + BRANCH_CHILD, 8), depth + 1);
 	return r;
 }
 
@@ -178,9 +172,9 @@ walk_page(struct walk *w, uint64_t id, unsigned depth)
 				   "page %" PRIu64 " is missing: the file is truncated or damaged",
 				   id);
 	page.p   = w->db->file.p + id * w->db->page_bytes;
-	n        = get(page.p + PAGE_OVERFLOW, 4) + 1;
+	n        = le_get(page.p + PAGE_OVERFLOW, 4) + 1;
 	page.len = n * w->db->page_bytes;
-	if (get(page.p + PAGE_ID, 8) != id)
+	if (le_get(page.p + PAGE_ID, 8) != id)
 		return damaged(w, page, "it has the number of another page");
 	if (n > w->db->n_pages - id)
 		return damaged(w, page, "it ends outside the file");
@@ -219,8 +213,8 @@ mig_bolt_walk(const struct mig_bolt *db, const char *bucket, mig_bolt_fn fn, voi
 		return fault_plain(f, -EPROTO, "not a raft log: the bucket \"%s\" is missing",
 				   bucket);
 	w = (struct walk){.db = db, .fn = fn, .arg = arg, .f = f};
-	if (get(l.value.p, 8) != 0)
-		return walk_page(&w, get(l.value.p, 8), 0);
+	if (le_get(l.value.p, 8) != 0)
+		return walk_page(&w, le_get(l.value.p, 8), 0);
 	inline_page = (struct mig_bytes){l.value.p + HEADER_BYTES, l.value.len - HEADER_BYTES};
 	if (inline_page.len < HEADER_BYTES)
 		return damaged(&w, l.value, "an inline bucket is truncated");
@@ -239,28 +233,21 @@ struct pair {
 	uint32_t    flags;
 };
 
-static void
-put(uint8_t *p, size_t bytes, uint64_t value)
-{
-	for (size_t i = 0; i < bytes; i++)
-		p[i] = (uint8_t)(value >> (8 * i));
-}
-
 /* Returns the bytes used. */
 static size_t
 put_leaf(uint8_t *page, const struct pair *pairs, size_t n)
 {
 	uint8_t *data = page + HEADER_BYTES + n * ELEMENT_BYTES;
 
-	put(page + PAGE_KIND, 2, KIND_LEAF);
-	put(page + PAGE_COUNT, 2, n);
+	le_put(page + PAGE_KIND, 2, KIND_LEAF);
+	le_put(page + PAGE_COUNT, 2, n);
 	for (size_t i = 0; i < n; i++) {
 		uint8_t *e = page + HEADER_BYTES + i * ELEMENT_BYTES;
 
-		put(e + LEAF_FLAGS, 4, pairs[i].flags);
-		put(e + LEAF_POS, 4, (uint64_t)(data - e));
-		put(e + LEAF_KEY_BYTES, 4, strlen(pairs[i].key));
-		put(e + LEAF_VALUE_BYTES, 4, pairs[i].len);
+		le_put(e + LEAF_FLAGS, 4, pairs[i].flags);
+		le_put(e + LEAF_POS, 4, (uint64_t)(data - e));
+		le_put(e + LEAF_KEY_BYTES, 4, strlen(pairs[i].key));
+		le_put(e + LEAF_VALUE_BYTES, 4, pairs[i].len);
 		data = mempcpy(data, pairs[i].key, strlen(pairs[i].key));
 		data = mempcpy(data, pairs[i].value, pairs[i].len);
 	}
@@ -272,15 +259,15 @@ put_meta(uint8_t *page, uint64_t txn)
 {
 	uint8_t *meta = page + HEADER_BYTES;
 
-	put(page + PAGE_KIND, 2, KIND_META);
-	put(meta + META_MAGIC, 4, MAGIC);
-	put(meta + META_FORMAT, 4, FORMAT);
-	put(meta + META_PAGE_BYTES, 4, NEW_PAGE_BYTES);
-	put(meta + META_ROOT, 8, NEW_ROOT);
-	put(meta + META_FREE_LIST, 8, NEW_FREE_LIST);
-	put(meta + META_PAGES, 8, NEW_PAGES);
-	put(meta + META_TXN, 8, txn);
-	put(meta + META_CHECKSUM, 8, meta_checksum(meta));
+	le_put(page + PAGE_KIND, 2, KIND_META);
+	le_put(meta + META_MAGIC, 4, MAGIC);
+	le_put(meta + META_FORMAT, 4, FORMAT);
+	le_put(meta + META_PAGE_BYTES, 4, NEW_PAGE_BYTES);
+	le_put(meta + META_ROOT, 8, NEW_ROOT);
+	le_put(meta + META_FREE_LIST, 8, NEW_FREE_LIST);
+	le_put(meta + META_PAGES, 8, NEW_PAGES);
+	le_put(meta + META_TXN, 8, txn);
+	le_put(meta + META_CHECKSUM, 8, meta_checksum(meta));
 }
 
 void
@@ -298,9 +285,9 @@ mig_bolt_empty_log(uint64_t term, uint8_t file[MIG_BOLT_EMPTY_BYTES])
 
 	memset(file, 0, MIG_BOLT_EMPTY_BYTES);
 	for (size_t id = 0; id < NEW_PAGES; id++)
-		put(file + id * NEW_PAGE_BYTES + PAGE_ID, 8, id);
+		le_put(file + id * NEW_PAGE_BYTES + PAGE_ID, 8, id);
 	put_meta(file, 0);
 	put_meta(file + NEW_PAGE_BYTES, 1);
-	put(file + NEW_FREE_LIST * NEW_PAGE_BYTES + PAGE_KIND, 2, KIND_FREE_LIST);
+	le_put(file + NEW_FREE_LIST * NEW_PAGE_BYTES + PAGE_KIND, 2, KIND_FREE_LIST);
 	(void)put_leaf(file + NEW_ROOT * NEW_PAGE_BYTES, buckets, ARRAY_SIZE(buckets)); /* fits */
 }

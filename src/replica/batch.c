@@ -5,28 +5,11 @@
 #include <endian.h>
 #include <string.h>
 
+#include "common/little_endian.h"
 #include "replica/replica_private.h"
 
 #define SECTOR   512
 #define CRC_POLY 0x04C11DB7U /* most significant bit first, no inversion */
-
-uint64_t
-rep_get64(const uint8_t *p)
-{
-	uint64_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le64toh(v);
-}
-
-uint32_t
-rep_get32(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le32toh(v);
-}
 
 uint32_t
 rep_crc32(uint32_t crc, const uint8_t *p, size_t len)
@@ -79,7 +62,7 @@ may_be_torn(const uint8_t *buf, size_t from, size_t to)
 static bool
 count_is_one_bit_off(const uint8_t *p, size_t left)
 {
-	uint64_t n = rep_get64(p + 8);
+	uint64_t n = le_get64(p + 8);
 
 	for (unsigned bit = 0; bit < 64; bit++) {
 		uint64_t right = n ^ (1ULL << bit), le = htole64(right);
@@ -90,7 +73,7 @@ count_is_one_bit_off(const uint8_t *p, size_t left)
 			continue;
 		headers = 16 * (size_t)right;
 		memcpy(bytes, &le, sizeof(bytes));
-		if (rep_get32(p) == rep_crc32(rep_crc32(0, bytes, sizeof(bytes)), p + 16, headers))
+		if (le_get32(p) == rep_crc32(rep_crc32(0, bytes, sizeof(bytes)), p + 16, headers))
 			return true;
 	}
 	return false;
@@ -114,23 +97,23 @@ rep_batch_read(const uint8_t *buf, size_t len, size_t off, struct rep_batch *ret
 		return REP_BATCH_END;
 	if (left < 16)
 		return REP_BATCH_SHORT;
-	n = rep_get64(buf + off + 8);
+	n = le_get64(buf + off + 8);
 	if (n == 0 || n > REP_MAX_FILE_BYTES / 16)
 		return judge_header(buf, len, off, off + 16);
 	header_len = 8 + 16 * (size_t)n;
 	if (header_len > left - 8)
 		return REP_BATCH_SHORT;
-	if (rep_get32(buf + off) != rep_crc32(0, buf + off + 8, header_len))
+	if (le_get32(buf + off) != rep_crc32(0, buf + off + 8, header_len))
 		return judge_header(buf, len, off, off + 8 + header_len);
 	for (uint64_t i = 0; i < n; i++)
-		data_len += rep_get32(buf + off + 16 + 16 * i + 12);
+		data_len += le_get32(buf + off + 16 + 16 * i + 12);
 	*ret = (struct rep_batch){.n       = n,
 				  .headers = buf + off + 16,
 				  .data    = buf + off + 8 + header_len,
 				  .end     = off + 8 + header_len + data_len};
 	if (data_len > left - 8 - header_len)
 		return REP_BATCH_SHORT;
-	if (rep_get32(buf + off + 4) != rep_crc32(0, ret->data, data_len))
+	if (le_get32(buf + off + 4) != rep_crc32(0, ret->data, data_len))
 		return may_be_torn(buf, off, ret->end) ? REP_BATCH_TORN : REP_BATCH_BAD_DATA;
 	return REP_BATCH_OK;
 }

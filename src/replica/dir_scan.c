@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 
 #include "common/fs.h"
+#include "common/little_endian.h"
 #include "common/str.h"
 #include "common/vec.h"
 
@@ -276,7 +277,7 @@ scan_metadata_file(struct scan *s, unsigned i)
 	if (len > REP_METADATA_BYTES)
 		return damaged(s, name, "it has %zu bytes instead of %d", len, REP_METADATA_BYTES);
 	p = (const uint8_t *)buf;
-	r = check_format(s, name, rep_get64(p));
+	r = check_format(s, name, le_get64(p));
 	if (r < 0)
 		return r;
 	r = rep_guard_check(s->dir, p);
@@ -287,9 +288,9 @@ scan_metadata_file(struct scan *s, unsigned i)
 	if (r < 0)
 		return r;
 	*m = (struct metadata){.valid   = true,
-			       .version = rep_get64(p + 8),
-			       .term    = rep_get64(p + 16),
-			       .vote    = rep_get64(p + 24)};
+			       .version = le_get64(p + 8),
+			       .term    = le_get64(p + 16),
+			       .vote    = le_get64(p + 24)};
 	if (m->version == 0 || m->version % 2 != (i + 1) % 2)
 		return damaged(s, name, "its version is %" PRIu64, m->version);
 	return 0;
@@ -435,8 +436,8 @@ scan_batch(struct scan *s, const char *name, const struct rep_batch *b, uint64_t
 
 	for (uint64_t i = 0; i < b->n; i++) {
 		const uint8_t *h   = b->headers + 16 * i;
-		size_t         len = rep_get32(h + 12);
-		int            r   = scan_entry(s, name, *index, rep_get64(h), h[8], data, len);
+		size_t         len = le_get32(h + 12);
+		int            r   = scan_entry(s, name, *index, le_get64(h), h[8], data, len);
 
 		if (r < 0)
 			return r;
@@ -507,7 +508,7 @@ scan_segment(struct scan *s, const struct segment *seg, bool *torn, bool *empty)
 		return 0; /* prepared, never used */
 	if (len < 8)
 		return damaged(s, seg->name, "it has only %zu bytes", len);
-	r = check_format(s, seg->name, rep_get64((const uint8_t *)buf));
+	r = check_format(s, seg->name, le_get64((const uint8_t *)buf));
 	if (r < 0)
 		return r;
 	r = scan_segment_content(s, seg, (const uint8_t *)buf, len, &index, torn);
@@ -592,13 +593,13 @@ scan_snapshot_meta(struct scan *s, const struct snapshot *snap)
 	p = (const uint8_t *)buf;
 	if (len < 32)
 		return damaged(s, name, "it has only %zu bytes", len);
-	r = check_format(s, name, rep_get64(p));
+	r = check_format(s, name, le_get64(p));
 	if (r < 0)
 		return r;
-	if (rep_get64(p + 24) != len - 32)
+	if (le_get64(p + 24) != len - 32)
 		return damaged(s, name, "it has %zu bytes instead of %" PRIu64, len,
-			       rep_get64(p + 24) + 32);
-	if (rep_get64(p + 8) != rep_crc32(0, p + 16, len - 16))
+			       le_get64(p + 24) + 32);
+	if (le_get64(p + 8) != rep_crc32(0, p + 16, len - 16))
 		return damaged(s, name, "its checksum is wrong");
 	return note_group(s, name, p + 32, len - 32);
 }

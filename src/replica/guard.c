@@ -7,12 +7,12 @@
  *
  * Content: 8 bytes of magic, number of checksums (u32), CRC32C of each content, CRC32C of all before. Little endian.
  */
-#include <endian.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/crc.h"
 #include "common/fs.h"
+#include "common/little_endian.h"
 #include "common/log.h"
 #include "common/str.h"
 
@@ -39,20 +39,6 @@ read_metadata(const char *dir, unsigned i, uint8_t content[REP_METADATA_BYTES])
 	return true;
 }
 
-static void
-put64(uint8_t *p, uint64_t v)
-{
-	v = htole64(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-static void
-put32(uint8_t *p, uint32_t v)
-{
-	v = htole32(v);
-	memcpy(p, &v, sizeof(v));
-}
-
 /* What libraft will write next: the newest file with the next version and another term or vote. */
 static void
 next_metadata(const uint8_t files[2][REP_METADATA_BYTES], const bool there[2], const uint64_t *term,
@@ -61,15 +47,15 @@ next_metadata(const uint8_t files[2][REP_METADATA_BYTES], const bool there[2], c
 	uint64_t version = 0, old_term = 0;
 
 	for (unsigned i = 0; i < 2; i++) {
-		if (!there[i] || rep_get64(files[i] + 8) < version)
+		if (!there[i] || le_get64(files[i] + 8) < version)
 			continue;
-		version  = rep_get64(files[i] + 8);
-		old_term = rep_get64(files[i] + 16);
+		version  = le_get64(files[i] + 8);
+		old_term = le_get64(files[i] + 16);
 	}
-	put64(ret, REP_DISK_FORMAT);
-	put64(ret + 8, version + 1);
-	put64(ret + 16, term != NULL ? *term : old_term);
-	put64(ret + 24, vote);
+	le_put64(ret, REP_DISK_FORMAT);
+	le_put64(ret + 8, version + 1);
+	le_put64(ret + 16, term != NULL ? *term : old_term);
+	le_put64(ret + 24, vote);
 }
 
 /* next_term and vote of the file to come; no file is to come when both are NULL. */
@@ -87,15 +73,15 @@ write_guard(const char *dir, const uint64_t *next_term, const uint64_t *next_vot
 	for (unsigned i = 0; i < 2; i++) {
 		there[i] = read_metadata(dir, i + 1, files[i]);
 		if (there[i])
-			put32(buf + 12 + 4 * n++, crc32c(0, files[i], REP_METADATA_BYTES));
+			le_put32(buf + 12 + 4 * n++, crc32c(0, files[i], REP_METADATA_BYTES));
 	}
 	if (next_term != NULL || next_vote != NULL) {
 		next_metadata(files, there, next_term, next_vote != NULL ? *next_vote : 0, next);
-		put32(buf + 12 + 4 * n++, crc32c(0, next, sizeof(next)));
+		le_put32(buf + 12 + 4 * n++, crc32c(0, next, sizeof(next)));
 	}
 	memcpy(buf, MAGIC, 8);
-	put32(buf + 8, n);
-	put32(buf + 12 + 4 * n, crc32c(0, buf, 12 + 4 * n));
+	le_put32(buf + 8, n);
+	le_put32(buf + 12 + 4 * n, crc32c(0, buf, 12 + 4 * n));
 	r = fs_write_atomic(path, buf, 16 + 4 * n, REP_FILE_MODE);
 	if (r == 0)
 		return 0;
@@ -202,12 +188,12 @@ rep_guard_check(const char *dir, const uint8_t content[REP_METADATA_BYTES])
 	p = (const uint8_t *)buf;
 	if (len < 16 || memcmp(p, MAGIC, 8) != 0)
 		return -EPROTO;
-	n = rep_get32(p + 8);
+	n = le_get32(p + 8);
 	if (n > MAX_CONTENT || len != 16 + 4 * n ||
-	    rep_get32(p + 12 + 4 * n) != crc32c(0, p, 12 + 4 * n))
+	    le_get32(p + 12 + 4 * n) != crc32c(0, p, 12 + 4 * n))
 		return -EPROTO;
 	for (uint32_t i = 0; i < n; i++) {
-		if (rep_get32(p + 12 + 4 * i) == crc)
+		if (le_get32(p + 12 + 4 * i) == crc)
 			return 0;
 	}
 	return -EBADMSG;

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "common/fs.h"
+#include "common/little_endian.h"
 #include "common/log.h"
 #include "replica/node_private.h"
 
@@ -55,7 +56,7 @@ term_in(const char *dir, const struct segment *seg, uint64_t index)
 		if (rep_batch_read((const uint8_t *)buf, len, off, &b) != REP_BATCH_OK)
 			return 0;
 		if (index - first < b.n)
-			return rep_get64(b.headers + ENTRY_HEADER_BYTES * (index - first));
+			return le_get64(b.headers + ENTRY_HEADER_BYTES * (index - first));
 	}
 	return 0;
 }
@@ -98,8 +99,8 @@ read_truncation(const char *dir, uint64_t *ret_index, uint64_t *ret_term)
 
 	if (read_file(dir, TRUNCATION_FILE, &buf, &len) < 0 || len != 2 * sizeof(uint64_t))
 		return false;
-	*ret_index = rep_get64((const uint8_t *)buf);
-	*ret_term  = rep_get64((const uint8_t *)buf + sizeof(uint64_t));
+	*ret_index = le_get64((const uint8_t *)buf);
+	*ret_term  = le_get64((const uint8_t *)buf + sizeof(uint64_t));
 	return true;
 }
 

@@ -70,8 +70,6 @@ enum rep_batch_verdict {
 	REP_BATCH_BAD_DATA
 };
 
-uint64_t rep_get64(const uint8_t *p);
-uint32_t rep_get32(const uint8_t *p);
 /* libraft's checksum; feed a longer message in pieces by passing the last result, 0 first. */
 uint32_t rep_crc32(uint32_t crc, const uint8_t *p, size_t len);
 bool     rep_all_zero(const uint8_t *p, size_t len);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/fs.h"
+#include "common/little_endian.h"
 #include "common/log.h"
 #include "replica/replica_private.h"
 #include "replica/wire.h"
@@ -42,8 +43,8 @@ load_snapshot(const struct jrn_record *r, struct raft_snapshot **ret)
 		return RAFT_NOMEM;
 	s->index               = r->index;
 	s->term                = r->term;
-	s->configuration_index = rep_get64(p);
-	conf = (struct raft_buffer){.base = (void *)(uintptr_t)(p + 16), .len = rep_get64(p + 8)};
+	s->configuration_index = le_get64(p);
+	conf    = (struct raft_buffer){.base = (void *)(uintptr_t)(p + 16), .len = le_get64(p + 8)};
 	rest = r->len - 16 - conf.len;
 	s->bufs = raft_calloc(1, sizeof(*s->bufs));
 	if (s->bufs == NULL || raft_configuration_decode(&conf, &s->configuration) != 0) {
@@ -423,7 +424,7 @@ check_records(const struct rep_seat *s, const struct rep_fsm *fsm, struct fault 
 	int                      r    = 0;
 
 	if (snap->kind != 0) {
-		size_t conf = snap->len >= 16 ? rep_get64((const uint8_t *)snap->data + 8) : 0;
+		size_t conf = snap->len >= 16 ? le_get64((const uint8_t *)snap->data + 8) : 0;
 
 		if (conf == 0 || conf > snap->len - 16)
 			return fault_plain(f, -EPROTO, "its snapshot is none");

@@ -7,6 +7,7 @@
 #include <endian.h>
 #include <string.h>
 
+#include "common/little_endian.h"
 #include "replica/replica_private.h"
 
 #define ENTRIES_MAX 65536
@@ -183,7 +184,8 @@ is_group(const uint8_t *p, size_t len)
 	for (n = le64toh(n); n > 0; n--) {
 		const uint8_t *nul;
 
-		if (len - at < sizeof(uint64_t) || rep_get64(p + at) == 0) /* libraft aborts on id 0 */
+		if (len - at < sizeof(uint64_t) ||
+		    le_get64(p + at) == 0) /* libraft aborts on id 0 */
 			return false;
 		at += sizeof(uint64_t);
 		nul = memchr(p + at, 0, len - at);

@@ -5,6 +5,7 @@
 #include <endian.h>
 #include <string.h>
 
+#include "common/little_endian.h"
 #include "replica/replica_private.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -12,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void
 fix_header(uint8_t *p, size_t left)
 {
-	uint64_t n = left >= 16 ? rep_get64(p + 8) : 0;
+	uint64_t n = left >= 16 ? le_get64(p + 8) : 0;
 	uint32_t crc;
 
 	if (n == 0 || n > (left - 16) / 16)
@@ -42,7 +43,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (b.end <= off || b.end > size)
 			abort();
 		for (uint64_t i = 0; i < b.n; i++) {
-			size_t entry = rep_get32(b.headers + 16 * i + 12);
+			size_t entry = le_get32(b.headers + 16 * i + 12);
 
 			if (b.data + at + entry > buf + size)
 				abort();

@@ -6,39 +6,8 @@
 #include <string.h>
 
 #include "common/crc.h"
+#include "common/little_endian.h"
 #include "store/store_private.h"
-
-static void
-put32(uint8_t *p, uint32_t v)
-{
-	v = htole32(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-static void
-put64(uint8_t *p, uint64_t v)
-{
-	v = htole64(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-static uint32_t
-get32(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le32toh(v);
-}
-
-static uint64_t
-get64(const uint8_t *p)
-{
-	uint64_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le64toh(v);
-}
 
 /* The checksum of a record, whose first four bytes are its place. */
 static uint32_t
@@ -61,12 +30,12 @@ rec_entry_pack(void *dst, const MDB_val *key, const struct rec_entry *e)
 	uint8_t *p   = dst;
 	size_t   len = rec_entry_len(e->size_bytes);
 
-	put32(p + 4, 0);
-	put64(p + 8, e->version);
-	put64(p + 16, e->size_bytes);
+	le_put32(p + 4, 0);
+	le_put64(p + 8, e->version);
+	le_put64(p + 16, e->size_bytes);
 	if (len > REC_ENTRY_HEAD)
 		memcpy(p + REC_ENTRY_HEAD, e->value, len - REC_ENTRY_HEAD);
-	put32(p, checksum(key->mv_data, key->mv_size, p, len));
+	le_put32(p, checksum(key->mv_data, key->mv_size, p, len));
 }
 
 int
@@ -75,10 +44,11 @@ rec_entry_unpack(const MDB_val *key, const MDB_val *data, struct rec_entry *ret)
 	const uint8_t *p = data->mv_data;
 
 	if (data->mv_size < REC_ENTRY_HEAD ||
-	    get32(p) != checksum(key->mv_data, key->mv_size, p, data->mv_size) || get32(p + 4) != 0)
+	    le_get32(p) != checksum(key->mv_data, key->mv_size, p, data->mv_size) ||
+	    le_get32(p + 4) != 0)
 		return -EBADMSG;
-	ret->version    = get64(p + 8);
-	ret->size_bytes = get64(p + 16);
+	ret->version    = le_get64(p + 8);
+	ret->size_bytes = le_get64(p + 16);
 	ret->value      = p + REC_ENTRY_HEAD;
 	if (ret->size_bytes == 0 || ret->size_bytes > STORE_VALUE_MAX ||
 	    data->mv_size != rec_entry_len(ret->size_bytes))
@@ -107,9 +77,9 @@ rec_piece_pack(void *dst, const uint8_t key[REC_PIECE_KEY], const void *data, si
 {
 	uint8_t *p = dst;
 
-	put32(p + 4, (uint32_t)len);
+	le_put32(p + 4, (uint32_t)len);
 	memcpy(p + REC_PIECE_HEAD, data, len);
-	put32(p, checksum(key, REC_PIECE_KEY, p, REC_PIECE_HEAD + len));
+	le_put32(p, checksum(key, REC_PIECE_KEY, p, REC_PIECE_HEAD + len));
 }
 
 void
@@ -117,11 +87,11 @@ rec_bulk_pack(void *dst, const uint8_t key[REC_PIECE_KEY], const struct rec_bulk
 {
 	uint8_t *p = dst;
 
-	put32(p + 4, b->len | ON_DEVICE);
-	put64(p + 8, b->start);
-	put32(p + 16, b->crc);
-	put32(p + 20, 0);
-	put32(p, checksum(key, REC_PIECE_KEY, p, REC_BULK_LEN));
+	le_put32(p + 4, b->len | ON_DEVICE);
+	le_put64(p + 8, b->start);
+	le_put32(p + 16, b->crc);
+	le_put32(p + 20, 0);
+	le_put32(p, checksum(key, REC_PIECE_KEY, p, REC_BULK_LEN));
 }
 
 int
@@ -131,9 +101,9 @@ rec_piece_unpack(const uint8_t key[REC_PIECE_KEY], const MDB_val *data, struct r
 	uint32_t       len;
 
 	if (data->mv_size <= REC_PIECE_HEAD ||
-	    get32(p) != checksum(key, REC_PIECE_KEY, p, data->mv_size))
+	    le_get32(p) != checksum(key, REC_PIECE_KEY, p, data->mv_size))
 		return -EBADMSG;
-	len = get32(p + 4);
+	len = le_get32(p + 4);
 	if ((len & ON_DEVICE) == 0) {
 		*ret = (struct rec_piece){.len = len, .data = p + REC_PIECE_HEAD};
 		return len == data->mv_size - REC_PIECE_HEAD ? 0 : -EBADMSG;
@@ -142,6 +112,6 @@ rec_piece_unpack(const uint8_t key[REC_PIECE_KEY], const MDB_val *data, struct r
 	if (data->mv_size != REC_BULK_LEN || len == 0 || len > STORE_PART_BYTES)
 		return -EBADMSG;
 	*ret = (struct rec_piece){
-	    .len = len, .bulk = {.start = get64(p + 8), .len = len, .crc = get32(p + 16)}};
+	    .len = len, .bulk = {.start = le_get64(p + 8), .len = len, .crc = le_get32(p + 16)}};
 	return 0;
 }
