@@ -6,6 +6,7 @@
 #include <search.h>
 #include <string.h>
 
+#include "common/message_bytes.h"
 #include "common/vec.h"
 #include "control/control_private.h"
 #include "ctl/drive_health.h"
@@ -221,14 +222,13 @@ add_smd_device(struct strbuf *out, const void *element)
 static void
 add_message(struct strbuf *out, const ProtobufCMessage *m)
 {
-	size_t                    size   = protobuf_c_message_get_packed_size(m);
-	_cleanup_(freep) uint8_t *packed = malloc(size + 1);
+	size_t                    size;
+	_cleanup_(freep) uint8_t *packed = message_pack(m, &size);
 
 	if (packed == NULL) {
 		out->error = -ENOMEM;
 		return;
 	}
-	(void)protobuf_c_message_pack(m, packed); /* returns the size */
 	strbuf_add_char(out, '{');
 	for (size_t i = 0; i < size; i++)
 		strbuf_addf(out, "%02x", packed[i]);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/message_bytes.h"
 #include "common/message_marks.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -68,7 +69,6 @@ clear_text(char *text)
 static Mgmt__PoolQueryResp *
 decode(ProtobufCMessage *old)
 {
-	_cleanup_(freep) uint8_t *bytes    = NULL;
 	bool                      has_dead = false;
 	Mgmt__PoolQueryResp      *m;
 
@@ -78,10 +78,7 @@ decode(ProtobufCMessage *old)
 		old->unknown_fields[i].tag = NEW_DEAD_RANKS;
 		has_dead                   = true;
 	}
-	bytes = malloc(protobuf_c_message_get_packed_size(old) + 1);
-	if (bytes == NULL)
-		return NULL;
-	m = mgmt__pool_query_resp__unpack(NULL, protobuf_c_message_pack(old, bytes), bytes);
+	m = message_repack(old, &mgmt__pool_query_resp__descriptor);
 	if (m == NULL)
 		return NULL;
 	message_defuse(m);

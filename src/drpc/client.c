@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/message_bytes.h"
 #include "drpc/drpc.h"
 #include "drpc/socket_private.h"
 
@@ -173,20 +174,15 @@ pack_call(const struct drpc_call_opts *opts, struct drpc_output *out)
 	call.method   = opts->method;
 	call.sequence = opts->sequence;
 	call.body     = opts->packed;
-	if (opts->body != NULL)
-		call.body.len = protobuf_c_message_get_packed_size(opts->body);
-	if (opts->body != NULL && call.body.len > 0) {
-		body = malloc(call.body.len);
+	if (opts->body != NULL) {
+		body = message_pack(opts->body, &call.body.len);
 		if (body == NULL)
 			return -ENOMEM;
-		(void)protobuf_c_message_pack(opts->body, body);
 		call.body.data = body;
 	}
-	size   = drpc__call__get_packed_size(&call);
-	packed = malloc(MAX(size, 1UL));
+	packed = message_pack(&call.base, &size);
 	if (packed == NULL)
 		return -ENOMEM;
-	(void)drpc__call__pack(&call, packed);
 	drpc_output_begin_take(out, packed, size);
 	return 0;
 }

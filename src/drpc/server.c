@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 
 #include "common/log.h"
+#include "common/message_bytes.h"
 #include "common/message_marks.h"
 #include "common/open_files.h"
 #include "common/vec.h"
@@ -162,11 +163,9 @@ session_answer(struct drpc_session *s, int64_t sequence, Drpc__Status status, co
 	resp.status    = status;
 	resp.body.data = (uint8_t *)body;
 	resp.body.len  = len;
-	size           = drpc__response__get_packed_size(&resp);
-	packed         = malloc(MAX(size, 1UL));
+	packed         = message_pack(&resp.base, &size);
 	if (packed == NULL)
 		return -ENOMEM;
-	(void)drpc__response__pack(&resp, packed);
 	drpc_output_begin_take(&s->out, packed, size);
 	if (status != DRPC__STATUS__SUCCESS)
 		s->server->counters.failed++;

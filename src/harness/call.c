@@ -14,6 +14,7 @@
 
 #include "common/deadline.h"
 #include "common/log.h"
+#include "common/message_bytes.h"
 #include "harness/harness_private.h"
 
 /* What a call is for. */
@@ -75,13 +76,11 @@ call_new(struct har_harness *h, enum drpc_mgmt_method method, const ProtobufCMes
 	if (timeout_ms != 0 && timeout_ms != UINT64_MAX)
 		c->deadline_ms = loop_now_ms(h->loop) + timeout_ms;
 	if (body != NULL) {
-		c->body_len = protobuf_c_message_get_packed_size(body);
-		c->body     = malloc(c->body_len + 1);
+		c->body = message_pack(body, &c->body_len);
 		if (c->body == NULL) {
 			call_free(c);
 			return -ENOMEM;
 		}
-		(void)protobuf_c_message_pack(body, c->body);
 	}
 	*ret = c;
 	return 0;

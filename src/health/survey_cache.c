@@ -1,6 +1,8 @@
 /* Keeps the answers of a target survey for one version of a pool's map. */
 #include "health/survey_cache.h"
 
+#include "common/message_bytes.h"
+
 static uint32_t
 rank_of(const struct health_pool_request *request)
 {
@@ -32,7 +34,6 @@ void
 health_survey_cache_add(struct health_survey_cache *c, const struct health_pool_request *request,
 			const ProtobufCMessage *response)
 {
-	_cleanup_(freep) uint8_t   *packed = NULL;
 	struct health_surveyed_rank row;
 
 	if (request->survey_version == 0 || health_survey_cache_find(c, request) != NULL ||
@@ -41,12 +42,8 @@ health_survey_cache_add(struct health_survey_cache *c, const struct health_pool_
 	if (request->survey_version != c->version)
 		health_survey_cache_fini(c);
 	c->version = request->survey_version;
-	packed     = malloc(protobuf_c_message_get_packed_size(response) + 1);
-	if (packed == NULL)
-		return;
 	row.rank     = rank_of(request);
-	row.response = protobuf_c_message_unpack(response->descriptor, NULL,
-						 protobuf_c_message_pack(response, packed), packed);
+	row.response = message_repack(response, response->descriptor);
 	if (row.response != NULL && vec_push(&c->ranks, row) < 0)
 		protobuf_c_message_free_unpacked(row.response, NULL);
 }

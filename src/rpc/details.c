@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "common/message_bytes.h"
 #include "common/str.h"
 #include "google/status.pb-c.h"
 #include "status_private.h"
@@ -139,20 +140,15 @@ pack_status(const struct rpc_status *s, const Google__Rpc__ErrorInfo *info, uint
 	uint8_t            *out;
 
 	any.type_url   = (char *)ERROR_INFO_URL;
-	any.value.len  = google__rpc__error_info__get_packed_size(info);
-	any.value.data = malloc(any.value.len + 1);
+	any.value.data = message_pack(&info->base, &any.value.len);
 	if (any.value.data == NULL)
 		return -ENOMEM;
-	google__rpc__error_info__pack(info, any.value.data);
 	status.code = (int32_t)s->code;
 	if (s->message != NULL)
 		status.message = s->message;
 	status.n_details = 1;
 	status.details   = list;
-	*ret_len         = google__rpc__status__get_packed_size(&status);
-	out              = malloc(*ret_len + 1);
-	if (out != NULL)
-		google__rpc__status__pack(&status, out);
+	out              = message_pack(&status.base, ret_len);
 	free(any.value.data);
 	if (out == NULL)
 		return -ENOMEM;

@@ -3,27 +3,7 @@
 
 #include <string.h>
 
-/* The distance between the elements of a repeated field. */
-static size_t
-element_size(ProtobufCType type)
-{
-	switch (type) {
-	case PROTOBUF_C_TYPE_INT64:
-	case PROTOBUF_C_TYPE_SINT64:
-	case PROTOBUF_C_TYPE_SFIXED64:
-	case PROTOBUF_C_TYPE_UINT64:
-	case PROTOBUF_C_TYPE_FIXED64:
-	case PROTOBUF_C_TYPE_DOUBLE:
-		return sizeof(uint64_t);
-	case PROTOBUF_C_TYPE_STRING:
-	case PROTOBUF_C_TYPE_MESSAGE:
-		return sizeof(void *);
-	case PROTOBUF_C_TYPE_BYTES:
-		return sizeof(ProtobufCBinaryData);
-	default:
-		return sizeof(uint32_t);
-	}
-}
+#include "common/message_bytes.h"
 
 static void
 write_enum(struct cli_json *j, const ProtobufCEnumDescriptor *type, int number)
@@ -109,7 +89,8 @@ write_field(struct cli_json *j, const ProtobufCMessage *m, const ProtobufCFieldD
 	}
 	cli_json_array(j);
 	for (size_t i = 0; i < *(const size_t *)quantifier; i++)
-		write_value(j, field, *(const char *const *)value + i * element_size(field->type));
+		write_value(j, field,
+			    *(const char *const *)value + i * message_element_size(field->type));
 	cli_json_array_end(j);
 }
 
@@ -136,7 +117,7 @@ has_default(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *field)
 		return str_empty(*(const char *const *)value);
 	if (field->type == PROTOBUF_C_TYPE_BYTES)
 		return ((const ProtobufCBinaryData *)value)->len == 0;
-	return memcmp(value, &zero, element_size(field->type)) == 0;
+	return memcmp(value, &zero, message_element_size(field->type)) == 0;
 }
 
 void

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/message_bytes.h"
 #include "common/message_marks.h"
 #include "common/record_frame.h"
 #include "common/sorted.h"
@@ -33,11 +34,9 @@ sys_record_pack(const void *body, size_t len, void **ret, size_t *ret_len)
 	rec.body.data = (uint8_t *)body;
 	rec.body.len  = len;
 	rec.crc32c    = record_crc(rec.format, rec.writer, body, len);
-	size          = sysdb__record__get_packed_size(&rec);
-	buf           = malloc(size);
+	buf           = message_pack(&rec.base, &size);
 	if (buf == NULL)
 		return -ENOMEM;
-	(void)sysdb__record__pack(&rec, buf); /* returns size */
 	*ret     = buf;
 	*ret_len = size;
 	return 0;
@@ -150,14 +149,10 @@ view_member(const struct sys_member *m, Sysdb__Member *pb)
 int
 sys_member_to_pb(const struct sys_member *m, Sysdb__Member **ret)
 {
-	_cleanup_(freep) uint8_t *packed = NULL;
-	Sysdb__Member             view, *copy;
+	Sysdb__Member view, *copy;
 
 	view_member(m, &view);
-	packed = malloc(sysdb__member__get_packed_size(&view) + 1);
-	if (packed == NULL)
-		return -ENOMEM;
-	copy = sysdb__member__unpack(NULL, sysdb__member__pack(&view, packed), packed);
+	copy = message_repack(&view.base, &sysdb__member__descriptor);
 	if (copy == NULL)
 		return -ENOMEM;
 	*ret = copy;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/client_private.h"
+#include "common/message_bytes.h"
 #include "drpc/drpc.h"
 #include "mgmt/svc.pb-c.h"
 #include "security/auth.pb-c.h"
@@ -157,12 +158,9 @@ dae_agent_credential(struct loop *l, const char *socket, uint64_t timeout_ms, vo
 	} else if (resp->cred == NULL) {
 		r = dae_error(e, -EPROTO, "the agent's answer has no credential");
 	} else {
-		*ret_len = auth__credential__get_packed_size(resp->cred);
-		*ret     = malloc(*ret_len + 1);
+		*ret = message_pack(&resp->cred->base, ret_len);
 		if (*ret == NULL)
 			r = dae_error(e, -ENOMEM, "out of memory");
-		else
-			(void)auth__credential__pack(resp->cred, *ret); /* returns the length */
 	}
 	auth__get_cred_resp__free_unpacked(resp, NULL);
 	return r;

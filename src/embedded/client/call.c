@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/client_private.h"
+#include "common/message_bytes.h"
 #include "common/str.h"
 
 #define DEFAULT_MS 60000
@@ -70,15 +71,13 @@ dae_start(struct daos_kv_system *s, uint32_t rank, uint16_t opcode, const Protob
 	  uint64_t timeout_ms, struct dae_answer **ret)
 {
 	const char            *uri = uri_of(s, rank);
-	size_t                 len = protobuf_c_message_get_packed_size(msg);
-	_cleanup_(freep) void *buf = malloc(len + 1);
+	size_t                 len;
+	_cleanup_(freep) void *buf = message_pack(msg, &len);
 	struct dae_answer     *a   = calloc(1, sizeof(*a));
 	int                    r   = buf == NULL || a == NULL ? -ENOMEM : uri == NULL ? -ENXIO : 0;
 
-	if (r == 0) {
-		(void)protobuf_c_message_pack(msg, buf); /* returns the length */
+	if (r == 0)
 		r = fab_call(s->node, uri, opcode, buf, len, timeout_ms, answered, a);
-	}
 	if (r < 0) {
 		free(a);
 		return r;

@@ -13,6 +13,7 @@
 #include "engine/io.pb-c.h"
 #include "engine/opcodes.h"
 #include "engine/pools.h"
+#include "engine/ranks.h"
 
 #define UNDER_WAY_MAX 512 /* requests, each with up to a part of a value */
 
@@ -26,18 +27,6 @@ struct io {
 	struct store_at     at;
 	bool                values_lost; /* see struct eng_grant */
 };
-
-static void
-reply(struct fab_request *req, const Eng__IoResp *resp)
-{
-	size_t                 len = eng__io_resp__get_packed_size(resp);
-	_cleanup_(freep) void *buf = malloc(len + 1);
-
-	if (buf != NULL)
-		(void)eng__io_resp__pack(resp, buf); /* returns len */
-	/* A client that has gone needs no answer. */
-	(void)fab_request_reply(req, buf != NULL ? 0 : -DER_NOMEM, buf, buf != NULL ? len : 0);
-}
 
 /* Whether the file system of the SCM mount has failed. Each failure is reported once. */
 static bool
@@ -97,7 +86,7 @@ finish(struct io *io, Eng__IoResp *resp)
 	if (resp->status == -DER_NONEXIST && may_be_lost(io))
 		resp->status = -DER_DATA_LOSS;
 	resp->incomplete = io->values_lost && io->msg->op == ENG__IO_OP__IO_LIST;
-	reply(io->req, resp);
+	eng_reply(io->req, &resp->base);
 	eng__io_req__free_unpacked(io->msg, NULL);
 	io->e->io_under_way--;
 	free(io);
@@ -249,7 +238,7 @@ io_request(struct fab_request *req, const void *data, size_t len, void *arg)
 		status = -DER_INVAL;
 	if (status != 0) {
 		resp.status = status;
-		reply(req, &resp);
+		eng_reply(req, &resp.base);
 		if (m != NULL)
 			eng__io_req__free_unpacked(m, NULL);
 		free(io);

@@ -10,6 +10,7 @@
 #include "engine/io.pb-c.h"
 #include "engine/opcodes.h"
 #include "engine/pools.h"
+#include "engine/ranks.h"
 #include "engine/server_query.h"
 #include "srv/srv.pb-c.h"
 
@@ -18,24 +19,12 @@
 static_assert((int)ENG_OP_FIND == ENG__CLIENT_OPCODE__OPCODE_FIND, "what clients send");
 
 static void
-reply(struct fab_request *req, const Eng__PoolFindResp *resp)
-{
-	size_t                 len = eng__pool_find_resp__get_packed_size(resp);
-	_cleanup_(freep) void *buf = malloc(len + 1);
-
-	if (buf != NULL)
-		(void)eng__pool_find_resp__pack(resp, buf); /* returns len */
-	/* A client that has gone needs no answer. */
-	(void)fab_request_reply(req, buf != NULL ? 0 : -DER_NOMEM, buf, buf != NULL ? len : 0);
-}
-
-static void
 reply_status(struct fab_request *req, int32_t status)
 {
 	Eng__PoolFindResp resp = ENG__POOL_FIND_RESP__INIT;
 
 	resp.status = status;
-	reply(req, &resp);
+	eng_reply(req, &resp.base);
 }
 
 struct find {
@@ -58,7 +47,7 @@ found_by_label(struct fab_request *req, const void *body, size_t len)
 	resp.uuid        = m->uuid;
 	resp.svc_ranks   = m->svcreps;
 	resp.n_svc_ranks = m->n_svcreps;
-	reply(req, &resp);
+	eng_reply(req, &resp.base);
 	srv__pool_find_by_label_resp__free_unpacked(m, NULL);
 }
 
@@ -76,7 +65,7 @@ found_by_uuid(struct fab_request *req, char *uuid, const void *body, size_t len)
 	resp.uuid        = uuid;
 	resp.svc_ranks   = m->svcreps;
 	resp.n_svc_ranks = m->n_svcreps;
-	reply(req, &resp);
+	eng_reply(req, &resp.base);
 	srv__get_pool_svc_resp__free_unpacked(m, NULL);
 }
 

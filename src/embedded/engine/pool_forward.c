@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/message_bytes.h"
 #include "engine/elog.h"
 #include "engine/opcodes.h"
 #include "engine/pools.h"
@@ -199,12 +200,8 @@ pack_call(struct search *s, const struct eng_pool_request *q)
 	call.method    = q->method;
 	call.body.data = (uint8_t *)q->body;
 	call.body.len  = q->len;
-	s->call_len    = eng__pool_call__get_packed_size(&call);
-	s->call        = malloc(s->call_len);
-	if (s->call == NULL)
-		return -ENOMEM;
-	(void)eng__pool_call__pack(&call, s->call); /* returns call_len */
-	return 0;
+	s->call        = message_pack(&call.base, &s->call_len);
+	return s->call != NULL ? 0 : -ENOMEM;
 }
 
 int

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/message_bytes.h"
 #include "common/str.h"
 #include "engine/elog.h"
 #include "engine/opcodes.h"
@@ -100,10 +101,7 @@ send_chunk(struct eng_line *l)
 	m.from_rank = e->group.rank;
 	m.data.data = l->bytes.v;
 	m.data.len  = MIN(l->bytes.n, CHUNK_BYTES);
-	size        = eng__link_data__get_packed_size(&m);
-	buf         = uri != NULL ? malloc(size) : NULL;
-	if (buf != NULL)
-		(void)eng__link_data__pack(&m, buf); /* returns size */
+	buf         = uri != NULL ? message_pack(&m.base, &size) : NULL;
 	if (buf == NULL || fab_call(e->fabric, uri, ENG_OP_RAFT_LINK, buf, size, LINE_TIMEOUT_MS,
 				    chunk_answered, l) < 0) {
 		begin_anew(l);

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "common/message_bytes.h"
 #include "common/str.h"
 #include "embedded/pool_ext.h"
 #include "engine/elog.h"
@@ -28,12 +29,9 @@ eng_pool_reply(struct eng_pool_call *c, ProtobufCMessage *resp)
 	int                    r;
 
 	eng_notes_attach(&c->notes, resp);
-	len = protobuf_c_message_get_packed_size(resp);
-	buf = malloc(len + 1);
-	if (buf != NULL)
-		(void)protobuf_c_message_pack(resp, buf); /* returns len */
+	buf = message_pack(resp, &len);
 	pool_ext_clear(resp);
-	r = fab_request_reply(c->req, buf != NULL ? 0 : -DER_NOMEM, buf, buf != NULL ? len : 0);
+	r = fab_request_reply(c->req, buf != NULL ? 0 : -DER_NOMEM, buf, len);
 	if (r < 0)
 		eng_debug(mgmt, MGMT, "pool %s: answer not sent: %s", c->pool.s, strerror(-r));
 	call_free(c);

@@ -36,25 +36,13 @@ struct part {
 	unsigned         target;
 };
 
-static void
-reply(struct fab_request *req, const Eng__ShardResp *resp)
-{
-	size_t                 len = eng__shard_resp__get_packed_size(resp);
-	_cleanup_(freep) void *buf = malloc(len + 1);
-
-	if (buf != NULL)
-		(void)eng__shard_resp__pack(resp, buf); /* returns len */
-	/* A caller that has gone needs no answer. */
-	(void)fab_request_reply(req, buf != NULL ? 0 : -DER_NOMEM, buf, buf != NULL ? len : 0);
-}
-
 void
 eng_shard_reply(struct fab_request *req, int32_t status)
 {
 	Eng__ShardResp resp = ENG__SHARD_RESP__INIT;
 
 	resp.status = status;
-	reply(req, &resp);
+	eng_reply(req, &resp.base);
 }
 
 static void
@@ -126,7 +114,7 @@ reply_with_space(struct shard_op *op)
 	} else if (op->status == 0 && list == NULL) {
 		resp.status = -DER_NOMEM;
 	}
-	reply(op->req, &resp);
+	eng_reply(op->req, &resp.base);
 	free(list);
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/deadline.h"
 #include "common/der.h"
+#include "common/message_bytes.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "engine/elog.h"
@@ -230,18 +231,26 @@ eng_ask_ranks(struct engine *e, const uint32_t *ranks, size_t n, const Eng__Shar
 				       .n       = n,
 				       .waiting = 1,
 				       .answers = calloc(n + 1, sizeof(*q->answers)),
-				       .end_ms  = loop_now_ms(e->loop) + timeout_ms,
-				       .len     = eng__shard_req__get_packed_size(req)};
-	q->request = malloc(q->len + 1);
+				       .end_ms  = loop_now_ms(e->loop) + timeout_ms};
+	q->request = message_pack(&req->base, &q->len);
 	if (q->request == NULL || q->answers == NULL || loop_post(e->loop, finish, q) < 0) {
 		question_free(q);
 		return -ENOMEM;
 	}
-	(void)eng__shard_req__pack(req, q->request); /* returns len */
 	for (size_t i = 0; i < n; i++) {
 		q->answers[i].rank   = ranks[i];
 		q->answers[i].status = ask_one(q, i);
 		q->waiting += q->answers[i].status == 0;
 	}
 	return 0;
+}
+
+void
+eng_reply(struct fab_request *req, const ProtobufCMessage *resp)
+{
+	size_t                 len;
+	_cleanup_(freep) void *buf = message_pack(resp, &len);
+
+	/* A caller that has gone needs no answer. */
+	(void)fab_request_reply(req, buf != NULL ? 0 : -DER_NOMEM, buf, len);
 }

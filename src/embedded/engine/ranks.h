@@ -32,3 +32,6 @@ int32_t eng_answers_status(const struct eng_answer *answers, size_t n);
 int32_t eng_check_asker(const struct engine *e, const struct fab_request *req);
 /* How a call on the fabric failed, as a DAOS status. */
 int32_t eng_status_of_call(int err);
+
+/* Answers a request that came over the fabric. */
+void eng_reply(struct fab_request *req, const ProtobufCMessage *resp);

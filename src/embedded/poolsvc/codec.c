@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "common/message_bytes.h"
 #include "common/record_frame.h"
 #include "common/version.h"
 #include "poolsvc/record.h"
@@ -14,23 +15,20 @@ int
 ps_command_pack(const Pooldb__Command *cmd, void **ret, size_t *ret_len)
 {
 	Pooldb__Record         rec  = POOLDB__RECORD__INIT;
-	size_t                 len  = pooldb__command__get_packed_size(cmd);
-	_cleanup_(freep) void *body = malloc(len + 1);
+	size_t                 len;
+	_cleanup_(freep) void *body = message_pack(&cmd->base, &len);
 	void                  *buf;
 
 	if (body == NULL)
 		return -ENOMEM;
-	(void)pooldb__command__pack(cmd, body); /* returns len */
 	rec.format    = PS_FORMAT;
 	rec.writer    = (char *)DAOS_VERSION; /* only read by the packer */
 	rec.body.data = body;
 	rec.body.len  = len;
 	rec.crc32c    = record_crc(rec.format, rec.writer, body, len);
-	len           = pooldb__record__get_packed_size(&rec);
-	buf           = malloc(len);
+	buf           = message_pack(&rec.base, &len);
 	if (buf == NULL)
 		return -ENOMEM;
-	(void)pooldb__record__pack(&rec, buf); /* returns len */
 	*ret     = buf;
 	*ret_len = len;
 	return 0;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/crc.h"
+#include "common/message_bytes.h"
 #include "config/compare.h"
 #include "server/db/handover.h"
 #include "server/engines/handover.h"
@@ -20,13 +21,12 @@
 static int
 write_message(const Handover__State *state, uint32_t *checksum)
 {
-	size_t                    size = handover__state__get_packed_size(state);
-	_cleanup_(freep) uint8_t *data = malloc(size);
+	size_t                    size;
+	_cleanup_(freep) uint8_t *data = message_pack(&state->base, &size);
 	_cleanup_(closep) int     fd   = -EBADF;
 
 	if (data == NULL)
 		return -ENOMEM;
-	(void)handover__state__pack(state, data); /* returns size */
 	if (checksum != NULL) {
 		uint32_t before = *checksum;
 

@@ -8,6 +8,7 @@
 
 #include "common/der.h"
 #include "common/log.h"
+#include "common/message_bytes.h"
 #include "security/auth.pb-c.h"
 #include "security/security.h"
 #include "server/engines/engines_private.h"
@@ -115,13 +116,11 @@ srv_validate_credentials(struct drpc_call *call, void *arg)
 		if (v->cert_dir == NULL)
 			v->cert_dir = "";
 	}
-	v->len   = auth__token__get_packed_size(v->req->cred->token);
-	v->token = malloc(MAX(v->len, (size_t)1));
+	v->token = message_pack(&v->req->cred->token->base, &v->len);
 	if (v->token == NULL) {
 		finish(v, -DER_NOMEM);
 		return;
 	}
-	(void)auth__token__pack(v->req->cred->token, v->token);
 	STAILQ_INSERT_TAIL(&s->validations, v, link);
 	verify_waiting(s);
 }

@@ -13,6 +13,7 @@
 #include "admin/revocation.pb-c.h"
 #include "common/der.h"
 #include "common/field.h"
+#include "common/message_bytes.h"
 #include "common/pool_prop.h"
 #include "common/rank_text.h"
 #include "ctl/common.pb-c.h"
@@ -27,27 +28,6 @@
 
 /* ---- fields ---- */
 
-static size_t
-value_size(ProtobufCType type)
-{
-	switch (type) {
-	case PROTOBUF_C_TYPE_STRING:
-	case PROTOBUF_C_TYPE_MESSAGE:
-		return sizeof(void *);
-	case PROTOBUF_C_TYPE_BYTES:
-		return sizeof(ProtobufCBinaryData);
-	case PROTOBUF_C_TYPE_INT64:
-	case PROTOBUF_C_TYPE_SINT64:
-	case PROTOBUF_C_TYPE_SFIXED64:
-	case PROTOBUF_C_TYPE_UINT64:
-	case PROTOBUF_C_TYPE_FIXED64:
-	case PROTOBUF_C_TYPE_DOUBLE:
-		return sizeof(uint64_t);
-	default:
-		return sizeof(uint32_t);
-	}
-}
-
 /* The i-th value of a field; NULL after the last. */
 static const void *
 value_at(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f, size_t i)
@@ -57,7 +37,7 @@ value_at(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f, size_t i)
 
 	if (f->label == PROTOBUF_C_LABEL_REPEATED)
 		return i < *(const size_t *)quantifier
-			   ? *(const char *const *)value + i * value_size(f->type)
+			   ? *(const char *const *)value + i * message_element_size(f->type)
 			   : NULL;
 	if ((f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) && *(const uint32_t *)quantifier != f->id)
 		return NULL;
@@ -83,7 +63,8 @@ is_default(const ProtobufCFieldDescriptor *f, const void *value)
 
 	if (f->type == PROTOBUF_C_TYPE_STRING)
 		return str_empty(as_text(value));
-	return f->type != PROTOBUF_C_TYPE_ENUM && memcmp(value, zeros, value_size(f->type)) == 0;
+	return f->type != PROTOBUF_C_TYPE_ENUM &&
+	       memcmp(value, zeros, message_element_size(f->type)) == 0;
 }
 
 /* ---- requests ---- */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/message_bytes.h"
 #include "mgmt/mgmt.pb-c.h"
 
 #define QUERY_SPACE 0x01U /* a bit of query_mask */
@@ -53,10 +54,9 @@ srv_request_init(struct srv_request *r, const ProtobufCMessage *message)
 	r->kind = srv_call_kind_of(message);
 	if (r->kind == SRV_CALL_TARGETS)
 		r->rank = ((const Mgmt__PoolQueryTargetReq *)message)->rank;
-	r->packed = malloc(protobuf_c_message_get_packed_size(message) + 1);
+	r->packed = message_pack(message, &r->size);
 	if (r->packed == NULL)
 		return -ENOMEM;
-	r->size    = protobuf_c_message_pack(message, r->packed);
 	r->message = protobuf_c_message_unpack(message->descriptor, NULL, r->size, r->packed);
 	if (r->message != NULL)
 		return 0;
