@@ -11,6 +11,7 @@
 #include "common/name_list.h"
 #include "health/health_private.h"
 #include "health/pool_fixes.h"
+#include "health/rank_sets.h"
 
 #define RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
 
@@ -115,24 +116,15 @@ find_shortage(struct health_run *run, const Health__Pool *pool, const struct ran
 	return ret->remaining < ret->class.width;
 }
 
-static void
-add_ranks(struct health_run *run, struct rank_set *set, const char *text)
-{
-	RANKS(ranks);
-	int r = rank_set_parse(&ranks, text, NULL) ?: rank_set_merge(set, &ranks);
-
-	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
-}
-
 /* A rank keeps its share until that is rebuilt elsewhere. Until then the pool is degraded. */
 static void
 find_kept(struct health_run *run, const Health__PoolStatus *status, struct rank_set *ret)
 {
 	health_note_error(run, health_used_ranks(status, ret));
 	if (status->degraded)
-		add_ranks(run, ret,
-			  status->has_unrebuilt_ranks ? status->unrebuilt_ranks
-						      : status->disabled_ranks);
+		health_note_error(run, health_ranks_add(ret, status->has_unrebuilt_ranks
+								 ? status->unrebuilt_ranks
+								 : status->disabled_ranks));
 }
 
 bool
@@ -161,7 +153,7 @@ health_class_would_be_short(struct health_run *run, const Health__Pool *pool,
 	if (!health_ranks_meet(leaving, &all))
 		return false;
 	if (pool->history != NULL)
-		add_ranks(run, &draining, pool->history->drained_ranks);
+		health_note_error(run, health_ranks_add(&draining, pool->history->drained_ranks));
 	health_note_error(run, health_used_ranks(pool->status, &kept)
 				   ?: health_ranks_remove(&kept, leaving)
 				   ?: health_ranks_remove(&kept, &draining)
@@ -199,7 +191,7 @@ can_reintegrate(struct health_run *run, const Health__Pool *pool, const struct r
 		if (rank == NULL || !health_rank_is_up(run, rank))
 			return false;
 	}
-	add_ranks(run, &drained, pool->history->drained_ranks);
+	health_note_error(run, health_ranks_add(&drained, pool->history->drained_ranks));
 	return health_ranks_within(ranks, &drained) &&
 	       (!rank_set_has(ranks, status->leader) ||
 		health_return_verdict(run->facts, pool, status->leader) == HEALTH_GATE_GO);

@@ -4,15 +4,6 @@
 #include "common/str.h"
 #include "health/rank_sets.h"
 
-static int
-add_text(struct rank_set *set, const char *text)
-{
-	_cleanup_(rank_set_fini) struct rank_set more = RANK_SET_INIT;
-	int                                      r    = rank_set_parse(&more, text, NULL);
-
-	return r == 0 ? rank_set_merge(set, &more) : r == -ENOMEM ? r : -EBADMSG;
-}
-
 int
 health_find_blocked_targets(const Health__HostFacts *host, uint32_t rank,
 			    struct health_blocked_targets *ret)
@@ -28,11 +19,11 @@ health_find_blocked_targets(const Health__HostFacts *host, uint32_t rank,
 		if (all || (!ret->all && !str_empty(device->targets)))
 			ret->device = device;
 		ret->all |= all;
-		r = add_text(&ret->faulty, device->targets);
+		r = health_ranks_add(&ret->faulty, device->targets);
 	}
 	for (size_t i = 0; r == 0 && host != NULL && i < host->n_unopened_targets; i++)
 		if (host->unopened_targets[i]->rank == rank)
-			r = add_text(&ret->unopened, host->unopened_targets[i]->targets);
+			r = health_ranks_add(&ret->unopened, host->unopened_targets[i]->targets);
 	return r ?: health_ranks_remove(&ret->unopened, &ret->faulty);
 }
 

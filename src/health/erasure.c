@@ -11,6 +11,7 @@
 #include "common/escape.h"
 #include "health/closed_containers.h"
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 
 #define RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
 
@@ -25,14 +26,6 @@ health_erasure_verdict_fini(struct health_erasure_verdict *v)
 	rank_set_fini(&v->ranks);
 }
 
-static int
-parse(struct rank_set *set, const char *text)
-{
-	int r = rank_set_parse(set, text, NULL);
-
-	return r == 0 || r == -ENOMEM ? r : -EBADMSG;
-}
-
 /* 1 if the failure has any of the ranks, 0, or an error. */
 static int
 has_failed(const Health__PoolFailure *failure, const struct rank_set *ranks)
@@ -41,7 +34,7 @@ has_failed(const Health__PoolFailure *failure, const struct rank_set *ranks)
 
 	if (failure == NULL)
 		return 0;
-	return parse(&failed, failure->ranks) ?: health_ranks_meet(&failed, ranks);
+	return health_ranks_parse(&failed, failure->ranks) ?: health_ranks_meet(&failed, ranks);
 }
 
 static bool
@@ -74,8 +67,8 @@ is_recorded(const Health__PoolHistory *history, const struct rank_set *unrebuilt
 
 	if (history == NULL)
 		return 0;
-	return parse(&excluded, history->excluded_ranks)
-		   ?: parse(&known, history->unrebuilt_ranks)
+	return health_ranks_parse(&excluded, history->excluded_ranks)
+		   ?: health_ranks_parse(&known, history->unrebuilt_ranks)
 		   ?: (health_ranks_within(unrebuilt, &excluded) &&
 		       health_ranks_within(unrebuilt, &known));
 }
@@ -104,8 +97,8 @@ judge_map(const struct health_erasure *x, struct health_erasure_verdict *v)
 
 	if (status == NULL || !status->has_rd_fac || !status->degraded)
 		return 0;
-	r = parse(&unrebuilt,
-		  status->has_unrebuilt_ranks ? status->unrebuilt_ranks : status->disabled_ranks);
+	r = health_ranks_parse(&unrebuilt, status->has_unrebuilt_ranks ? status->unrebuilt_ranks
+								       : status->disabled_ranks);
 	if (r < 0 || rank_set_empty(&unrebuilt))
 		return r;
 	r = health_used_ranks(status, &used)
@@ -141,7 +134,7 @@ may_have_exceeded(const struct health_erasure *x, const struct rank_set *exclude
 	const Health__PoolHistory *history = x->pool->history;
 	size_t                     n       = 0;
 	int r = rank_set_copy(&unknown, excluded)
-		    ?: parse(&known, history->excluded_ranks)
+		    ?: health_ranks_parse(&known, history->excluded_ranks)
 		    ?: health_ranks_remove(&unknown, &known)
 		    ?: health_count_domains(&unknown, x->domain_of, x->arg, &n);
 
@@ -171,7 +164,8 @@ health_judge_erasure(const struct health_erasure *x, struct health_erasure_verdi
 		ret->risk = moves_no_data(status) ? HEALTH_ERASURE_UNMOVED : HEALTH_ERASURE_SAFE;
 		return rank_set_copy(&ret->ranks, x->ranks);
 	}
-	r = parse(&excluded, status != NULL ? status->disabled_ranks : history->excluded_ranks)
+	r = health_ranks_parse(&excluded,
+			       status != NULL ? status->disabled_ranks : history->excluded_ranks)
 		?: rank_set_intersect(&excluded, x->ranks, &ret->ranks);
 	if (r < 0 || rank_set_empty(&ret->ranks))
 		return r;

@@ -2,6 +2,7 @@
 #include "health/pool_history.h"
 
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 #include "health/releases.h"
 
 struct view {
@@ -17,14 +18,6 @@ view_fini(struct view *view)
 	rank_set_fini(&view->unrebuilt);
 	rank_set_fini(&view->returning);
 	rank_set_fini(&view->unadded);
-}
-
-static int
-parse(struct rank_set *set, const char *text)
-{
-	int r = rank_set_parse(set, text, NULL);
-
-	return r == 0 || r == -ENOMEM ? r : -EBADMSG;
 }
 
 static int
@@ -56,7 +49,7 @@ note(Health__PoolFailure **slot, const struct rank_set *ranks, size_t domains,
 	(*slot)->time_ms = o->time_ms;
 	(*slot)->domains = MAX((*slot)->domains, (uint32_t)domains);
 	(*slot)->rd_fac  = o->status->rd_fac;
-	return parse(&all, (*slot)->ranks)
+	return health_ranks_parse(&all, (*slot)->ranks)
 		   ?: rank_set_merge(&all, ranks) ?: store(&(*slot)->ranks, &all);
 }
 
@@ -130,8 +123,8 @@ add_returning(const struct view *before, struct view *now)
 static int
 parse_stored(const Health__PoolHistory *history, struct view *ret)
 {
-	int r = parse(&ret->excluded, history->excluded_ranks)
-		    ?: parse(&ret->returning, history->unrebuilt_ranks);
+	int r = health_ranks_parse(&ret->excluded, history->excluded_ranks)
+		    ?: health_ranks_parse(&ret->returning, history->unrebuilt_ranks);
 
 	return r
 		   ?: rank_set_intersect(&ret->returning, &ret->excluded, &ret->unrebuilt)
@@ -164,7 +157,7 @@ note_addition(Health__PoolHistory *history, const struct health_observation *o)
 	if (!a->is_moving && !health_pool_has_move(o->status, true))
 		return 0;
 	a->is_moving = health_pool_has_move(o->status, true);
-	r            = parse(&ranks, a->ranks);
+	r            = health_ranks_parse(&ranks, a->ranks);
 	rank_set_foreach(&ranks, rank)
 	{
 		a->incarnation = MAX(a->incarnation, o->incarnation_of((uint32_t)rank, o->arg));
@@ -178,11 +171,11 @@ health_history_observe(Health__PoolHistory *history, const struct health_observa
 	_cleanup_(view_fini) struct view         before = {0}, now = {0};
 	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
 	int r = parse_stored(history, &before)
-		    ?: parse(&drained, history->drained_ranks)
-		    ?: parse(&now.excluded, o->status->disabled_ranks)
-		    ?: parse(&now.unadded, o->status->new_ranks)
+		    ?: health_ranks_parse(&drained, history->drained_ranks)
+		    ?: health_ranks_parse(&now.excluded, o->status->disabled_ranks)
+		    ?: health_ranks_parse(&now.unadded, o->status->new_ranks)
 		    ?: rank_set_merge(&now.excluded, &now.unadded)
-		    ?: parse(&now.unrebuilt, o->status->unrebuilt_ranks);
+		    ?: health_ranks_parse(&now.unrebuilt, o->status->unrebuilt_ranks);
 
 	if (r == 0)
 		r = note_seen(history, &before, &now, o)
@@ -204,7 +197,7 @@ static int
 set_rank(char **field, uint32_t rank, bool is_in)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	int                                      r     = parse(&ranks, *field);
+	int                                      r     = health_ranks_parse(&ranks, *field);
 
 	if (r == 0)
 		r = is_in ? rank_set_add(&ranks, rank) : rank_set_del(&ranks, rank);
@@ -228,8 +221,8 @@ health_history_drained_by_command(const Health__PoolHistory *history, struct ran
 {
 	_cleanup_(rank_set_fini) struct rank_set others = RANK_SET_INIT;
 
-	return parse(ret, history->drained_ranks)
-		   ?: parse(&others, history->maintenance_ranks) ?: health_ranks_remove(ret, &others);
+	return health_ranks_parse(ret, history->drained_ranks)
+		   ?: health_ranks_parse(&others, history->maintenance_ranks) ?: health_ranks_remove(ret, &others);
 }
 
 int
@@ -257,7 +250,7 @@ health_history_add_extension(Health__PoolHistory *history, const struct rank_set
 			return -ENOMEM;
 		health__pool_addition__init(a);
 	}
-	r = parse(&before, a->ranks) ?: parse(&known, a->earlier_ranks);
+	r = health_ranks_parse(&before, a->ranks) ?: health_ranks_parse(&known, a->earlier_ranks);
 	for (uint64_t rank = 0; r == 0 && rank_set_next(&before, &rank); rank++)
 		if (rank_set_has(used, (uint32_t)rank) &&
 		    incarnation_of((uint32_t)rank, arg) <= a->incarnation)

@@ -6,24 +6,16 @@
 
 #define RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
 
-static int
-parse(struct rank_set *set, const char *text)
-{
-	int r = rank_set_parse(set, text, NULL);
-
-	return r == 0 || r == -ENOMEM ? r : -EBADMSG;
-}
-
 int
 health_whole_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 {
-	return parse(ret, status->enabled_ranks);
+	return health_ranks_parse(ret, status->enabled_ranks);
 }
 
 int
 health_new_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 {
-	return parse(ret, status->new_ranks);
+	return health_ranks_parse(ret, status->new_ranks);
 }
 
 /* The ranks that total_targets counts. */
@@ -33,7 +25,7 @@ counted_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 	RANKS(disabled);
 
 	return health_whole_ranks(status, ret)
-		   ?: parse(&disabled, status->disabled_ranks) ?: rank_set_merge(ret, &disabled);
+		   ?: health_ranks_parse(&disabled, status->disabled_ranks) ?: rank_set_merge(ret, &disabled);
 }
 
 int
@@ -50,9 +42,10 @@ health_used_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 {
 	RANKS(partial);
 	uint64_t n_partial, n_out;
-	int      r = health_whole_ranks(status, ret)
-			 ?: parse(&partial, status->has_partial_ranks ? status->partial_ranks
-								      : status->disabled_ranks);
+	int      r =
+            health_whole_ranks(status, ret)
+		     ?: health_ranks_parse(&partial, status->has_partial_ranks ? status->partial_ranks
+									       : status->disabled_ranks);
 
 	if (r < 0)
 		return r;
@@ -83,7 +76,7 @@ health_out_among(const Health__PoolStatus *status, const struct rank_set *ranks,
 	RANKS(used);
 
 	rank_set_fini(ret);
-	return parse(&disabled, status->disabled_ranks)
+	return health_ranks_parse(&disabled, status->disabled_ranks)
 		   ?: rank_set_intersect(&disabled, ranks, ret)
 		   ?: health_used_ranks(status, &used) ?: health_ranks_remove(ret, &used);
 }
@@ -133,7 +126,7 @@ health_out_targets(const Health__PoolStatus *status, uint32_t rank, struct rank_
 		return r;
 	if (n == 0 || (partial == NULL && rank_set_has(&used, rank)))
 		return -ENODATA;
-	return parse(&in_use, partial ?: "")
+	return health_ranks_parse(&in_use, partial ?: "")
 		   ?: rank_set_add_range(ret, 0, n - 1) ?: health_ranks_remove(ret, &in_use);
 }
 
@@ -143,7 +136,7 @@ health_max_targets_out(const Health__PoolStatus *status, uint32_t rank)
 {
 	RANKS(disabled);
 
-	if (parse(&disabled, status->disabled_ranks) < 0)
+	if (health_ranks_parse(&disabled, status->disabled_ranks) < 0)
 		return UINT32_MAX;
 	return rank_set_has(&disabled, rank) ? status->disabled_targets : 0;
 }
@@ -154,8 +147,8 @@ health_blocking_ranks(const Health__PoolStatus *status, health_rank_runs_fn runs
 {
 	RANKS(used);
 	RANKS(disabled);
-	int r = parse(ret, status->dead_ranks)
-		    ?: health_whole_ranks(status, &used) ?: parse(&disabled, status->disabled_ranks);
+	int r = health_ranks_parse(ret, status->dead_ranks)
+		    ?: health_whole_ranks(status, &used) ?: health_ranks_parse(&disabled, status->disabled_ranks);
 
 	/* Of several disabled ranks, any may be new. */
 	if (r == 0 && rank_set_count(&disabled) == 1 && status->disabled_targets > 0 &&

@@ -7,6 +7,9 @@
 typedef const char *(*health_domain_fn)(uint32_t rank, const void *arg);
 
 bool health_ranks_meet(const struct rank_set *set, const struct rank_set *other);
+/* A text of the facts, such as "0-3". The first replaces *set, the second adds to it. -EBADMSG, -ENOMEM. */
+int health_ranks_parse(struct rank_set *set, const char *text);
+int health_ranks_add(struct rank_set *set, const char *text);
 
 /* Both return 0 or -ENOMEM. */
 int health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,

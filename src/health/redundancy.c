@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 
 struct domains {
 	VEC(const char *) names;
@@ -201,14 +202,6 @@ health_domains_up_to(struct health_run *run, const Health__Pool *pool, const str
 	return count;
 }
 
-static void
-parse_ranks(struct health_run *run, struct rank_set *set, const char *text)
-{
-	int r = rank_set_parse(set, text, NULL);
-
-	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
-}
-
 /* The embedded engine notices an empty rank itself, and reports its values as lost. */
 static void
 find_missing_shards(struct health_pool_loss *loss, struct health_run *run, const Health__Pool *pool,
@@ -218,8 +211,8 @@ find_missing_shards(struct health_pool_loss *loss, struct health_run *run, const
 
 	if (pool->status->single_copy)
 		return;
-	parse_ranks(run, &absent, pool->ranks_without_directory);
-	parse_ranks(run, &failed, pool->ranks_not_started);
+	health_note_error(run, health_ranks_parse(&absent, pool->ranks_without_directory));
+	health_note_error(run, health_ranks_parse(&failed, pool->ranks_not_started));
 	select_ranks(run, in_use, &absent, true, &loss->no_shard);
 	select_ranks(run, in_use, &failed, true, &loss->no_shard);
 	health_note_error(run, rank_set_merge(&loss->down, &loss->no_shard));
@@ -273,12 +266,13 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 		return;
 	assert(shared->stop == stop);
 	health_note_error(run, health_used_ranks(status, &in_use));
-	parse_ranks(run, &loss->disabled, status->disabled_ranks);
-	parse_ranks(run, &dead, status->dead_ranks);
+	health_note_error(run, health_ranks_parse(&loss->disabled, status->disabled_ranks));
+	health_note_error(run, health_ranks_parse(&dead, status->dead_ranks));
 	if (status->degraded)
-		parse_ranks(run, &loss->unrebuilt,
-			    status->has_unrebuilt_ranks ? status->unrebuilt_ranks
-							: status->disabled_ranks);
+		health_note_error(
+		    run, health_ranks_parse(&loss->unrebuilt, status->has_unrebuilt_ranks
+								  ? status->unrebuilt_ranks
+								  : status->disabled_ranks));
 	select_ranks(run, &in_use, &shared->up, false, &loss->down);
 	select_ranks(run, &in_use, &dead, true, &loss->down);
 	find_missing_shards(loss, run, pool, &in_use);
@@ -317,7 +311,8 @@ health_find_needed_ranks(struct health_run *run, const Health__Pool *pool, struc
 	if (!was_degraded(run, pool))
 		return;
 	if (pool->history != NULL)
-		parse_ranks(run, &excluded, pool->history->excluded_ranks);
+		health_note_error(run,
+				  health_ranks_parse(&excluded, pool->history->excluded_ranks));
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
 		const Health__Rank *rank = run->facts->ranks[i];
 
@@ -358,7 +353,7 @@ health_doubtful_ranks(struct health_run *run, const Health__Pool *pool,
 	_cleanup_(rank_set_fini) struct rank_set dead = RANK_SET_INIT;
 
 	if (pool->status != NULL)
-		parse_ranks(run, &dead, pool->status->dead_ranks);
+		health_note_error(run, health_ranks_parse(&dead, pool->status->dead_ranks));
 	for (uint64_t number = 0; rank_set_next(ranks, &number); number++) {
 		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
 
@@ -380,7 +375,8 @@ health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
 	if (pool->status != NULL)
 		count_data_loss(loss, run, pool, stop);
 	if (pool->status == NULL || !pool->status->single_copy)
-		parse_ranks(run, &loss->no_replica, pool->ranks_without_replica);
+		health_note_error(
+		    run, health_ranks_parse(&loss->no_replica, pool->ranks_without_replica));
 	for (size_t i = 0; i < pool->n_service_ranks; i++) {
 		uint32_t rank = pool->service_ranks[i];
 
@@ -414,6 +410,22 @@ health_ranks_meet(const struct rank_set *set, const struct rank_set *other)
 			return true;
 	}
 	return false;
+}
+
+int
+health_ranks_parse(struct rank_set *set, const char *text)
+{
+	int r = rank_set_parse(set, text, NULL);
+
+	return r == 0 || r == -ENOMEM ? r : -EBADMSG;
+}
+
+int
+health_ranks_add(struct rank_set *set, const char *text)
+{
+	_cleanup_(rank_set_fini) struct rank_set more = RANK_SET_INIT;
+
+	return health_ranks_parse(&more, text) ?: rank_set_merge(set, &more);
 }
 
 int

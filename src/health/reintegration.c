@@ -5,6 +5,7 @@
  */
 #include "health/closed_containers.h"
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 
 #define PAIRS_MAX 32768 /* of a pool and a rank, that the server accepts in one command */
 #define CHECK_ALL_POOLS                                                                            \
@@ -51,15 +52,6 @@ all_pools_answered(const Health__SystemFacts *facts)
 	return true;
 }
 
-static void
-add_ranks(struct health_run *run, struct rank_set *set, const char *text)
-{
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	int r = rank_set_parse(&ranks, text, NULL) ?: rank_set_merge(set, &ranks);
-
-	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
-}
-
 /* Adds the ranks that the command would return to the pool, although nothing advises that. */
 static void
 add_unadvised(struct health_run *run, const Health__Pool *pool, const struct rank_set *advised,
@@ -67,10 +59,11 @@ add_unadvised(struct health_run *run, const Health__Pool *pool, const struct ran
 {
 	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT;
 
-	add_ranks(run, &out, pool->status->disabled_ranks);
-	add_ranks(run, &out, pool->status->new_ranks); /* it would fail for these */
+	health_note_error(run, health_ranks_add(&out, pool->status->disabled_ranks));
+	health_note_error(
+	    run, health_ranks_add(&out, pool->status->new_ranks)); /* it would fail for these */
 	if (pool->history != NULL) /* a drain that runs has not disabled them yet */
-		add_ranks(run, &out, pool->history->drained_ranks);
+		health_note_error(run, health_ranks_add(&out, pool->history->drained_ranks));
 	health_note_error(run,
 			  health_ranks_remove(&out, advised) ?: rank_set_merge(unadvised, &out));
 }

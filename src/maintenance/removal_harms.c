@@ -1,15 +1,8 @@
 /* The reasons against a removal that concern the pools after it. They are judged once, before the drain. */
+#include "health/rank_sets.h"
 #include "maintenance/stop_private.h"
 
 #define RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
-
-static void
-parse(struct health_run *run, struct rank_set *set, const char *text)
-{
-	int r = rank_set_parse(set, text, NULL);
-
-	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
-}
 
 /* Those of the removals that are under way. */
 static void
@@ -21,7 +14,7 @@ find_departing(struct health_run *run, struct rank_set *ret)
 
 		if (!reservation_is_removal(r) || reservation_is_ending(r))
 			continue;
-		parse(run, &ranks, r->ranks);
+		health_note_error(run, health_ranks_parse(&ranks, r->ranks));
 		health_note_error(run, rank_set_merge(ret, &ranks));
 	}
 }
@@ -44,8 +37,8 @@ check_added_ranks(struct health_run *run, const Health__Pool *pool, const struct
 
 	if (addition == NULL || pool->status == NULL || pool->status->single_copy)
 		return;
-	parse(run, &earlier, addition->earlier_ranks);
-	parse(run, &added, addition->ranks);
+	health_note_error(run, health_ranks_parse(&earlier, addition->earlier_ranks));
+	health_note_error(run, health_ranks_parse(&added, addition->ranks));
 	health_note_error(run, health_used_ranks(pool->status, &staying)
 				   ?: health_ranks_remove(&staying, leaving));
 	if (!health_ranks_meet(&earlier, &stop->ranks) || health_ranks_meet(&earlier, &staying))
