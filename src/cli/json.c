@@ -298,18 +298,41 @@ cli_json_set_null(struct cli_json *j, const char *key)
 	cli_json_null(j);
 }
 
-void
-cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, size_t n)
+bool
+cli_json_list(struct cli_json *j, const char *key, size_t n)
 {
 	cli_json_key(j, key);
-	if (n == 0) {
+	if (n == 0)
 		cli_json_null(j);
-		return;
-	}
+	else
+		cli_json_array(j);
+	return n > 0;
+}
+
+void
+cli_json_list_end(struct cli_json *j, size_t n)
+{
+	if (n > 0)
+		cli_json_array_end(j);
+}
+
+void
+cli_json_set_string_array(struct cli_json *j, const char *key, const char *const *v, size_t n)
+{
+	cli_json_key(j, key);
 	cli_json_array(j);
 	for (size_t i = 0; i < n; i++)
 		cli_json_string(j, v[i]);
 	cli_json_array_end(j);
+}
+
+void
+cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, size_t n)
+{
+	if (n == 0)
+		cli_json_set_null(j, key);
+	else
+		cli_json_set_string_array(j, key, v, n);
 }
 
 void

@@ -52,6 +52,11 @@ void cli_json_set_bool(struct cli_json *j, const char *key, bool v);
 void cli_json_set_null(struct cli_json *j, const char *key);
 /* An array of strings, `null` when n is 0. */
 void cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, size_t n);
+/* The same, but `[]` when n is 0. */
+void cli_json_set_string_array(struct cli_json *j, const char *key, const char *const *v, size_t n);
+/* Around the n elements of an array that is `null` when it has none. The first returns n > 0. */
+bool cli_json_list(struct cli_json *j, const char *key, size_t n);
+void cli_json_list_end(struct cli_json *j, size_t n);
 
 /* In a response: it has the key "warnings" also if there is no warning. */
 void cli_json_set_warnings(struct cli_json *j);

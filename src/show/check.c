@@ -315,15 +315,10 @@ show_check_json(struct cli_json *j, const void *data)
 	cli_json_set_string(j, "scan_phase", s->phase);
 	cli_json_set_u64(j, "leader", s->leader);
 	write_pools(j, s);
-	cli_json_key(j, "reports");
-	if (s->n_reports == 0) {
-		cli_json_null(j);
-	} else {
-		cli_json_array(j);
-		for (size_t i = 0; i < s->n_reports; i++)
-			write_report(j, &s->reports[i]);
-		cli_json_array_end(j);
-	}
+	cli_json_list(j, "reports", s->n_reports);
+	for (size_t i = 0; i < s->n_reports; i++)
+		write_report(j, &s->reports[i]);
+	cli_json_list_end(j, s->n_reports);
 	cli_json_object_end(j);
 }
 
@@ -380,18 +375,12 @@ show_check_policies_json(struct cli_json *j, const void *data)
 	add_flags(&flags, p->flags);
 	cli_json_object(j);
 	cli_json_set_string(j, "checker_flags", strbuf_str(&flags));
-	cli_json_key(j, "policies");
-	if (p->n == 0) {
-		cli_json_null(j);
-	} else {
-		cli_json_array(j);
-		for (size_t i = 0; i < p->n; i++) {
-			_cleanup_(freep) char *text =
-			    str_format("%s:%s", p->v[i].kind, p->v[i].action);
+	cli_json_list(j, "policies", p->n);
+	for (size_t i = 0; i < p->n; i++) {
+		_cleanup_(freep) char *text = str_format("%s:%s", p->v[i].kind, p->v[i].action);
 
-			cli_json_string(j, text != NULL ? text : "");
-		}
-		cli_json_array_end(j);
+		cli_json_string(j, text != NULL ? text : "");
 	}
+	cli_json_list_end(j, p->n);
 	cli_json_object_end(j);
 }

@@ -75,11 +75,7 @@ write_fabric(struct cli_json *j, const struct daosctl_host_fabric *h, bool none_
 {
 	cli_json_key(j, "HostFabric");
 	cli_json_object(j);
-	cli_json_key(j, "Interfaces");
-	if (h->n_ifs == 0)
-		cli_json_null(j);
-	else
-		cli_json_array(j);
+	cli_json_list(j, "Interfaces", h->n_ifs);
 	for (size_t i = 0; i < h->n_ifs; i++) {
 		cli_json_object(j);
 		cli_json_set_string(j, "Provider", h->ifs[i].provider);
@@ -89,8 +85,7 @@ write_fabric(struct cli_json *j, const struct daosctl_host_fabric *h, bool none_
 		cli_json_set_u64(j, "NetDevClass", h->ifs[i].net_class);
 		cli_json_object_end(j);
 	}
-	if (h->n_ifs > 0)
-		cli_json_array_end(j);
+	cli_json_list_end(j, h->n_ifs);
 	cli_json_key(j, "Providers");
 	if (h->n_providers == 0 && none_is_null) {
 		cli_json_null(j);

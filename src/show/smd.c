@@ -145,15 +145,10 @@ void
 show_smd_info_json(struct cli_json *j, const struct daosctl_smd_info *info)
 {
 	cli_json_object(j);
-	cli_json_key(j, "devices");
-	if (info->n_devices == 0) {
-		cli_json_null(j);
-	} else {
-		cli_json_array(j);
-		for (size_t i = 0; i < info->n_devices; i++)
-			show_smd_device_json(j, &info->devices[i]);
-		cli_json_array_end(j);
-	}
+	cli_json_list(j, "devices", info->n_devices);
+	for (size_t i = 0; i < info->n_devices; i++)
+		show_smd_device_json(j, &info->devices[i]);
+	cli_json_list_end(j, info->n_devices);
 	cli_json_key(j, "pools");
 	if (!info->is_query) {
 		cli_json_null(j);

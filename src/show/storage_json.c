@@ -10,18 +10,6 @@
 
 #define FIRST_NEW_HEALTH_FIELD 54 /* the number after the last one of DAOS 2.8 */
 
-/* Opens an array, or writes null for an empty list and returns false. */
-static bool
-open_list(struct cli_json *j, const char *key, size_t n)
-{
-	cli_json_key(j, key);
-	if (n == 0)
-		cli_json_null(j);
-	else
-		cli_json_array(j);
-	return n > 0;
-}
-
 static void
 write_health(struct cli_json *j, const struct daosctl_nvme_health *h)
 {
@@ -49,7 +37,7 @@ show_nvme_device_json(struct cli_json *j, const struct daosctl_nvme_device *d)
 		write_health(j, d->health);
 	else
 		cli_json_null(j);
-	if (open_list(j, "namespaces", d->n_namespaces)) {
+	if (cli_json_list(j, "namespaces", d->n_namespaces)) {
 		for (size_t i = 0; i < d->n_namespaces; i++) {
 			cli_json_object(j);
 			cli_json_set_u64(j, "id", d->namespaces[i].id);
@@ -58,7 +46,7 @@ show_nvme_device_json(struct cli_json *j, const struct daosctl_nvme_device *d)
 		}
 		cli_json_array_end(j);
 	}
-	if (open_list(j, "smd_devices", d->n_smd_devices)) {
+	if (cli_json_list(j, "smd_devices", d->n_smd_devices)) {
 		for (size_t i = 0; i < d->n_smd_devices; i++)
 			show_smd_device_json(j, &d->smd_devices[i]);
 		cli_json_array_end(j);
@@ -183,7 +171,7 @@ write_mem(struct cli_json *j, const struct daosctl_mem_info *total,
 	cli_json_set_u64(j, "mem_free_kb", node ? node->mem_free_kb : total->mem_free_kb);
 	cli_json_set_u64(j, "mem_available_kb", node ? 0 : total->mem_available_kb);
 	cli_json_set_u64(j, "mem_used_kb", node ? node->mem_used_kb : 0);
-	if (node == NULL && open_list(j, "numa_nodes", total->n_nodes)) {
+	if (node == NULL && cli_json_list(j, "numa_nodes", total->n_nodes)) {
 		for (size_t i = 0; i < total->n_nodes; i++)
 			write_mem(j, NULL, &total->nodes[i]);
 		cli_json_array_end(j);
@@ -216,19 +204,19 @@ static void
 write_storage(struct cli_json *j, const struct daosctl_storage *s)
 {
 	cli_json_object(j);
-	if (open_list(j, "nvme_devices", s->n_nvme_devices)) {
+	if (cli_json_list(j, "nvme_devices", s->n_nvme_devices)) {
 		show_nvme_devices_json(j, s);
 		cli_json_array_end(j);
 	}
-	if (open_list(j, "scm_modules", s->n_scm_modules)) {
+	if (cli_json_list(j, "scm_modules", s->n_scm_modules)) {
 		show_scm_modules_json(j, s);
 		cli_json_array_end(j);
 	}
-	if (open_list(j, "scm_namespaces", s->n_scm_namespaces)) {
+	if (cli_json_list(j, "scm_namespaces", s->n_scm_namespaces)) {
 		show_scm_namespaces_json(j, s);
 		cli_json_array_end(j);
 	}
-	if (open_list(j, "scm_mount_points", s->n_scm_mounts)) {
+	if (cli_json_list(j, "scm_mount_points", s->n_scm_mounts)) {
 		for (size_t i = 0; i < s->n_scm_mounts; i++)
 			write_scm_mount(j, &s->scm_mounts[i]);
 		cli_json_array_end(j);

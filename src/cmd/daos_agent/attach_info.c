@@ -83,23 +83,11 @@ da_server_version(struct cli_call *call, void *args, struct cli_error *e)
 	return 0;
 }
 
-/* An empty list is null. Returns whether an array was opened. */
-static bool
-open_list(struct cli_json *j, const char *key, size_t n)
-{
-	cli_json_key(j, key);
-	if (n == 0)
-		cli_json_null(j);
-	else
-		cli_json_array(j);
-	return n > 0;
-}
-
 static void
 write_ranks(struct cli_json *j, const char *key, Mgmt__GetAttachInfoResp__RankUri *const *ranks,
 	    size_t n)
 {
-	if (!open_list(j, key, n))
+	if (!cli_json_list(j, key, n))
 		return;
 	for (size_t i = 0; i < n; i++) {
 		cli_json_object(j);
@@ -152,14 +140,14 @@ write_attach_info(struct cli_json *j, const void *data)
 	write_ranks(j, "rank_uris", resp->rank_uris, resp->n_rank_uris);
 	write_ranks(j, "secondary_rank_uris", resp->secondary_rank_uris,
 		    resp->n_secondary_rank_uris);
-	if (open_list(j, "ms_ranks", resp->n_ms_ranks)) {
+	if (cli_json_list(j, "ms_ranks", resp->n_ms_ranks)) {
 		for (size_t i = 0; i < resp->n_ms_ranks; i++)
 			cli_json_u64(j, resp->ms_ranks[i]);
 		cli_json_array_end(j);
 	}
 	cli_json_key(j, "client_net_hint");
 	write_hint(j, resp->client_net_hint);
-	if (open_list(j, "secondary_client_net_hints", resp->n_secondary_client_net_hints)) {
+	if (cli_json_list(j, "secondary_client_net_hints", resp->n_secondary_client_net_hints)) {
 		for (size_t i = 0; i < resp->n_secondary_client_net_hints; i++)
 			write_hint(j, resp->secondary_client_net_hints[i]);
 		cli_json_array_end(j);

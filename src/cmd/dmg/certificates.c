@@ -37,11 +37,7 @@ write_hosts(struct cli_json *j, const struct daosctl_host_trust *h)
 	cli_json_array_end(j);
 	cli_json_set_u64(j, "revoked", h->n_revoked);
 	cli_json_set_bool(j, "has_all_revocations", h->has_all_revocations);
-	cli_json_key(j, "problems");
-	cli_json_array(j);
-	for (size_t i = 0; i < h->n_problems; i++)
-		cli_json_string(j, h->problems[i]);
-	cli_json_array_end(j);
+	cli_json_set_string_array(j, "problems", h->problems, h->n_problems);
 	cli_json_object_end(j);
 }
 

@@ -76,9 +76,6 @@ char *dmg_ranks_text(const uint32_t *v, size_t n);
 void dmg_json_ranks(struct cli_json *j, const char *key, const uint32_t *v, size_t n);
 /* An array of the ranks of a set, `0-3`; empty for a text that is none. */
 void dmg_json_rank_set(struct cli_json *j, const char *text);
-/* An array of n elements that is `null` when it has none. */
-void dmg_json_list(struct cli_json *j, const char *key, size_t n);
-void dmg_json_list_end(struct cli_json *j, size_t n);
 
 /* ---- output by host ---- */
 /* Names of earlier days. */

@@ -473,11 +473,9 @@ write_steps(struct cli_json *j, const void *data)
 		cli_json_object(j);
 		cli_json_set_string(j, "fault_domain", plan->steps[i]->fault_domain);
 		cli_json_set_string(j, "ranks", plan->steps[i]->ranks);
-		cli_json_key(j, "hosts");
-		cli_json_array(j);
-		for (size_t k = 0; k < plan->steps[i]->n_addresses; k++)
-			cli_json_string(j, plan->steps[i]->addresses[k]);
-		cli_json_array_end(j);
+		cli_json_set_string_array(j, "hosts",
+					  (const char *const *)plan->steps[i]->addresses,
+					  plan->steps[i]->n_addresses);
 		write_refusal(j, plan->steps[i]->refusal);
 		cli_json_object_end(j);
 	}

@@ -84,10 +84,10 @@ dmg_ranks_text(const uint32_t *v, size_t n)
 void
 dmg_json_ranks(struct cli_json *j, const char *key, const uint32_t *v, size_t n)
 {
-	dmg_json_list(j, key, n);
+	cli_json_list(j, key, n);
 	for (size_t i = 0; i < n; i++)
 		cli_json_u64(j, v[i]);
-	dmg_json_list_end(j, n);
+	cli_json_list_end(j, n);
 }
 
 void
@@ -99,21 +99,4 @@ dmg_json_rank_set(struct cli_json *j, const char *text)
 	cli_json_array(j);
 	rank_set_foreach(&set, rank) cli_json_u64(j, rank);
 	cli_json_array_end(j);
-}
-
-void
-dmg_json_list(struct cli_json *j, const char *key, size_t n)
-{
-	cli_json_key(j, key);
-	if (n == 0)
-		cli_json_null(j);
-	else
-		cli_json_array(j);
-}
-
-void
-dmg_json_list_end(struct cli_json *j, size_t n)
-{
-	if (n > 0)
-		cli_json_array_end(j);
 }

@@ -88,10 +88,10 @@ write_pool(struct cli_json *j, const void *data)
 	cli_json_set_u64(j, "svc_ldr", p->svc_leader);
 	dmg_json_ranks(j, "svc_reps", p->svc_ranks, p->n_svc_ranks);
 	dmg_json_ranks(j, "tgt_ranks", p->ranks, p->n_ranks);
-	dmg_json_list(j, "tier_bytes", p->n_tiers);
+	cli_json_list(j, "tier_bytes", p->n_tiers);
 	for (size_t i = 0; i < p->n_tiers; i++)
 		cli_json_u64(j, p->tier_bytes[i]);
-	dmg_json_list_end(j, p->n_tiers);
+	cli_json_list_end(j, p->n_tiers);
 	cli_json_set_u64(j, "mem_file_bytes", p->mem_file_bytes);
 	cli_json_set_bool(j, "md_on_ssd_active", p->md_on_ssd);
 	cli_json_object_end(j);

@@ -41,11 +41,11 @@ write_list(struct cli_json *j, const void *data)
 
 	cli_json_object(j);
 	cli_json_set_i64(j, "status", 0);
-	dmg_json_list(j, "pools", s->any);
+	cli_json_list(j, "pools", s->any);
 	for (size_t i = 0; i < s->list.n; i++)
 		dmg_json_pool(j, s->list.v[i],
 			      s->overview != NULL ? condition(s, s->list.v[i]) : NULL);
-	dmg_json_list_end(j, s->any);
+	cli_json_list_end(j, s->any);
 	cli_json_object_end(j);
 }
 

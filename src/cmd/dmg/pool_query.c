@@ -64,7 +64,7 @@ write_rebuild(struct cli_json *j, const struct daosctl_pool_rebuild *r)
 static void
 write_tiers(struct cli_json *j, const char *key, const struct daosctl_pool_tier *v, size_t n)
 {
-	dmg_json_list(j, key, n);
+	cli_json_list(j, key, n);
 	for (size_t i = 0; i < n; i++) {
 		cli_json_object(j);
 		cli_json_set_u64(j, "total", v[i].total);
@@ -75,7 +75,7 @@ write_tiers(struct cli_json *j, const char *key, const struct daosctl_pool_tier 
 		cli_json_set_string(j, "media_type", v[i].media);
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, n);
+	cli_json_list_end(j, n);
 }
 
 static void
@@ -104,7 +104,7 @@ write_usage(struct cli_json *j, const struct daosctl_pool *p)
 
 	if (p->n_tiers == 0)
 		return;
-	dmg_json_list(j, "usage", p->n_tiers);
+	cli_json_list(j, "usage", p->n_tiers);
 	for (size_t i = 0; i < p->n_tiers; i++) {
 		dmg_tier_name(&p->tiers[i], name);
 		cli_json_object(j);
@@ -114,7 +114,7 @@ write_usage(struct cli_json *j, const struct daosctl_pool *p)
 		cli_json_set_u64(j, "imbalance", p->tiers[i].imbalance);
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, p->n_tiers);
+	cli_json_list_end(j, p->n_tiers);
 }
 
 void
@@ -371,7 +371,7 @@ write_targets(struct cli_json *j, const void *data)
 
 	cli_json_object(j);
 	cli_json_set_i64(j, "status", 0);
-	dmg_json_list(j, "Infos", t->n);
+	cli_json_list(j, "Infos", t->n);
 	for (size_t i = 0; i < t->n; i++) {
 		cli_json_object(j);
 		cli_json_set_string(j, "target_state", t->v[i].state);
@@ -380,7 +380,7 @@ write_targets(struct cli_json *j, const void *data)
 		cli_json_set_bool(j, "md_on_ssd_active", false);
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, t->n);
+	cli_json_list_end(j, t->n);
 	cli_json_object_end(j);
 }
 

@@ -101,11 +101,7 @@ write_set(struct cli_json *j, const char *key, const struct daosctl_value_set *s
 	cli_json_object(j);
 	cli_json_key(j, "ranks");
 	dmg_json_rank_set(j, set->ranks);
-	cli_json_key(j, "containers");
-	cli_json_array(j);
-	for (size_t i = 0; i < set->n_containers; i++)
-		cli_json_string(j, set->containers[i]);
-	cli_json_array_end(j);
+	cli_json_set_string_array(j, "containers", set->containers, set->n_containers);
 	cli_json_set_u64(j, "container_count", set->container_count);
 	cli_json_object_end(j);
 }

@@ -31,14 +31,14 @@ failed(struct cli_error *e, int r, const struct daosctl_error *error, const char
 static void
 write_responses(struct cli_json *j, const struct daosctl_pool_results *r)
 {
-	dmg_json_list(j, "responses", r->n);
+	cli_json_list(j, "responses", r->n);
 	for (size_t i = 0; i < r->n;) {
 		cli_json_object(j);
 		cli_json_set_string(j, "id", r->v[i].pool);
 		i = dmg_json_pool_ranks(j, r, i);
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, r->n);
+	cli_json_list_end(j, r->n);
 }
 
 static void
@@ -155,7 +155,7 @@ write_rebuild(struct cli_json *j, const void *data)
 	const struct daosctl_pool_results *r = data;
 
 	cli_json_object(j);
-	dmg_json_list(j, "results", r->n);
+	cli_json_list(j, "results", r->n);
 	for (size_t i = 0; i < r->n; i++) {
 		cli_json_object(j);
 		cli_json_set_string(j, "id", r->v[i].pool);
@@ -164,7 +164,7 @@ write_rebuild(struct cli_json *j, const void *data)
 		cli_json_set_string(j, "msg", r->v[i].msg);
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, r->n);
+	cli_json_list_end(j, r->n);
 	cli_json_object_end(j);
 }
 
@@ -330,7 +330,7 @@ write_cleanup(struct cli_json *j, const void *data)
 	const struct daosctl_pool_results *r = data;
 
 	cli_json_object(j);
-	dmg_json_list(j, "results", r->n);
+	cli_json_list(j, "results", r->n);
 	for (size_t i = 0; i < r->n; i++) {
 		cli_json_object(j);
 		cli_json_set_i64(j, "status", r->v[i].status);
@@ -339,7 +339,7 @@ write_cleanup(struct cli_json *j, const void *data)
 		cli_json_set_u64(j, "count", r->v[i].count);
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, r->n);
+	cli_json_list_end(j, r->n);
 	cli_json_object_end(j);
 }
 

@@ -23,7 +23,7 @@ write_replicas(struct cli_json *j, const void *data)
 	const struct daosctl_replica_list_resp *r = data;
 
 	cli_json_object(j);
-	dmg_json_list(j, "replicas", r->n_replicas);
+	cli_json_list(j, "replicas", r->n_replicas);
 	for (size_t i = 0; i < r->n_replicas; i++) {
 		const struct daosctl_replica *one = &r->replicas[i];
 
@@ -44,7 +44,7 @@ write_replicas(struct cli_json *j, const void *data)
 			cli_json_set_string(j, "generation", daosctl_replica_generation(r, i));
 		cli_json_object_end(j);
 	}
-	dmg_json_list_end(j, r->n_replicas);
+	cli_json_list_end(j, r->n_replicas);
 	cli_json_object_end(j);
 }
 

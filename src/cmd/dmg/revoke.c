@@ -118,24 +118,14 @@ list_revoked(struct cli_call *call, struct cli_error *e)
 /* ---- changes ---- */
 
 static void
-write_hosts(struct cli_json *j, const char *key, const char *const *hosts, size_t n)
-{
-	cli_json_key(j, key);
-	cli_json_array(j);
-	for (size_t i = 0; i < n; i++)
-		cli_json_string(j, hosts[i]);
-	cli_json_array_end(j);
-}
-
-static void
 write_result(struct cli_json *j, const void *data)
 {
 	const struct daosctl_revoke_resp *resp = data;
 
 	cli_json_object(j);
 	cli_json_set_u64(j, "changed", resp->changed);
-	write_hosts(j, "unreached", resp->unreached, resp->n_unreached);
-	write_hosts(j, "unsupported", resp->unsupported, resp->n_unsupported);
+	cli_json_set_string_array(j, "unreached", resp->unreached, resp->n_unreached);
+	cli_json_set_string_array(j, "unsupported", resp->unsupported, resp->n_unsupported);
 	cli_json_object_end(j);
 }
 

@@ -249,15 +249,10 @@ dmg_json_members(struct cli_json *j, const void *data)
 	const struct daosctl_system_query_resp *r = data;
 
 	cli_json_object(j);
-	cli_json_key(j, "members");
-	if (r->n_members == 0) {
-		cli_json_null(j);
-	} else {
-		cli_json_array(j);
-		for (size_t i = 0; i < r->n_members; i++)
-			write_member(j, &r->members[i]);
-		cli_json_array_end(j);
-	}
+	cli_json_list(j, "members", r->n_members);
+	for (size_t i = 0; i < r->n_members; i++)
+		write_member(j, &r->members[i]);
+	cli_json_list_end(j, r->n_members);
 	cli_json_set_strings(j, "providers", r->providers, r->n_providers);
 	cli_json_set_string(j, "sys_self_heal_policy", r->self_heal);
 	cli_json_object_end(j);
