@@ -55,11 +55,8 @@ dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return r;
 	r = daosctl_system_set_address(dmg_control(call), req, &resp, &error);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "system set-address failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "system set-address");
 	escape_addf(&out, "Ranks now at %s: %s\n", resp.address, resp.ranks);
 	if (resp.replica_changed)
 		dmg_add_warning(
@@ -98,11 +95,8 @@ dmg_system_set_uuid(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return cli_error_set(e, r, "%s", f.description);
 	r = daosctl_system_set_uuid(dmg_control(call), rank, a->uuid, &error);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "system set-uuid failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "system set-uuid");
 	escape_addf(&out, "Rank %u now has the UUID %s\n" CHECK_POOLS, rank, a->uuid);
 	return dmg_print_text(call, &out, e);
 }

@@ -89,23 +89,13 @@ read_pools(const struct cli_words *words, struct pools *ret, struct cli_error *e
 
 /* ---- commands that change something ---- */
 
-static int
-finish(struct cli_call *call, const char *done, int r, const struct daosctl_error *error,
-       struct cli_error *e)
-{
-	if (r != 0)
-		return dmg_error(e, r, error);
-	cli_print(call, done);
-	return 0;
-}
-
 int
 dmg_check_enable(struct cli_call *call, void *args, struct cli_error *e)
 {
 	struct daosctl_error error;
 	int                  r = daosctl_check_enable(dmg_control(call), &error);
 
-	return finish(call, "system checker enabled\n", r, &error, e);
+	return dmg_report_success(call, "system checker enabled\n", r, &error, e);
 }
 
 int
@@ -114,7 +104,7 @@ dmg_check_disable(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error error;
 	int                  r = daosctl_check_disable(dmg_control(call), &error);
 
-	return finish(call, "system checker disabled\n", r, &error, e);
+	return dmg_report_success(call, "system checker disabled\n", r, &error, e);
 }
 
 static uint32_t
@@ -152,7 +142,7 @@ dmg_check_start(struct cli_call *call, void *args, struct cli_error *e)
 								  .flags    = flags_of(a),
 								  .policies = a->policies},
 				&error);
-	return finish(call, "system checker started\n", r, &error, e);
+	return dmg_report_success(call, "system checker started\n", r, &error, e);
 }
 
 int
@@ -166,7 +156,7 @@ dmg_check_stop(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return r;
 	r = daosctl_check_stop(dmg_control(call), pools.v, a->pools.n, &error);
-	return finish(call, "system checker stopped\n", r, &error, e);
+	return dmg_report_success(call, "system checker stopped\n", r, &error, e);
 }
 
 int
@@ -188,7 +178,7 @@ dmg_check_set_policy(struct cli_call *call, void *args, struct cli_error *e)
 					  &error);
 	else
 		r = daosctl_check_set_policies(dmg_control(call), a->list, &error);
-	return finish(call, "system checker policies updated\n", r, &error, e);
+	return dmg_report_success(call, "system checker policies updated\n", r, &error, e);
 }
 
 /* The number of the chosen repair of a finding. */
@@ -230,7 +220,7 @@ dmg_check_repair(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return r;
 	r = daosctl_check_repair(dmg_control(call), a->seq, action, &error);
-	return finish(call, "Repair request sent\n", r, &error, e);
+	return dmg_report_success(call, "Repair request sent\n", r, &error, e);
 }
 
 /* ---- commands that show something ---- */

@@ -40,6 +40,8 @@ struct daosctl *dmg_control(const struct cli_call *call);
 const char *dmg_session_cache_dir(void);
 /* From an error of the control library. Returns r. */
 int dmg_error(struct cli_error *e, int r, const struct daosctl_error *from);
+/* The same behind "WHAT failed". `from` is NULL if *e is set already. Returns r. */
+int dmg_failed(struct cli_error *e, int r, const struct daosctl_error *from, const char *what);
 /* Error `--KEY may not be mixed with --OTHER`. */
 int dmg_incompatible(struct cli_error *e, const char *key, const char *other);
 
@@ -66,6 +68,9 @@ bool  dmg_has_host_name(const char *address);
 void  dmg_host_name_cell(struct cli_table *t, size_t column, const char *address);
 /* Prints a text, or fails when it ran out of memory. */
 int dmg_print_text(const struct cli_call *call, const struct strbuf *text, struct cli_error *e);
+/* Ends a command that prints only `line`, and only if r is 0. */
+int dmg_report_success(struct cli_call *call, const char *line, int r,
+		       const struct daosctl_error *error, struct cli_error *e);
 /* Adds a line to a command's text. With --json, which prints no text, it becomes a warning. */
 void dmg_add_warning(const struct cli_call *call, struct strbuf *out, const char *text);
 /* `1.6 TB` in one of some buffers that are used in turn: for up to eight sizes of one text. */

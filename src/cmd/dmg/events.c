@@ -289,9 +289,7 @@ ignore_progress(uint64_t elapsed_ms, const char *trouble, void *arg)
 static int
 fail(struct cli_error *e, int r, const struct daosctl_error *error)
 {
-	(void)dmg_error(e, r, error);
-	cli_error_wrap(e, "system events failed");
-	return r;
+	return dmg_failed(e, r, error, "system events");
 }
 
 /* An unknown id or host gets only a notice: it may be of a newer release, or a former host. */

@@ -202,15 +202,6 @@ add_report(struct strbuf *out, const struct daosctl_health_report *report, bool 
 }
 
 static int
-request_failed(const struct cli_call *call, int r, const struct daosctl_error *error,
-	       struct cli_error *e)
-{
-	(void)dmg_error(e, r, error);
-	cli_error_wrap(e, "%s failed", call->command->path);
-	return r;
-}
-
-static int
 print_change(struct cli_call *call, const struct daosctl_health_report *report, const char *text,
 	     struct cli_error *e)
 {
@@ -241,7 +232,7 @@ ask_health(struct cli_call *call, const struct dmg_health_args *a,
 	struct daosctl_error      error;
 	int r = ctl_system_health(dmg_control(call), &req, purpose, ret, &error);
 
-	return r < 0 ? request_failed(call, r, &error, e) : 0;
+	return r < 0 ? dmg_failed(e, r, &error, call->command->path) : 0;
 }
 
 /* Runs until the process is interrupted or its output is closed. */
@@ -362,7 +353,7 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	r = daosctl_system_ok_to_stop(dmg_control(call), a->hosts, &report, &error);
 	if (r < 0)
-		return request_failed(call, r, &error, e);
+		return dmg_failed(e, r, &error, call->command->path);
 	if (a->strict && report.n_problems > 0)
 		report.status = DAOSCTL_HEALTH_ERROR;
 	add_answer(&out, &report, a->hosts);
@@ -420,11 +411,11 @@ dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e)
 	r = ctl_pools_acknowledge(dmg_control(call), a->all ? NULL : a->pools.v, a->pools.n,
 				  &result, &error);
 	if (result == NULL)
-		return request_failed(call, r, &error, e);
+		return dmg_failed(e, r, &error, call->command->path);
 	describe_acknowledged((const Admin__AcknowledgedPools *)result, a->all, &out);
 	printed = dmg_print_text(call, &out, e);
 	if (r != 0 && printed == 0)
-		(void)request_failed(call, r, &error, e);
+		(void)dmg_failed(e, r, &error, call->command->path);
 	cli_print_envelope(call, show_message_json, result, e);
 	return printed ?: r;
 }

@@ -70,6 +70,15 @@ dmg_error(struct cli_error *e, int r, const struct daosctl_error *from)
 }
 
 int
+dmg_failed(struct cli_error *e, int r, const struct daosctl_error *from, const char *what)
+{
+	if (from != NULL)
+		(void)dmg_error(e, r, from);
+	cli_error_wrap(e, "%s failed", what);
+	return r;
+}
+
+int
 dmg_incompatible(struct cli_error *e, const char *key, const char *other)
 {
 	return cli_error_set(e, -EINVAL, "--%s may not be mixed with --%s", key, other);

@@ -152,14 +152,6 @@ print_warning(const char *text, void *arg)
 	print_line(text, arg);
 }
 
-static int
-failed(const struct cli_call *call, int r, const struct daosctl_error *error, struct cli_error *e)
-{
-	(void)dmg_error(e, r, error);
-	cli_error_wrap(e, "%s failed", call->command->path);
-	return r;
-}
-
 /* ---- hosts ---- */
 
 struct outcome {
@@ -207,7 +199,7 @@ refused(const struct cli_call *call, const struct daosctl_error *error,
 {
 	struct diag_layout details;
 
-	(void)failed(call, -EBUSY, error, e);
+	(void)dmg_failed(e, -EBUSY, error, call->command->path);
 	cli_error_reword(e, "%s", error->text);
 	for (size_t i = 0; e->cause == NULL && i < reasons->n_problems; i++)
 		e->cause = dmg_cause(reasons->problems[i].summary);
@@ -247,7 +239,7 @@ finish(struct cli_call *call, int r, const struct daosctl_error *error, struct o
 	} else if (r == -EBUSY && o->reasons.n_problems > 0) {
 		r = refused(call, error, &o->reasons, e);
 	} else {
-		r = failed(call, r, error, e);
+		r = dmg_failed(e, r, error, call->command->path);
 	}
 	cli_print_envelope(call, write_outcome, o, e);
 	daosctl_health_report_fini(&o->reasons);
@@ -421,7 +413,7 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	r = daosctl_maintenance_list(dmg_control(call), &list, &error);
 	if (r != 0)
-		return failed(call, r, &error, e);
+		return dmg_failed(e, r, &error, call->command->path);
 	for (size_t i = 0; t != NULL && i < list.n; i++) {
 		const struct daosctl_reservation *row     = &list.v[i];
 		_cleanup_(freep) char            *host    = host_names_text(row->host);
@@ -542,7 +534,7 @@ dmg_maintenance_plan(struct cli_call *call, void *args, struct cli_error *e)
 				     (a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
 				 a->max_hosts ?: 1, &reply, &error);
 	if (r != 0)
-		return failed(call, r, &error, e);
+		return dmg_failed(e, r, &error, call->command->path);
 	plan         = (const Admin__PlanStepsResp *)reply;
 	has_refusals = warn_of_refusals(plan);
 	t            = cli_table_new(titles, ARRAY_SIZE(titles) - !has_refusals);
@@ -592,7 +584,7 @@ restart_failed(const struct cli_call *call, int r, const struct daosctl_error *e
 {
 	size_t len = diag_verdict_length(error->text);
 
-	(void)failed(call, r, error, e);
+	(void)dmg_failed(e, r, error, call->command->path);
 	if (r == -EBUSY) {
 		e->cause = e->cause ?: CAUSE_NOT_SAFE;
 		cli_error_reword(e, "the rolling restart cannot start%s", error->text + len);

@@ -129,9 +129,7 @@ run(struct cli_call *call, enum action action, const struct dmg_mute_args *a, st
 		r = daosctl_system_list_mutes(dmg_control(call), &mutes, &error);
 	if (r == 0)
 		return print_mutes(call, &mutes, action == UNMUTE, e);
-	(void)dmg_error(e, r, &error);
-	cli_error_wrap(e, "%s failed", call->command->path);
-	return r;
+	return dmg_failed(e, r, &error, call->command->path);
 }
 
 int

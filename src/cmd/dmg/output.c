@@ -100,3 +100,13 @@ dmg_json_rank_set(struct cli_json *j, const char *text)
 	rank_set_foreach(&set, rank) cli_json_u64(j, rank);
 	cli_json_array_end(j);
 }
+
+int
+dmg_report_success(struct cli_call *call, const char *line, int r,
+		   const struct daosctl_error *error, struct cli_error *e)
+{
+	if (r != 0)
+		return dmg_error(e, r, error);
+	cli_print(call, line);
+	return 0;
+}

@@ -40,11 +40,8 @@ dmg_pool_import(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return r;
 	r = daosctl_pool_import(dmg_control(call), a->uuid, a->label, label, &error);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "pool import failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "pool import");
 	escape_addf(&out, "Pool %s is listed as %s\n", a->uuid, label);
 	r = dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_label, label, e);

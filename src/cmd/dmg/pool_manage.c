@@ -35,17 +35,6 @@ report(struct cli_call *call, const char *what, const char *good, const char *ba
 	return r == 0 ? 0 : dmg_error(e, r, error);
 }
 
-/* The end of one that speaks of success alone. */
-static int
-report_success(struct cli_call *call, const char *line, int r, const struct daosctl_error *error,
-	       struct cli_error *e)
-{
-	if (r != 0)
-		return dmg_error(e, r, error);
-	cli_print(call, line);
-	return 0;
-}
-
 int
 dmg_pool_destroy(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -179,7 +168,7 @@ dmg_pool_rebuild_start(struct cli_call *call, void *args, struct cli_error *e)
 	int r = daosctl_pool_rebuild(dmg_control(call), a->pool.s, DAOSCTL_REBUILD_START, false,
 				     &error);
 
-	return report_success(call, "Pool-rebuild start request succeeded\n", r, &error, e);
+	return dmg_report_success(call, "Pool-rebuild start request succeeded\n", r, &error, e);
 }
 
 int
@@ -190,7 +179,7 @@ dmg_pool_rebuild_stop(struct cli_call *call, void *args, struct cli_error *e)
 	int r = daosctl_pool_rebuild(dmg_control(call), a->pool.s, DAOSCTL_REBUILD_STOP, a->force,
 				     &error);
 
-	return report_success(call, "Pool-rebuild stop request succeeded\n", r, &error, e);
+	return dmg_report_success(call, "Pool-rebuild stop request succeeded\n", r, &error, e);
 }
 
 /* ---- ranks ---- */

@@ -423,11 +423,8 @@ all_targets(struct cli_call *call, const char *pool, struct rank_set *ret, struc
 				       &(struct daosctl_pool_query_req){
 					   .pool = pool, .health_only = true, .no_self_heal = true},
 				       &p, &error);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "pool query failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "pool query");
 	n = p.total_engines > 0 ? p.total_targets / p.total_engines : 0;
 	daosctl_pool_fini(&p);
 	if (n == 0)

@@ -16,16 +16,6 @@
 #include "pool_values.h"
 #include "pool_wait.h"
 
-/* Ends a command whose request failed. */
-static int
-failed(struct cli_error *e, int r, const struct daosctl_error *error, const char *what)
-{
-	if (error != NULL)
-		(void)dmg_error(e, r, error);
-	cli_error_wrap(e, "%s failed", what);
-	return r;
-}
-
 /* ---- drain and reintegrate ---- */
 
 static void
@@ -111,7 +101,7 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 		r = reintegrate ? preview_reintegration(call, a, e)
 				: dmg_preview_drain(call, filter, a->rebuild.is_wanted, e);
 	if (r != 0)
-		return failed(e, r, NULL, what);
+		return dmg_failed(e, r, NULL, what);
 	if (a->dry_run)
 		return 0;
 	dmg_fold_pool_warnings(call, &warnings);
@@ -124,7 +114,7 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	    &resp, &was_repeated, &error);
 	dmg_print_folded_warnings(call, &warnings);
 	if (r != 0 && (!a->rebuild.is_wanted || strstr(error.text, FOREIGN_NO_POOL_RANKS) == NULL))
-		return failed(e, r, &error, what);
+		return dmg_failed(e, r, &error, what);
 	/*
 	 * The answer has only the pools that this request has changed. It lacks a pool that is still
 	 * taking a rank back, whereas a pool that is still draining one gets the request again.
@@ -132,7 +122,7 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 	wait.unreported = r != 0 || was_repeated || reintegrate ? &filter : NULL;
 	r = show_drain(call, &resp, dmg_await_rebuild(call, &a->rebuild, wait, e), e);
 	daosctl_pool_results_fini(&resp);
-	return r == 0 ? 0 : failed(e, r, NULL, what);
+	return r == 0 ? 0 : dmg_failed(e, r, NULL, what);
 }
 
 int
@@ -302,12 +292,12 @@ rebuild(struct cli_call *call, const struct dmg_rebuild_args *a, enum daosctl_re
 
 	r = daosctl_system_rebuild(dmg_control(call), op, a->force, &resp, &error);
 	if (r != 0)
-		return failed(e, r, &error, call->command->path);
+		return dmg_failed(e, r, &error, call->command->path);
 	r = rebuild_error(call, e, name, &resp);
 	cli_print_envelope(call, write_rebuild, &resp, e);
 	print_rebuild(call, name, a->verbose, &resp);
 	daosctl_pool_results_fini(&resp);
-	return r == 0 ? 0 : failed(e, r, NULL, call->command->path);
+	return r == 0 ? 0 : dmg_failed(e, r, NULL, call->command->path);
 }
 
 int
@@ -408,7 +398,7 @@ dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 				     a->machine);
 	r = daosctl_system_cleanup(dmg_control(call), a->machine, &resp, &error);
 	if (r != 0)
-		return failed(e, r, &error, "system cleanup");
+		return dmg_failed(e, r, &error, "system cleanup");
 	note_no_handles(a->machine, &resp);
 	r = cleanup_error(call, e, &resp);
 	cli_print_envelope(call, write_cleanup, &resp, e);
@@ -416,7 +406,7 @@ dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 	    (r == 0 || a->verbose)) /* what was revoked is told even if the rest failed */
 		r = MIN(print_cleanup(call, a->verbose, &resp, e), r);
 	daosctl_pool_results_fini(&resp);
-	return r == 0 ? 0 : failed(e, r, NULL, "system cleanup");
+	return r == 0 ? 0 : dmg_failed(e, r, NULL, "system cleanup");
 }
 
 /* ---- self-heal ---- */
@@ -435,7 +425,7 @@ dmg_system_self_heal(struct cli_call *call, void *args, struct cli_error *e)
 	int                  r = daosctl_system_self_heal(dmg_control(call), &error);
 
 	if (r != 0)
-		return failed(e, r, &error, "system self-heal eval");
+		return dmg_failed(e, r, &error, "system self-heal eval");
 	cli_print(call, "System self-heal eval request succeeded\n");
 	cli_print_envelope(call, write_nothing, NULL, NULL);
 	return 0;

@@ -73,11 +73,8 @@ dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error                         error;
 	int r = daosctl_replica_list(dmg_control(call), &resp, &error);
 
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "system replica list failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "system replica list");
 	for (size_t i = 0; !named && i < resp.n_replicas; i++)
 		named = dmg_has_host_name(resp.replicas[i].address);
 	t = cli_table_new(titles, ARRAY_SIZE(titles) - !named);
@@ -123,11 +120,8 @@ finish(struct cli_call *call, int r, struct daosctl_replica_change_resp *resp,
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-	if (r != 0) {
-		(void)dmg_error(e, r, error);
-		cli_error_wrap(e, "%s failed", call->command->path);
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, error, call->command->path);
 	strbuf_add(&out, "Replicas: ");
 	for (size_t i = 0; i < resp->n_voters; i++)
 		escape_addf(&out, "%s%s", i == 0 ? "" : ", ", resp->voters[i]);

@@ -39,9 +39,7 @@ const struct cli_word dmg_revoke_words[] = {
 static int
 fail(struct cli_error *e, int r, const struct daosctl_error *error)
 {
-	(void)dmg_error(e, r, error);
-	cli_error_wrap(e, "system revoke failed");
-	return r;
+	return dmg_failed(e, r, error, "system revoke");
 }
 
 /* ---- the list ---- */

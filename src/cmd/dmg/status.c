@@ -159,11 +159,8 @@ dmg_system_status(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error                             error;
 	int r = ctl_overview_read(dmg_control(call), &overview, &error);
 
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "%s failed", call->command->path);
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, call->command->path);
 	dmg_add_status(&out, &overview, MAX(diag_width(STDOUT_FILENO), MIN_WIDTH));
 	r = dmg_print_text(call, &out, e);
 	if (r == 0 && !overview.has_answer) {

@@ -404,11 +404,8 @@ dmg_system_leader_query(struct cli_call *call, void *args, struct cli_error *e)
 	int                                  r;
 
 	r = daosctl_leader_query(dmg_control(call), &resp, &error);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "leader query failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "leader query");
 	if (a->down) {
 		add_joined(&out, "Unresponsive Replicas: ", resp.down, resp.n_down);
 	} else {

@@ -53,11 +53,8 @@ dmg_server_version(struct cli_call *call, void *args, struct cli_error *e)
 	int                           r;
 
 	r = daosctl_server_version(dmg_control(call), &server, &error);
-	if (r != 0) {
-		(void)dmg_error(e, r, &error);
-		cli_error_wrap(e, "GetAttachInfo failed");
-		return r;
-	}
+	if (r != 0)
+		return dmg_failed(e, r, &error, "GetAttachInfo");
 	(void)snprintf(version, sizeof(version), "%u.%u.%u", server.major, server.minor,
 		       server.patch);
 	(void)snprintf(line, sizeof(line), SERVER_NAME " version %s\n", version);
