@@ -38,6 +38,16 @@ ctl_arena_error(const struct ctl_arena *a)
 	return a->error;
 }
 
+int
+ctl_arena_hand_over(struct ctl_arena **a, void **memory)
+{
+	int r = (*a)->error;
+
+	if (r == 0)
+		*memory = TAKE_PTR(*a);
+	return r;
+}
+
 static void *
 keep(struct ctl_arena *a, void *block)
 {

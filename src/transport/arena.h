@@ -13,6 +13,8 @@ int               ctl_arena_new(struct ctl_arena **ret);
 struct ctl_arena *ctl_arena_free(struct ctl_arena *a);
 /* 0 or -ENOMEM when any allocation failed. */
 int ctl_arena_error(const struct ctl_arena *a);
+/* Returns that error, or else moves the arena to *memory, which is a field of its response. */
+int ctl_arena_hand_over(struct ctl_arena **a, void **memory);
 /* Zeroed memory for n elements, or NULL; NULL for n 0 is no failure. */
 void *ctl_arena_alloc(struct ctl_arena *a, size_t n, size_t size);
 /* A copy; "" for NULL and on failure, so the result is never NULL. */

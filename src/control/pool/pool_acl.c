@@ -26,10 +26,7 @@ take_acl(const ProtobufCMessage *message, void *arg)
 					    .n_entries   = acl->n_entries,
 					    .owner       = ctl_arena_text(a, acl->owner_user),
 					    .owner_group = ctl_arena_text(a, acl->owner_group)};
-	r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 void

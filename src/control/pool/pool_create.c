@@ -333,10 +333,7 @@ take_created(const ProtobufCMessage *message, void *arg)
 	    .mem_file_bytes = m->mem_file_bytes,
 	    .md_on_ssd      = m->md_on_ssd_active,
 	};
-	r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 void

@@ -54,10 +54,7 @@ take_list(const ProtobufCMessage *message, void *arg)
 		};
 	}
 	*ret = (struct daosctl_pool_list){.v = v, .n = m->n_pools};
-	r    = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 void

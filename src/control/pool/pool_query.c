@@ -326,10 +326,7 @@ take_targets(const ProtobufCMessage *message, void *arg)
 	for (size_t i = 0; v != NULL && i < m->n_infos; i++)
 		take_target(a, m->infos[i], &v[i]);
 	*ret = (struct daosctl_pool_targets){.v = v, .n = m->n_infos};
-	r    = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 void

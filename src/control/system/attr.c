@@ -67,10 +67,7 @@ take_attrs(const ProtobufCMessage *message, void *arg)
 	if (v != NULL && m->n_attributes > 1)
 		qsort(v, m->n_attributes, sizeof(*v), by_pair_key);
 	*ret = (struct daosctl_pairs){.v = v, .n = m->n_attributes};
-	r    = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 int
@@ -207,10 +204,7 @@ take_props(const ProtobufCMessage *message, void *arg)
 	if (n > 1)
 		qsort(v, n, sizeof(*v), by_prop_key);
 	*ret = (struct daosctl_properties){.v = v, .n = n};
-	r    = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 int

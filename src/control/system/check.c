@@ -491,10 +491,7 @@ take_state(const ProtobufCMessage *message, void *arg)
 		qsort(v, m->n_reports, sizeof(*v), by_kind);
 	ret->reports   = v;
 	ret->n_reports = m->n_reports;
-	r              = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 void
@@ -546,10 +543,7 @@ take_policies(const ProtobufCMessage *message, void *arg)
 		    .kind   = kind_name((int)m->policies[i]->inconsist_cas),
 		    .action = action_name((int)m->policies[i]->inconsist_act)};
 	*ret = (struct daosctl_check_policies){.flags = m->flags, .v = v, .n = m->n_policies};
-	r    = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 void

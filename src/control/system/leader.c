@@ -24,10 +24,7 @@ take_leader(const ProtobufCMessage *message, void *arg)
 	    .replicas   = ctl_arena_texts(a, m->replicas, m->n_replicas),
 	    .n_replicas = m->n_replicas,
 	};
-	r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 /* A replica that is alive answers at once; one that hangs must not hold the others' answers back. */
@@ -147,10 +144,7 @@ take_version(const ProtobufCMessage *message, void *arg)
 		    .patch = build->patch,
 		    .tag   = ctl_arena_text(a, build->tag),
 		};
-	r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 int

@@ -233,10 +233,7 @@ take_voters(const ProtobufCMessage *message, void *arg)
 		return r;
 	ret->voters   = ctl_arena_texts(a, m->replicas, m->n_replicas);
 	ret->n_voters = m->n_replicas;
-	r             = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 static int

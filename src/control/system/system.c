@@ -150,10 +150,7 @@ take_query(const ProtobufCMessage *message, void *arg)
 	    .n_providers  = m->n_providers,
 	    .self_heal    = ctl_arena_text(a, m->sys_self_heal_policy),
 	};
-	r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return ctl_arena_hand_over(&a, &ret->memory);
 }
 
 static int
@@ -245,11 +242,7 @@ ctl_take_rank_results(Shared__RankResult *const *results, size_t n, const char *
 	    .absent_hosts = ctl_arena_text(a, absent_hosts),
 	    .failed_ranks = ctl_arena_take(a, rank_set_text(&failed)),
 	};
-	if (r == 0)
-		r = ctl_arena_error(a);
-	if (r == 0)
-		ret->memory = TAKE_PTR(a);
-	return r;
+	return r ?: ctl_arena_hand_over(&a, &ret->memory);
 }
 
 static int
