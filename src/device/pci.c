@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "sysfs.h"
@@ -48,8 +49,6 @@ static int
 fill_drive(const struct dev_env *env, const char *kernel, struct dev_drive *d)
 {
 	char           path[SYSFS_PATH_MAX];
-	DIR           *dir;
-	struct dirent *e;
 	int            r = strcspn(kernel, ":") > 4 ? parse_behind_vmd(env, kernel, &d->addr)
 						    : pci_addr_parse(kernel, &d->addr, NULL);
 
@@ -62,13 +61,10 @@ fill_drive(const struct dev_env *env, const char *kernel, struct dev_drive *d)
 	    dev_sysfs_read_i64(
 		dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/numa_node", kernel), 10, 0),
 	    0);
-	dir = opendir(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/nvme", kernel));
-	while (dir != NULL && (e = readdir(dir)) != NULL) {
-		if (str_starts(e->d_name, "nvme"))
-			(void)snprintf(d->ctrl, sizeof(d->ctrl), "%.31s", e->d_name);
+	dir_foreach (dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/nvme", kernel), e) {
+		if (str_starts(e.name, "nvme"))
+			(void)snprintf(d->ctrl, sizeof(d->ctrl), "%.31s", e.name);
 	}
-	if (dir != NULL)
-		(void)closedir(dir); /* nothing is left to do when it fails */
 	return 0;
 }
 

@@ -1,10 +1,10 @@
 /*
  * Switches of the kernel (transparent hugepages, IOMMU) and facts about block devices, from /sys.
  */
-#include <dirent.h>
 #include <stdio.h>
 #include <sys/sysmacros.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "hw_private.h"
@@ -34,20 +34,14 @@ hw_thp_enabled(const struct hw_env *env, bool *ret)
 bool
 hw_iommu_present(const struct hw_env *env)
 {
-	char           path[HW_PATH_MAX];
-	struct dirent *d;
-	bool           found = false;
-	DIR           *dir;
+	char path[HW_PATH_MAX];
 
 	if (hw_path(env, path, sizeof(path), "/sys/class/iommu") < 0)
 		return false;
-	dir = opendir(path);
-	if (dir == NULL)
-		return false;
-	while (!found && (d = readdir(dir)) != NULL)
-		found = d->d_name[0] != '.';
-	(void)closedir(dir); /* nothing is left to do when it fails */
-	return found;
+	dir_foreach (path, e)
+		if (e.name[0] != '.')
+			return true;
+	return false;
 }
 
 int

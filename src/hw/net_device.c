@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "hw_private.h"
@@ -126,7 +127,6 @@ stack_add_lower(struct stack *stack, const struct hw_env *env, size_t at)
 	_cleanup_(freep) char *parent = partition_parent(env, name);
 	_cleanup_(freep) char *active = read_attribute(env, name, "bonding/active_slave");
 	char                   path[HW_PATH_MAX];
-	DIR                   *dir;
 	bool                   found = false;
 
 	if (!str_empty(parent)) {
@@ -135,20 +135,16 @@ stack_add_lower(struct stack *stack, const struct hw_env *env, size_t at)
 	}
 	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s", name) < 0)
 		return false;
-	dir = opendir(path);
-	if (dir == NULL)
-		return false;
-	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
+	dir_foreach (path, d) {
 		const char *lower;
 
-		if (!str_starts(d->d_name, LOWER_PREFIX))
+		if (!str_starts(d.name, LOWER_PREFIX))
 			continue;
-		lower = d->d_name + strlen(LOWER_PREFIX);
+		lower = d.name + strlen(LOWER_PREFIX);
 		stack_add(stack, lower,
 			  stack->standby[at] || (!str_empty(active) && !str_eq(active, lower)));
 		found = true;
 	}
-	(void)closedir(dir); /* only read */
 	return found;
 }
 

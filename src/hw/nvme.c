@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/dir.h"
 #include "common/str.h"
 #include "hw_private.h"
 
@@ -88,23 +89,16 @@ static int
 find_ctrl(const struct hw_env *env, const char *pci_addr, char path[HW_PATH_MAX])
 {
 	char           parent[HW_PATH_MAX];
-	DIR           *dir;
-	struct dirent *e;
 	int r = hw_path(env, parent, sizeof(parent), "/sys/bus/pci/devices/%s/nvme", pci_addr);
 
 	if (r < 0)
 		return r;
-	dir = opendir(parent);
-	if (dir == NULL)
-		return -ENODEV;
-	r = -ENODEV;
-	while (r == -ENODEV && (e = readdir(dir)) != NULL) {
-		if (str_starts(e->d_name, PREFIX))
-			r = hw_path(env, path, HW_PATH_MAX, "/sys/bus/pci/devices/%s/nvme/%s",
-				    pci_addr, e->d_name);
+	dir_foreach (parent, e) {
+		if (str_starts(e.name, PREFIX))
+			return hw_path(env, path, HW_PATH_MAX, "/sys/bus/pci/devices/%s/nvme/%s",
+				       pci_addr, e.name);
 	}
-	(void)closedir(dir); /* nothing is left to do when it fails */
-	return r;
+	return -ENODEV;
 }
 
 int
@@ -181,34 +175,24 @@ size_t
 hw_count_nvme(const struct hw_env *env)
 {
 	char           path[HW_PATH_MAX];
-	DIR           *dir;
-	struct dirent *e;
 	size_t         n = 0;
 
 	if (hw_path(env, path, sizeof(path), "/sys/bus/pci/devices") < 0)
 		return 0;
-	dir = opendir(path);
-	while (dir != NULL && (e = readdir(dir)) != NULL)
-		n += e->d_name[0] != '.' && read_class(env, e->d_name) == CLASS_NVME;
-	if (dir != NULL)
-		(void)closedir(dir); /* nothing is left to do when it fails */
+	dir_foreach (path, e)
+		n += e.name[0] != '.' && read_class(env, e.name) == CLASS_NVME;
 	return n;
 }
 
 bool
 hw_has_pmem(const struct hw_env *env)
 {
-	char           path[HW_PATH_MAX];
-	DIR           *dir;
-	struct dirent *e;
-	bool           found = false;
+	char path[HW_PATH_MAX];
 
 	if (hw_path(env, path, sizeof(path), "/sys/bus/nd/devices") < 0)
 		return false;
-	dir = opendir(path);
-	while (dir != NULL && !found && (e = readdir(dir)) != NULL)
-		found = str_starts(e->d_name, "nmem");
-	if (dir != NULL)
-		(void)closedir(dir); /* nothing is left to do when it fails */
-	return found;
+	dir_foreach (path, e)
+		if (str_starts(e.name, "nmem"))
+			return true;
+	return false;
 }

@@ -15,6 +15,7 @@
 #include <sys/statvfs.h>
 
 #include "common/advice.h"
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/reserve.h"
@@ -257,19 +258,12 @@ is_written(const char *dir, const char *name)
 bool
 rep_dir_is_initialized(const char *dir)
 {
-	DIR           *d = opendir(dir);
-	struct dirent *e;
-	bool           found = false;
-
-	if (d == NULL)
-		return false;
-	while (!found && (e = readdir(d)) != NULL)
-		found = strcmp(e->d_name, "metadata1") == 0 ||
-			strcmp(e->d_name, "metadata2") == 0 || str_starts(e->d_name, "snapshot-") ||
-			(e->d_name[0] >= '0' && e->d_name[0] <= '9') ||
-			(str_starts(e->d_name, "open-") && is_written(dir, e->d_name));
-	(void)closedir(d); /* opened for reading, cannot lose anything */
-	return found;
+	dir_foreach (dir, e)
+		if (strcmp(e.name, "metadata1") == 0 || strcmp(e.name, "metadata2") == 0 ||
+		    str_starts(e.name, "snapshot-") || (e.name[0] >= '0' && e.name[0] <= '9') ||
+		    (str_starts(e.name, "open-") && is_written(dir, e.name)))
+			return true;
+	return false;
 }
 
 /* ---- writing through libraft ---- */
@@ -386,16 +380,10 @@ write_group(const char *dir, uint64_t id, const char *address, offline_fn fn, co
 static bool
 dir_is_empty(const char *dir)
 {
-	DIR           *d = opendir(dir);
-	struct dirent *e;
-	bool           empty = true;
-
-	if (d == NULL)
-		return true;
-	while (empty && (e = readdir(d)) != NULL)
-		empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0;
-	(void)closedir(d); /* opened for reading, cannot lose anything */
-	return empty;
+	dir_foreach (dir, e)
+		if (strcmp(e.name, ".") != 0 && strcmp(e.name, "..") != 0)
+			return false;
+	return true;
 }
 
 static int

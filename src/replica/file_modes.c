@@ -2,12 +2,12 @@
  * The mode of a replica's files. libraft creates them with 0600, on worker threads and without
  * notice, so the directory is checked after it has changed.
  */
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/dir.h"
 #include "replica/replica_private.h"
 
 #define CHECK_MS 200
@@ -15,22 +15,16 @@
 void
 rep_modes_set(const char *dir)
 {
-	DIR           *d = opendir(dir);
-	struct dirent *e;
-	struct stat    st;
-	int            fd;
+	dir_foreach (dir, e) {
+		int         fd = dirfd(e.dir);
+		struct stat st;
 
-	if (d == NULL)
-		return;
-	fd = dirfd(d);
-	while (fd >= 0 && (e = readdir(d)) != NULL) {
-		if (fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode) ||
-		    (st.st_mode & ALLPERMS) != (S_IRUSR | S_IWUSR))
+		if (fd < 0 || fstatat(fd, e.name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+		    !S_ISREG(st.st_mode) || (st.st_mode & ALLPERMS) != (S_IRUSR | S_IWUSR))
 			continue;
 		/* On failure the file stays private, which the replica does not mind. */
-		(void)!fchmodat(fd, e->d_name, REP_FILE_MODE, AT_SYMLINK_NOFOLLOW);
+		(void)!fchmodat(fd, e.name, REP_FILE_MODE, AT_SYMLINK_NOFOLLOW);
 	}
-	(void)closedir(d); /* opened for reading */
 }
 
 static int

@@ -1,6 +1,5 @@
 #include "replica/journal.h"
 
-#include <dirent.h>
 #include <endian.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "common/crc.h"
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 
@@ -235,16 +235,10 @@ named(struct fault *f, int err, const char *dir)
 static int
 refuse_others(const char *dir, struct fault *f)
 {
-	DIR           *d = opendir(dir);
-	struct dirent *e;
-	int            r = 0;
-
-	while (d != NULL && r == 0 && (e = readdir(d)) != NULL)
-		if (e->d_name[0] != '.' && !str_starts(e->d_name, FILE_NAME))
-			r = fault_plain(f, -EPROTO, "missing, but there is %s", e->d_name);
-	if (d != NULL)
-		(void)closedir(d); /* only read from */
-	return r;
+	dir_foreach (dir, e)
+		if (e.name[0] != '.' && !str_starts(e.name, FILE_NAME))
+			return fault_plain(f, -EPROTO, "missing, but there is %s", e.name);
+	return 0;
 }
 
 int

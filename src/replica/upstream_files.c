@@ -1,12 +1,12 @@
 /* Tells the stop file from a database of upstream's daos_server. src/migrate reads the latter. */
 #include "replica/upstream_files.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "replica/replica.h"
@@ -40,17 +40,12 @@ rep_dir_has_stop_file(const char *dir)
 static bool
 has_snapshots(const char *dir)
 {
-	char           path[PATH_MAX];
-	DIR           *d = opendir(path_of(dir, REP_UPSTREAM_SNAPSHOTS, path));
-	struct dirent *e;
-	bool           found = false;
+	char path[PATH_MAX];
 
-	if (d == NULL)
-		return false;
-	while (!found && (e = readdir(d)) != NULL)
-		found = e->d_name[0] != '.';
-	(void)closedir(d); /* opened for reading */
-	return found;
+	dir_foreach (path_of(dir, REP_UPSTREAM_SNAPSHOTS, path), e)
+		if (e.name[0] != '.')
+			return true;
+	return false;
 }
 
 bool

@@ -6,11 +6,11 @@
  */
 #include "storage/drive_owner.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/fs_memory.h"
 #include "common/log.h"
@@ -108,18 +108,14 @@ static bool
 has_notes(const struct stor_host *h, const struct stor_engine *e)
 {
 	_cleanup_(freep) char *path = h->state_dir ? fs_join(h->state_dir, NOTES_DIR) : NULL;
-	DIR                   *dir  = path != NULL ? opendir(path) : NULL;
 	struct uuid            drive;
-	bool                   found = false;
 
-	if (dir == NULL)
-		return false;
-	for (const struct dirent *d; !found && (d = readdir(dir)) != NULL;) {
-		(void)snprintf(drive.s, sizeof(drive.s), "%.*s", UUID_TEXT_LEN, d->d_name);
-		found = is_noted(h, e, e->idx, &drive);
+	dir_foreach (path, d) {
+		(void)snprintf(drive.s, sizeof(drive.s), "%.*s", UUID_TEXT_LEN, d.name);
+		if (is_noted(h, e, e->idx, &drive))
+			return true;
 	}
-	(void)closedir(dir); /* only read */
-	return found;
+	return false;
 }
 
 static int

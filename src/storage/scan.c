@@ -2,10 +2,10 @@
  * SCM part of StorageScan with usage (storage.md §7.1): every engine's mount is shown as a namespace. Without it
  * there is nothing to do here: modules and namespaces of persistent memory are the caller's.
  */
-#include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 
+#include "common/dir.h"
 #include "common/str.h"
 #include "storage/device.h"
 #include "storage_private.h"
@@ -37,14 +37,11 @@ static uint64_t
 padding_in(const char *mount, const char *name)
 {
 	_cleanup_(freep) char *path  = str_format("%s/%s", mount, name);
-	DIR                   *dir   = path != NULL ? opendir(path) : NULL;
 	uint64_t               bytes = 0;
 	struct stat            st;
 
-	if (dir == NULL)
-		return 0;
-	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
-		if (fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+	dir_foreach (path, d) {
+		if (fstatat(dirfd(d.dir), d.name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
 		    !S_ISREG(st.st_mode))
 			continue;
 
@@ -55,7 +52,6 @@ padding_in(const char *mount, const char *name)
 
 		bytes += occupied > needed ? occupied - needed : 0;
 	}
-	(void)closedir(dir); /* it was only read */
 	return bytes;
 }
 
@@ -75,16 +71,12 @@ reclaimable(const struct stor_engine *e)
 static bool
 has_zombies(const struct stor_engine *e)
 {
-	_cleanup_(freep) char *path  = str_format("%s/ZOMBIES", e->scm_mount);
-	DIR                   *dir   = path != NULL ? opendir(path) : NULL;
-	bool                   found = false;
+	_cleanup_(freep) char *path = str_format("%s/ZOMBIES", e->scm_mount);
 
-	if (dir == NULL)
-		return false;
-	for (const struct dirent *d = readdir(dir); d != NULL && !found; d = readdir(dir))
-		found = d->d_name[0] != '.';
-	(void)closedir(dir); /* it was only read */
-	return found;
+	dir_foreach (path, d)
+		if (d.name[0] != '.')
+			return true;
+	return false;
 }
 
 static bool

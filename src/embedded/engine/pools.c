@@ -6,10 +6,10 @@
 #include "engine/pools.h"
 
 #include <assert.h>
-#include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "engine/elog.h"
@@ -327,20 +327,16 @@ static void
 remove_leftovers(struct engine *e, const char *name, bool (*is_one)(const char *name))
 {
 	_cleanup_(freep) char *dir = str_format("%s/%s", e->opts.storage, name);
-	DIR                   *d   = dir != NULL ? opendir(dir) : NULL;
-	struct dirent         *entry;
 
-	while (d != NULL && (entry = readdir(d)) != NULL) {
+	dir_foreach (dir, entry) {
 		_cleanup_(freep) char *path = NULL;
 
-		if (!is_one(entry->d_name))
+		if (!is_one(entry.name))
 			continue;
-		path = str_format("%s/%s", dir, entry->d_name);
+		path = str_format("%s/%s", dir, entry.name);
 		if (path == NULL || fs_remove_tree(path) < 0)
-			eng_log(mgmt, ERROR, "%s/%s cannot be removed", dir, entry->d_name);
+			eng_log(mgmt, ERROR, "%s/%s cannot be removed", dir, entry.name);
 	}
-	if (d != NULL)
-		(void)closedir(d); /* only read from */
 }
 
 static void
@@ -367,8 +363,6 @@ eng_pools_start(struct engine *e)
 {
 	_cleanup_(freep) char *dir = str_format("%s/%s", e->opts.storage, ENG_POOL_DIR);
 	struct eng_pools      *p   = e->pools;
-	struct dirent         *entry;
-	DIR                   *d;
 
 	if (dir == NULL || fs_mkdir_all(dir, DIR_MODE) < 0) {
 		eng_log(mgmt, ERROR, "%s/%s: %s", e->opts.storage, ENG_POOL_DIR, strerror(errno));
@@ -376,12 +370,11 @@ eng_pools_start(struct engine *e)
 	}
 	remove_leftovers(e, "ZOMBIES", is_half_removed);
 	remove_leftovers(e, ENG_POOL_DIR, is_half_made);
-	d = opendir(dir);
-	while (d != NULL && (entry = readdir(d)) != NULL) {
+	dir_foreach (dir, entry) {
 		struct uuid uuid;
 		char      **v;
 
-		if (uuid_from_text(entry->d_name, &uuid) < 0)
+		if (uuid_from_text(entry.name, &uuid) < 0)
 			continue;
 		v = realloc(p->starting, (p->n_starting + 1) * sizeof(*v));
 		if (v == NULL)
@@ -392,8 +385,6 @@ eng_pools_start(struct engine *e)
 			break;
 		p->n_starting++;
 	}
-	if (d != NULL)
-		(void)closedir(d); /* only read from */
 	if (p->n_starting > 0 && loop_post(e->loop, start_next, e) < 0)
 		eng_log(mgmt, ERROR, "no memory to start services of pools");
 }

@@ -4,7 +4,6 @@
  */
 #include "server/exporter/metrics.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/dir.h"
 #include "common/log.h"
 #include "telemetry/telemetry.h"
 
@@ -65,14 +65,10 @@ print_value(struct strbuf *out, const char *name, const char *type, const char *
 static unsigned
 count_open_files(void)
 {
-	DIR     *dir = opendir("/proc/self/fd");
-	unsigned n   = 0;
+	unsigned n = 0;
 
-	if (dir == NULL)
-		return 0;
-	for (const struct dirent *e; (e = readdir(dir)) != NULL;)
-		n += e->d_name[0] != '.';
-	(void)closedir(dir);
+	dir_foreach ("/proc/self/fd", e)
+		n += e.name[0] != '.';
 	return n - (n > 0); /* not the one that lists them */
 }
 

@@ -3,7 +3,6 @@
  * fabric interfaces of the engines. Several servers may run on one host, each with directories of its
  * own; upstream refuses any process of the same name.
  */
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "common/dir.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -166,20 +166,13 @@ srv_check_idle(const char *socket_dir, struct fault *f)
 void
 srv_remove_sockets(const char *dir)
 {
-	DIR           *d = opendir(dir);
-	struct dirent *e;
-
-	if (d == NULL)
-		return;
-	while ((e = readdir(d)) != NULL) {
-		if (!str_eq(e->d_name, SRV_SOCKET_NAME) &&
-		    !str_eq(e->d_name, SRV_REEXEC_SOCKET_NAME) &&
-		    !(str_starts(e->d_name, "daos_engine") && str_ends(e->d_name, ".sock")))
+	dir_foreach (dir, e) {
+		if (!str_eq(e.name, SRV_SOCKET_NAME) && !str_eq(e.name, SRV_REEXEC_SOCKET_NAME) &&
+		    !(str_starts(e.name, "daos_engine") && str_ends(e.name, ".sock")))
 			continue;
-		if (unlinkat(dirfd(d), e->d_name, 0) < 0 && errno != ENOENT)
-			log_debug("cannot remove %s/%s: %s", dir, e->d_name, strerror(errno));
+		if (unlinkat(dirfd(e.dir), e.name, 0) < 0 && errno != ENOENT)
+			log_debug("cannot remove %s/%s: %s", dir, e.name, strerror(errno));
 	}
-	(void)closedir(d);
 }
 
 /* ---- fabric interfaces ---- */
