@@ -246,14 +246,6 @@ add_time(struct strbuf *b, enum log_level level, bool json)
 	}
 }
 
-static const char *
-base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
-
 /* Ends a line unless the text did. */
 static void
 add_text(struct strbuf *b, const char *text)
@@ -272,7 +264,7 @@ add_json_line(struct strbuf *b, enum log_level level, const char *file, int line
 	add_time(b, level, true);
 	strbuf_add(b, "\",");
 	if (is_detailed(level))
-		strbuf_addf(b, "\"source\":\"%s:%d\",", base_name(file), line);
+		strbuf_addf(b, "\"source\":\"%s:%d\",", basename(file), line);
 	else if (name != NULL) {
 		strbuf_add(b, "\"extra\":");
 		strbuf_add_json(b, name);
@@ -288,7 +280,7 @@ add_detailed_line(struct strbuf *b, enum log_level level, const char *file, int 
 {
 	strbuf_addf(b, "%s ", level_names[level]);
 	add_time(b, level, false);
-	strbuf_addf(b, " %s:%d: ", base_name(file), line);
+	strbuf_addf(b, " %s:%d: ", basename(file), line);
 	add_text(b, text);
 }
 

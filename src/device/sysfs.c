@@ -77,11 +77,9 @@ dev_sysfs_link(const char *path, char *buf, size_t size)
 {
 	char        target[SYSFS_PATH_MAX];
 	ssize_t     n = readlink(path, target, sizeof(target) - 1);
-	const char *slash;
 
 	target[MAX(n, 0)] = '\0';
-	slash             = strrchr(target, '/');
-	(void)snprintf(buf, size, "%s", slash ? slash + 1 : target); /* names in sysfs are short */
+	(void)snprintf(buf, size, "%s", basename(target)); /* names in sysfs are short */
 }
 
 bool

@@ -231,14 +231,12 @@ hw_net_has_driver(const struct hw_env *env, const char *name, const char *driver
 	char        backing[IFNAMSIZ];
 	char        path[HW_PATH_MAX];
 	char        target[HW_PATH_MAX] = "";
-	const char *slash;
 
 	hw_net_backing(env, name, backing);
 	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/driver", backing) < 0 ||
 	    readlink(path, target, sizeof(target) - 1) < 0)
 		return false;
-	slash = strrchr(target, '/');
-	return str_eq(slash != NULL ? slash + 1 : target, driver);
+	return str_eq(basename(target), driver);
 }
 
 /* The sysfs class of the devices that a provider uses; NULL when it uses the interface itself. */

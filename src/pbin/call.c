@@ -250,24 +250,16 @@ exchange(struct run *run)
 
 /* ---- a call ---- */
 
-static const char *
-base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
-
 static int
 failed(const struct run *run, const char *method, const char *what, struct fault *f)
 {
 	const char *words = str_trim(run->words.s ? run->words.s : (char[]){""});
 	int r = fault_set(f, FAULT_PRIVILEGED_HELPER_REQUEST_FAILED, "%s of %s %s%s%.400s%s%s",
-			  method, base_name(run->program), what, *words ? ": " : "", words,
+			  method, basename(run->program), what, *words ? ": " : "", words,
 			  run->progress[0] ? "; its last step: " : "", run->progress);
 
 	fault_resolve(f, "run %s again with DAOS_HELPER_LOG_FILE set to a file to see what it did",
-		      base_name(run->program));
+		      basename(run->program));
 	return r;
 }
 

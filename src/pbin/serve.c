@@ -18,7 +18,6 @@ int
 pbin_caller(char *buf, size_t size)
 {
 	char        path[64], exe[4096];
-	const char *base;
 	ssize_t     n;
 
 	(void)snprintf(path, sizeof(path), "/proc/%d/exe", (int)getppid()); /* fits */
@@ -28,9 +27,7 @@ pbin_caller(char *buf, size_t size)
 	exe[n] = '\0';
 	if (str_ends(exe, DELETED))
 		exe[(size_t)n - strlen(DELETED)] = '\0';
-	base = strrchr(exe, '/');
-	(void)snprintf(buf, size, "%s",
-		       base ? base + 1 : exe); /* a longer name is not the caller's */
+	(void)snprintf(buf, size, "%s", basename(exe)); /* a longer name is not the caller's */
 	return 0;
 }
 

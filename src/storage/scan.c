@@ -119,10 +119,8 @@ static int
 find_namespace(const struct stor_engine *e, const struct pbin_scm_scan_resp *pmem,
 	       struct stor_scm_ns *ns, struct fault *f)
 {
-	const char *slash = strrchr(e->scm_device, '/');
-
 	vec_foreach (&pmem->namespaces, n) {
-		if (!str_eq(n->blockdev, slash ? slash + 1 : e->scm_device))
+		if (!str_eq(n->blockdev, basename(e->scm_device)))
 			continue;
 		ns->blockdev   = n->blockdev;
 		ns->name       = n->name;

@@ -87,8 +87,7 @@ stream_of(int fd, const char *mode)
 int
 sup_copy_log(const char *from, const char *dir, const struct sup_period *period, struct fault *f)
 {
-	const char            *slash = strrchr(from, '/');
-	_cleanup_(freep) char *to    = str_format("%s/%s", dir, slash ? slash + 1 : from);
+	_cleanup_(freep) char *to = str_format("%s/%s", dir, basename(from));
 	FILE                  *in, *out;
 	int                    r;
 

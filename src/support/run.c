@@ -100,7 +100,6 @@ sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, con
 				      .fds     = {-EBADF, fds.out >= 0 ? fds.out : log, log},
 				      .dir_fd  = fds.dir >= 0 ? &fds.dir : NULL};
 	char                  words[LAST_WORDS + 1];
-	const char           *slash;
 	pid_t                 pid;
 	int                   status = 0;
 	int                   r;
@@ -115,8 +114,7 @@ sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, con
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return 0;
 	last_words(log, words);
-	slash = strrchr(argv[0], '/');
-	return fault_plain(f, -EREMOTEIO, "%s failed: %s", slash ? slash + 1 : argv[0], words);
+	return fault_plain(f, -EREMOTEIO, "%s failed: %s", basename(argv[0]), words);
 }
 
 char *
