@@ -68,8 +68,8 @@ host_range_numbers(const struct host_range *r, struct strbuf *out)
 	}
 }
 
-static void
-range_fini(struct host_range *r)
+void
+host_range_fini(struct host_range *r)
 {
 	free(r->prefix);
 	free(r->suffix);
@@ -79,7 +79,7 @@ void
 host_ranges_cut(struct host_ranges *ranges, size_t n)
 {
 	while (ranges->n > n)
-		range_fini(&ranges->v[--ranges->n]);
+		host_range_fini(&ranges->v[--ranges->n]);
 }
 
 void
@@ -97,7 +97,7 @@ add_range(struct host_ranges *ranges, struct host_range r, const char *prefix, s
 	r.prefix = strndup(prefix, prefix_len);
 	r.suffix = strdup(suffix);
 	if (r.prefix == NULL || r.suffix == NULL || vec_push(ranges, r) < 0) {
-		range_fini(&r);
+		host_range_fini(&r);
 		return -ENOMEM;
 	}
 	return 0;

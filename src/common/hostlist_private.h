@@ -36,6 +36,7 @@ void host_ranges_fini(struct host_ranges *ranges);
 /* Appends a copy. 0 or -ENOMEM. */
 int  host_ranges_add(struct host_ranges *ranges, const struct host_range *r);
 void host_ranges_cut(struct host_ranges *ranges, size_t n);
+void host_range_fini(struct host_range *r);
 
 uint64_t host_range_count(const struct host_range *r);
 /* Same prefix and suffix, and both numbered: they share a bracket. */

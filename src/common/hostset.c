@@ -132,13 +132,6 @@ chain(struct host_ranges *ranges)
 }
 
 static void
-drop_range(struct host_range *r)
-{
-	free(r->prefix);
-	free(r->suffix);
-}
-
-static void
 settle(const struct hostset *set)
 {
 	struct hostset     *s      = (struct hostset *)set; /* the set of hosts stays the same */
@@ -152,7 +145,7 @@ settle(const struct hostset *set)
 	s->count = 0;
 	for (size_t i = 0; i < ranges->n; i++) {
 		if (kept > 0 && join(&ranges->v[kept - 1], &ranges->v[i]))
-			drop_range(&ranges->v[i]);
+			host_range_fini(&ranges->v[i]);
 		else
 			ranges->v[kept++] = ranges->v[i];
 	}

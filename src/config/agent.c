@@ -271,10 +271,8 @@ cfg_agent_load(const char *path, struct cfg_agent **ret, struct cfg_problems *pr
 {
 	_cleanup_(freep) char *text = NULL;
 	size_t                 len  = 0;
-	int                    r    = cfg_problems_set_file(problems, path);
+	int                    r    = cfg_read_file(path, &text, &len, problems);
 
-	if (r == 0)
-		r = cfg_read_file(path, &text, &len, problems);
 	return r < 0 ? r : cfg_agent_load_text(path, text, len, ret, problems);
 }
 

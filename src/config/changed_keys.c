@@ -40,12 +40,6 @@ needs_restart(const char *name)
 	return false;
 }
 
-static void
-add_key(struct strbuf *out, const char *prefix, const char *key)
-{
-	strbuf_addf(out, "%s%s%s", out->len == 0 ? "" : ", ", prefix, key);
-}
-
 static bool
 variable_differs(const struct cfg_list *a, const struct cfg_list *b, const char *name,
 		 bool has_values)
@@ -77,7 +71,7 @@ compare_variables(const struct walk *w, const struct cfg_field *f, const struct 
 	}
 	if (names.n == 0)
 		return 0;
-	add_key(w->out, prefix, f->name);
+	cfg_add_key(w->out, prefix, f->name);
 	for (size_t i = 0; i < names.n; i++)
 		strbuf_addf(w->out, "%s%.64s", i == 0 ? " (" : ", ",
 			    i < NAMES_SHOWN ? names.v[i] : "and more");
@@ -171,14 +165,14 @@ compare_field(const struct walk *w, const struct cfg_field *f, const void *a, co
 	}
 	r = f->type == CFG_TYPE_TIERS && w->is_stopped ? cfg_engine_has_other_drives(a, b) : 0;
 	if (r > 0 && !w->for_restart)
-		add_key(w->out, prefix, "storage (bdev_list)");
+		cfg_add_key(w->out, prefix, "storage (bdev_list)");
 	if (r != 0)
 		return MIN(r, 0);
 	if ((f->applies == CFG_AT_RESTART) != w->for_restart)
 		return 0;
 	r = cfg_field_differs(f, a, b);
 	if (r > 0)
-		add_key(w->out, prefix, f->name);
+		cfg_add_key(w->out, prefix, f->name);
 	return MIN(r, 0);
 }
 

@@ -6,8 +6,8 @@
 #include "config/agent.h"
 #include "config/config_private.h"
 
-static void
-add_key(struct strbuf *out, const char *prefix, const char *key)
+void
+cfg_add_key(struct strbuf *out, const char *prefix, const char *key)
 {
 	strbuf_addf(out, "%s%s%s", out->len == 0 ? "" : ", ", prefix, key);
 }
@@ -85,7 +85,7 @@ list_engine_changes(const struct replacement *x, const struct cfg_server *a,
 			r = list_changes(x, &cfg_engine_schema, &a->engines[i], &b->engines[i],
 					 key);
 		else
-			add_key(&x->changes->dropped, "", key);
+			cfg_add_key(&x->changes->dropped, "", key);
 	}
 	return r;
 }
@@ -111,9 +111,9 @@ list_changes(const struct replacement *x, const struct cfg_schema *schema, const
 		else if (f->type == CFG_TYPE_ENGINES)
 			r = list_engine_changes(x, a, b);
 		else if (cfg_source_has(x->after, key))
-			add_key(&x->changes->changed, "", key);
+			cfg_add_key(&x->changes->changed, "", key);
 		else if (cfg_source_has(x->before, key))
-			add_key(&x->changes->dropped, "", key);
+			cfg_add_key(&x->changes->dropped, "", key);
 	}
 	return r < 0 ? r : strbuf_error(&x->changes->dropped) ?: strbuf_error(&x->changes->changed);
 }

@@ -157,6 +157,8 @@ int cfg_problems_add(struct cfg_problems *p, struct cfg_problem *add);
 int cfg_problems_add_hard(struct cfg_problems *p, struct cfg_problem *add);
 /* Notes which file is read. */
 int cfg_problems_set_file(struct cfg_problems *p, const char *file);
+/* Appends to a list of keys that commas separate. */
+void cfg_add_key(struct strbuf *out, const char *prefix, const char *key);
 
 /* ---- decoding (decode.c, document.c) ---- */
 
@@ -181,7 +183,7 @@ char *cfg_suggest_key(const struct cfg_schema *file, const struct cfg_schema *sc
  * -ENOMEM. */
 int cfg_decode(const char *text, size_t len, const struct cfg_schema *schema, void *obj,
 	       struct cfg_source *source, struct cfg_problems *problems);
-/* Reads a file for decoding; a failure is added as a problem. */
+/* Reads a file for decoding, and names it in `problems`; a failure is added as a problem. */
 int cfg_read_file(const char *path, char **ret, size_t *ret_len, struct cfg_problems *problems);
 
 /* ---- loading (server.c) ---- */

@@ -116,10 +116,8 @@ load_file(const char *path, struct cfg_control **ret, struct cfg_problems *probl
 {
 	_cleanup_(freep) char *text = NULL;
 	size_t                 len  = 0;
-	int                    r    = cfg_problems_set_file(problems, path);
+	int                    r    = cfg_read_file(path, &text, &len, problems);
 
-	if (r == 0)
-		r = cfg_read_file(path, &text, &len, problems);
 	if (r == 0)
 		r = cfg_control_load_text(path, text, len, ret, problems);
 	if (r == 0)

@@ -334,8 +334,9 @@ int
 cfg_read_file(const char *path, char **ret, size_t *ret_len, struct cfg_problems *problems)
 {
 	struct cfg_problem q = {.severity = CFG_ERROR, .stage = CFG_STAGE_READ};
-	off_t              offset = user_file_is_stdin(path) ? lseek(STDIN_FILENO, 0, SEEK_CUR) : -1;
-	int                r = user_file_read(path, CFG_MAX_BYTES, ret, ret_len);
+	off_t offset         = user_file_is_stdin(path) ? lseek(STDIN_FILENO, 0, SEEK_CUR) : -1;
+	int   r              = cfg_problems_set_file(problems, path)
+				   ?: user_file_read(path, CFG_MAX_BYTES, ret, ret_len);
 
 	if (offset >= 0) /* a server reads its file again after reexec */
 		(void)lseek(STDIN_FILENO, offset, SEEK_SET);

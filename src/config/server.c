@@ -296,10 +296,8 @@ decode_file(const char *path, struct cfg_server **ret, struct cfg_problems *prob
 {
 	_cleanup_(freep) char *text = NULL;
 	size_t                 len  = 0;
-	int                    r    = cfg_problems_set_file(problems, path);
+	int                    r    = cfg_read_file(path, &text, &len, problems);
 
-	if (r == 0)
-		r = cfg_read_file(path, &text, &len, problems);
 	if (r == 0)
 		r = decode(path, text, len, ret, problems);
 	if (r == 0) {

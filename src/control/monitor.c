@@ -103,8 +103,7 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 	if (weight == CTL_WEIGHT_LEADER || weight == CTL_WEIGHT_REPLICAS)
 		return; /* a redirection is not a failure */
 	m->reached_service = weight == CTL_WEIGHT_REFUSED;
-	if (status->detail == RPC_DETAIL_FAULT &&
-	    status->fault.code == FAULT_SERVER_DATA_PLANE_NOT_STARTED)
+	if (rpc_status_has_fault(status, FAULT_SERVER_DATA_PLANE_NOT_STARTED))
 		m->need = CTL_NEED_ENGINE;
 	else if (rpc_policy_has(rpc_policy_by_name(m->method), RPC_POLICY_NEEDS_RANK))
 		m->need = CTL_NEED_MEMBER;

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "mgmt/svc.pb-c.h"
 #include "rpc/message.h"
 #include "transport/message.h"
 
@@ -14,6 +15,13 @@ ctl_take_reply(const ProtobufCMessage *reply, void *ret)
 	if (copy == NULL)
 		return -ENOMEM;
 	*(ProtobufCMessage **)ret = copy;
+	return 0;
+}
+
+int
+ctl_take_status(const ProtobufCMessage *message, void *arg)
+{
+	*(int32_t *)arg = ((const Mgmt__DaosResp *)message)->status;
 	return 0;
 }
 

@@ -47,7 +47,7 @@ restore_sizes(const Ctl__NvmeController *drive)
 void
 daos26_translate_answer(struct rpc_status *status, ProtobufCMessage *resp)
 {
-	if (status->detail == RPC_DETAIL_FAULT && status->fault.code == OLD_HUGEPAGES_DISABLED)
+	if (rpc_status_has_fault(status, OLD_HUGEPAGES_DISABLED))
 		status->fault.code = FAULT_STORAGE_HUGEPAGES_DISABLED;
 	if (resp != NULL && resp->descriptor == &mgmt__check_query_resp__descriptor)
 		((Mgmt__CheckQueryResp *)resp)->leader = DAOS_RANK_NIL; /* not reported */

@@ -39,30 +39,18 @@ health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_los
 	return loss->failed_domains > loss->tolerated_domains;
 }
 
-struct domain_view {
-	const struct health_run *run;
-	const Health__Pool      *pool;
-};
-
-static const char *
-domain_of(uint32_t number, const void *arg)
-{
-	const struct domain_view *view = arg;
-	const Health__Rank       *rank = health_find_rank(view->run, number);
-
-	if (rank == NULL)
-		return NULL;
-	return health_former_domain(view->run, view->pool, rank) ?: rank->fault_domain;
-}
-
 enum health_erasure_risk
 health_erasure_risk_of(struct health_run *run, enum health_erasing_step step,
 		       const Health__Pool *pool, const struct rank_set *ranks, struct fault *f)
 {
 	_cleanup_(health_erasure_verdict_fini) struct health_erasure_verdict v    = {0};
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss             loss = {0};
-	const struct health_erasure x = {step,       pool,      ranks,
-					 &loss.down, domain_of, &(struct domain_view){run, pool}};
+	const struct health_erasure                                          x    = {step,
+										     pool,
+										     ranks,
+										     &loss.down,
+										     health_domain_in_view,
+										     &(struct health_domain_view){run, pool}};
 
 	if (pool->status != NULL && pool->status->degraded)
 		health_pool_loss_init(&loss, run, pool, NULL);

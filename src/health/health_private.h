@@ -44,6 +44,13 @@ void health_find_next_steps(struct health_run *run, unsigned known, struct healt
 /* NULL unless the pool has another fault domain for the rank than its present one. */
 const char *health_former_domain(const struct health_run *run, const Health__Pool *pool,
 				 const Health__Rank *rank);
+
+struct health_domain_view {
+	const struct health_run *run;
+	const Health__Pool      *pool;
+};
+/* A health_domain_fn. Its argument is such a view. */
+const char *health_domain_in_view(uint32_t number, const void *arg);
 bool        health_has_former_domains(const struct health_run *run, const Health__Pool *pool);
 
 /* ---- closed_containers.c ---- */

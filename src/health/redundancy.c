@@ -47,15 +47,10 @@ health_ranks_remove(struct rank_set *set, const struct rank_set *other)
 	return r;
 }
 
-struct domain_view {
-	const struct health_run *run;
-	const Health__Pool      *pool;
-};
-
-static const char *
-domain_in_facts(uint32_t number, const void *arg)
+const char *
+health_domain_in_view(uint32_t number, const void *arg)
 {
-	const struct domain_view *view = arg;
+	const struct health_domain_view *view = arg;
 	const Health__Rank       *rank = health_find_rank(view->run, number);
 
 	if (rank == NULL)
@@ -66,10 +61,10 @@ domain_in_facts(uint32_t number, const void *arg)
 size_t
 health_domains_of(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
 {
-	struct domain_view view  = {run, pool};
+	struct health_domain_view view  = {run, pool};
 	size_t             count = 0;
 
-	health_note_error(run, health_count_domains(ranks, domain_in_facts, &view, &count));
+	health_note_error(run, health_count_domains(ranks, health_domain_in_view, &view, &count));
 	return count;
 }
 
@@ -189,7 +184,7 @@ health_domains_up_to(struct health_run *run, const Health__Pool *pool, const str
 
 	for (uint64_t rank = 0; count <= enough && rank_set_next(ranks, &rank); rank++) {
 		const char *name =
-		    domain_in_facts((uint32_t)rank, &(struct domain_view){run, pool});
+		    health_domain_in_view((uint32_t)rank, &(struct health_domain_view){run, pool});
 		size_t i = name != NULL ? seen.names.n : 0;
 
 		while (i > 0 && !str_eq(seen.names.v[i - 1], name))

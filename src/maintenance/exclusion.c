@@ -3,6 +3,7 @@
  * also harms if the ranks are down already, because the pools then give up waiting for them.
  */
 #include "maintenance/exclusion.h"
+#include "maintenance/stop_private.h"
 
 #include "common/escape.h"
 #include "common/name_list.h"
@@ -54,8 +55,8 @@ struct departure {
 	const struct rank_set *ranks;
 };
 
-static bool
-has_service_on(const Health__Pool *pool, const struct rank_set *ranks)
+bool
+health_has_service_on(const Health__Pool *pool, const struct rank_set *ranks)
 {
 	for (size_t i = 0; i < pool->n_service_ranks; i++)
 		if (rank_set_has(ranks, pool->service_ranks[i]))
@@ -133,7 +134,7 @@ judge_pool(struct health_run *run, const Health__Pool *pool, const struct depart
 	if (health_change_overlaps(run, pool, ranks))
 		name_list_add(&pools[LOSS_OVERLAP], health_pool_name(pool));
 	/* A pool replaces the service replicas that it excludes, one after the other. */
-	if (d->kind != FROM_POOL && has_service_on(pool, ranks) && !loss.service_has_quorum)
+	if (d->kind != FROM_POOL && health_has_service_on(pool, ranks) && !loss.service_has_quorum)
 		name_list_add(&pools[LOSS_SERVICE], health_pool_name(pool));
 }
 

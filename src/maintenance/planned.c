@@ -136,22 +136,13 @@ has_unrebuilt_data(struct health_run *run, const Health__Pool *pool, const struc
 	return health_rebuild_awaits_command(pool);
 }
 
-static bool
-serves_pool(const Health__Pool *pool, const struct rank_set *ranks)
-{
-	for (size_t i = 0; i < pool->n_service_ranks; i++)
-		if (rank_set_has(ranks, pool->service_ranks[i]))
-			return true;
-	return false;
-}
-
 /* A running rank is in the pool's group also after a drain or an exclusion by command. */
 static bool
 needs_eviction(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
 {
 	_cleanup_(rank_set_fini) struct rank_set disabled = RANK_SET_INIT;
 
-	if (serves_pool(pool, ranks) || health_pool_uses(run, pool->status, ranks))
+	if (health_has_service_on(pool, ranks) || health_pool_uses(run, pool->status, ranks))
 		return true;
 	health_note_error(run, health_ranks_among(pool->status->disabled_ranks, ranks, &disabled));
 	rank_set_foreach(&disabled, number)
@@ -420,7 +411,7 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 	bool                                                     uses;
 
 	/* Ranks that have stopped list no directories, but they were drained before. */
-	if (status == NULL && goal == HEALTH_GOAL_RELEASED && !serves_pool(pool, ranks))
+	if (status == NULL && goal == HEALTH_GOAL_RELEASED && !health_has_service_on(pool, ranks))
 		return none;
 	if (status == NULL)
 		return health_pool_avoids(run, pool, ranks)
@@ -453,7 +444,7 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 		return stalled("has not reported its space");
 	if (!whole && uses)
 		return stalled("still uses the ranks");
-	if (goal == HEALTH_GOAL_RELEASED && serves_pool(pool, ranks))
+	if (goal == HEALTH_GOAL_RELEASED && health_has_service_on(pool, ranks))
 		return stalled("still has a service replica on the ranks");
 	return none;
 }

@@ -25,6 +25,8 @@ void health_plan_removal(struct health_run *run, const struct health_stop *stop)
 
 /* Whether the pool is judged for this stop. Nothing needs one that is being destroyed. */
 bool health_stop_judges(const struct health_stop *stop, const Health__Pool *pool);
+/* In exclusion.c. Whether one of the ranks has a replica of the pool's service. */
+bool health_has_service_on(const Health__Pool *pool, const struct rank_set *ranks);
 
 void health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
 		      enum health_purpose purpose);

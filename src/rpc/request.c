@@ -211,12 +211,6 @@ keep(char *dst, size_t size, const uint8_t *value, size_t len)
 	dst[n] = '\0';
 }
 
-static bool
-is_name(const uint8_t *name, size_t len, const char *want)
-{
-	return strlen(want) == len && memcmp(name, want, len) == 0;
-}
-
 static void
 keep_timeout(struct rpc_call *c, const uint8_t *value, size_t len)
 {
@@ -245,7 +239,7 @@ lists_gzip(const uint8_t *value, size_t len)
 	for (size_t begin = 0, i = 0; i <= len; i++) {
 		if (i < len && value[i] != ',' && value[i] != ' ')
 			continue;
-		if (is_name(value + begin, i - begin, "gzip"))
+		if (rpc_is_name(value + begin, i - begin, "gzip"))
 			return true;
 		begin = i + 1;
 	}
@@ -256,31 +250,31 @@ static void
 keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint8_t *value,
 	    size_t len)
 {
-	if (is_name(name, name_len, ":path") && c->path == NULL) {
+	if (rpc_is_name(name, name_len, ":path") && c->path == NULL) {
 		c->path = strndup((const char *)value, len);
-	} else if (is_name(name, name_len, ":method")) {
+	} else if (rpc_is_name(name, name_len, ":method")) {
 		keep(c->http_method, sizeof(c->http_method), value, len);
-	} else if (is_name(name, name_len, "content-type")) {
+	} else if (rpc_is_name(name, name_len, "content-type")) {
 		keep(c->content_type, sizeof(c->content_type), value, len);
-	} else if (is_name(name, name_len, "grpc-timeout")) {
+	} else if (rpc_is_name(name, name_len, "grpc-timeout")) {
 		keep_timeout(c, value, len);
-	} else if (is_name(name, name_len, "grpc-encoding")) {
+	} else if (rpc_is_name(name, name_len, "grpc-encoding")) {
 		keep(c->encoding, sizeof(c->encoding), value, len);
-	} else if (is_name(name, name_len, "grpc-accept-encoding")) {
+	} else if (rpc_is_name(name, name_len, "grpc-accept-encoding")) {
 		c->accepts_gzip |= lists_gzip(value, len);
-	} else if (is_name(name, name_len, RPC_MARKS_HEADER)) {
+	} else if (rpc_is_name(name, name_len, RPC_MARKS_HEADER)) {
 		c->accepts_marks = marks_enabled();
-	} else if (is_name(name, name_len, "x-daos-component")) {
+	} else if (rpc_is_name(name, name_len, "x-daos-component")) {
 		keep(c->component, sizeof(c->component), value, len);
 		c->has_component = true;
-	} else if (is_name(name, name_len, "x-daos-version")) {
+	} else if (rpc_is_name(name, name_len, "x-daos-version")) {
 		keep(c->version, sizeof(c->version), value, len);
 		c->has_version = true;
-	} else if (is_name(name, name_len, RPC_ROUTINE_HEADER)) {
+	} else if (rpc_is_name(name, name_len, RPC_ROUTINE_HEADER)) {
 		c->is_routine = true;
-	} else if (is_name(name, name_len, RPC_SYSTEM_ID_HEADER)) {
+	} else if (rpc_is_name(name, name_len, RPC_SYSTEM_ID_HEADER)) {
 		keep_system_id(c, value, len);
-	} else if (is_name(name, name_len, RPC_DATABASE_HEADER)) {
+	} else if (rpc_is_name(name, name_len, RPC_DATABASE_HEADER)) {
 		if (db_ref_parse((const char *)value, len, &c->system_id.database) < 0)
 			c->system_id.database = (struct db_ref){UINT64_MAX, UINT32_MAX};
 	}

@@ -135,12 +135,6 @@ parse_small(const uint8_t *value, size_t len)
 	return str_to_u32(text, 10, &v) == 0 ? (int)v : RPC_UNKNOWN;
 }
 
-static bool
-is_name(const uint8_t *name, size_t len, const char *want)
-{
-	return strlen(want) == len && memcmp(name, want, len) == 0;
-}
-
 static int
 on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name, size_t name_len,
 	  const uint8_t *value, size_t len, uint8_t flags, void *arg)
@@ -154,21 +148,21 @@ on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name, 
 		fail(r, RPC_RESOURCE_EXHAUSTED, "the server sent too many headers");
 		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 	}
-	if (is_name(name, name_len, ":status"))
+	if (rpc_is_name(name, name_len, ":status"))
 		r->http_status = parse_small(value, len);
-	else if (is_name(name, name_len, "content-type"))
+	else if (rpc_is_name(name, name_len, "content-type"))
 		r->grpc_content = len >= 16 && memcmp(value, "application/grpc", 16) == 0;
-	else if (is_name(name, name_len, "grpc-encoding"))
-		r->body.gzip = accepts_gzip(r->ch) && is_name(value, len, "gzip");
-	else if (is_name(name, name_len, RPC_MARKS_HEADER))
+	else if (rpc_is_name(name, name_len, "grpc-encoding"))
+		r->body.gzip = accepts_gzip(r->ch) && rpc_is_name(value, len, "gzip");
+	else if (rpc_is_name(name, name_len, RPC_MARKS_HEADER))
 		r->has_marks = marks_enabled();
-	else if (is_name(name, name_len, RPC_UNCONFIRMED_HEADER))
+	else if (rpc_is_name(name, name_len, RPC_UNCONFIRMED_HEADER))
 		r->status.unconfirmed = true;
-	else if (is_name(name, name_len, "grpc-status"))
+	else if (rpc_is_name(name, name_len, "grpc-status"))
 		r->grpc_status = parse_small(value, len);
-	else if (is_name(name, name_len, "grpc-message"))
+	else if (rpc_is_name(name, name_len, "grpc-message"))
 		keep_text(&r->grpc_message, value, len);
-	else if (is_name(name, name_len, "grpc-status-details-bin"))
+	else if (rpc_is_name(name, name_len, "grpc-status-details-bin"))
 		keep_text(&r->grpc_details, value, len);
 	return 0;
 }
@@ -347,8 +341,8 @@ on_frame_recv(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
 		rpc_connection_confirm(c);
 	}
 	if (frame->hd.type == NGHTTP2_GOAWAY) {
-		if (is_name(frame->goaway.opaque_data, frame->goaway.opaque_data_len,
-			    RPC_GOAWAY_CROWDED))
+		if (rpc_is_name(frame->goaway.opaque_data, frame->goaway.opaque_data_len,
+				RPC_GOAWAY_CROWDED))
 			atomic_store(&c->ch->unwelcome, true);
 		else if (!c->draining)
 			atomic_fetch_add(&c->ch->io->connections_lost, 1);

@@ -104,6 +104,7 @@ struct rpc_status {
 	}
 void rpc_status_fini(struct rpc_status *s);
 int  rpc_status_copy(struct rpc_status *dst, const struct rpc_status *src);
+bool rpc_status_has_fault(const struct rpc_status *s, uint32_t code);
 /* Setters overwrite *s. */
 void rpc_status_set(struct rpc_status *s, enum rpc_code code, const char *fmt, ...) _printf_(3, 4);
 /* A coded fault becomes Internal with detail, a plain one Unknown with its text. */

@@ -96,6 +96,12 @@ rpc_status_copy(struct rpc_status *dst, const struct rpc_status *src)
 	return 0;
 }
 
+bool
+rpc_status_has_fault(const struct rpc_status *s, uint32_t code)
+{
+	return s->detail == RPC_DETAIL_FAULT && s->fault.code == code;
+}
+
 void
 rpc_status_set(struct rpc_status *s, enum rpc_code code, const char *fmt, ...)
 {

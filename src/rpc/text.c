@@ -5,6 +5,7 @@
 #include "text_private.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "common/marks.h"
 
@@ -204,4 +205,10 @@ rpc_timeout_decode(const char *text, size_t len, uint64_t *ret_ms)
 	default:
 		return -EINVAL;
 	}
+}
+
+bool
+rpc_is_name(const uint8_t *name, size_t len, const char *want)
+{
+	return strlen(want) == len && memcmp(name, want, len) == 0;
 }

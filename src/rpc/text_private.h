@@ -23,3 +23,6 @@ int rpc_base64_decode(const char *text, size_t len, uint8_t **ret, size_t *ret_l
 void rpc_timeout_encode(uint64_t ms, char buf[static RPC_TIMEOUT_TEXT_SIZE]);
 /* 1 to 8 digits and one of HMSmun; rounds up to milliseconds. 0 or -EINVAL. */
 int rpc_timeout_decode(const char *text, size_t len, uint64_t *ret_ms);
+
+/* Whether a header's name or value, which has no NUL, is this text. */
+bool rpc_is_name(const uint8_t *name, size_t len, const char *want);

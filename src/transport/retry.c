@@ -19,17 +19,11 @@ message_has(const struct rpc_status *s, const char *text)
 	       strstr(s->message, text) != NULL;
 }
 
-static bool
-is_fault(const struct rpc_status *s, uint32_t code)
-{
-	return s->detail == RPC_DETAIL_FAULT && s->fault.code == code;
-}
-
 bool
 ctl_status_is_unavailable(const struct rpc_status *s)
 {
 	return message_has(s, FOREIGN_RAFT_UNAVAILABLE) || message_has(s, FOREIGN_STEP_UP) ||
-	       is_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED);
+	       rpc_status_has_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED);
 }
 
 bool
@@ -41,26 +35,27 @@ ctl_status_is_uninitialized(const struct rpc_status *s)
 bool
 ctl_status_is_retryable_connection(const struct rpc_status *s)
 {
-	return is_fault(s, FAULT_CLIENT_CONNECTION_REFUSED) ||
-	       is_fault(s, FAULT_CLIENT_CONNECTION_CLOSED) ||
-	       is_fault(s, FAULT_CLIENT_CONNECTION_TIMED_OUT);
+	return rpc_status_has_fault(s, FAULT_CLIENT_CONNECTION_REFUSED) ||
+	       rpc_status_has_fault(s, FAULT_CLIENT_CONNECTION_CLOSED) ||
+	       rpc_status_has_fault(s, FAULT_CLIENT_CONNECTION_TIMED_OUT);
 }
 
 bool
 ctl_status_is_connection(const struct rpc_status *s)
 {
 	return ctl_status_is_retryable_connection(s) ||
-	       is_fault(s, FAULT_CLIENT_CONNECTION_BAD_HOST) ||
-	       is_fault(s, FAULT_CLIENT_CONNECTION_NO_ROUTE);
+	       rpc_status_has_fault(s, FAULT_CLIENT_CONNECTION_BAD_HOST) ||
+	       rpc_status_has_fault(s, FAULT_CLIENT_CONNECTION_NO_ROUTE);
 }
 
 bool
 ctl_status_is_mismatch(const struct rpc_status *s)
 {
 	return s->code == RPC_UNIMPLEMENTED || s->code == RPC_PERMISSION_DENIED ||
-	       is_fault(s, FAULT_SERVER_WRONG_SYSTEM) || ctl_status_is_other_system(s) ||
-	       is_fault(s, FAULT_SERVER_INCOMPATIBLE_COMPONENTS) ||
-	       is_fault(s, FAULT_SERVER_NO_COMPATIBILITY_INSECURE);
+	       rpc_status_has_fault(s, FAULT_SERVER_WRONG_SYSTEM) ||
+	       ctl_status_is_other_system(s) ||
+	       rpc_status_has_fault(s, FAULT_SERVER_INCOMPATIBLE_COMPONENTS) ||
+	       rpc_status_has_fault(s, FAULT_SERVER_NO_COMPATIBILITY_INSECURE);
 }
 
 static bool
@@ -72,7 +67,7 @@ is_silent(const struct rpc_status *s)
 bool
 ctl_status_is_other_system(const struct rpc_status *s)
 {
-	return is_fault(s, FAULT_SERVER_OTHER_SYSTEM);
+	return rpc_status_has_fault(s, FAULT_SERVER_OTHER_SYSTEM);
 }
 
 bool
@@ -258,8 +253,8 @@ pool_may_recover(const struct rpc_status *s)
 	    -DER_TIMEDOUT, -DER_GRPVER,   -DER_AGAIN, -DER_OOG,
 	    -DER_UNREACH,  -DER_EXCLUDED, -DER_HG /* as from a stale connection */};
 
-	if (is_fault(s, FAULT_SYSTEM_POOL_LOCKED) ||
-	    is_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED))
+	if (rpc_status_has_fault(s, FAULT_SYSTEM_POOL_LOCKED) ||
+	    rpc_status_has_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED))
 		return true;
 	for (size_t i = 0; s->detail == RPC_DETAIL_DAOS_STATUS && i < ARRAY_SIZE(passing); i++)
 		if (s->daos_status == passing[i])
@@ -300,7 +295,8 @@ bool
 ctl_plan_looks_further(const struct ctl_plan *p, const struct rpc_status *s)
 {
 	return (p->retry & CTL_RETRY_CONNECTION) &&
-	       (ctl_status_is_other_system(s) || is_fault(s, FAULT_CLIENT_CONNECTION_NO_ROUTE));
+	       (ctl_status_is_other_system(s) ||
+		rpc_status_has_fault(s, FAULT_CLIENT_CONNECTION_NO_ROUTE));
 }
 
 void

@@ -85,8 +85,9 @@ no_memory(struct daosctl_error *error)
 
 /* ---- attributes ---- */
 
-int
-dmg_system_set_attr(struct cli_call *call, void *args, struct cli_error *e)
+static int
+set_pairs(struct cli_call *call, void *args, __typeof__(daosctl_system_set_attrs) *set,
+	  struct cli_error *e)
 {
 	_cleanup_(keyvals_fini) struct keyvals kv    = {0};
 	_cleanup_(freep) struct daosctl_pair  *pairs = NULL;
@@ -96,9 +97,14 @@ dmg_system_set_attr(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return r;
 	pairs = pairs_of(&kv);
-	r     = pairs == NULL ? no_memory(&error)
-			      : daosctl_system_set_attrs(dmg_control(call), pairs, kv.list.n, &error);
+	r = pairs == NULL ? no_memory(&error) : set(dmg_control(call), pairs, kv.list.n, &error);
 	return finish(call, r, &error, e);
+}
+
+int
+dmg_system_set_attr(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return set_pairs(call, args, daosctl_system_set_attrs, e);
 }
 
 static int
@@ -224,17 +230,7 @@ dmg_system_get_attr(struct cli_call *call, void *args, struct cli_error *e)
 int
 dmg_system_set_prop(struct cli_call *call, void *args, struct cli_error *e)
 {
-	_cleanup_(keyvals_fini) struct keyvals kv    = {0};
-	_cleanup_(freep) struct daosctl_pair  *pairs = NULL;
-	struct daosctl_error                   error = {0};
-	int                                    r     = parse_word(args, true, &kv, e);
-
-	if (r != 0)
-		return r;
-	pairs = pairs_of(&kv);
-	r     = pairs == NULL ? no_memory(&error)
-			      : daosctl_system_set_props(dmg_control(call), pairs, kv.list.n, &error);
-	return finish(call, r, &error, e);
+	return set_pairs(call, args, daosctl_system_set_props, e);
 }
 
 static void

@@ -42,6 +42,8 @@ const char *dmg_session_cache_dir(void);
 int dmg_error(struct cli_error *e, int r, const struct daosctl_error *from);
 /* The same behind "WHAT failed". `from` is NULL if *e is set already. Returns r. */
 int dmg_failed(struct cli_error *e, int r, const struct daosctl_error *from, const char *what);
+/* The end of an option's check: the text is kept, or the reason told. Returns r. */
+int dmg_keep_value(int r, const struct fault *f, const char *value, void *target, struct strbuf *why);
 /* Error `--KEY may not be mixed with --OTHER`. */
 int dmg_incompatible(struct cli_error *e, const char *key, const char *other);
 

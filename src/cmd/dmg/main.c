@@ -79,6 +79,16 @@ dmg_failed(struct cli_error *e, int r, const struct daosctl_error *from, const c
 }
 
 int
+dmg_keep_value(int r, const struct fault *f, const char *value, void *target, struct strbuf *why)
+{
+	if (r != 0)
+		strbuf_add(why, f->set ? f->description : strerror(-r));
+	else
+		*(const char **)target = value;
+	return r;
+}
+
+int
 dmg_incompatible(struct cli_error *e, const char *key, const char *other)
 {
 	return cli_error_set(e, -EINVAL, "--%s may not be mixed with --%s", key, other);
@@ -91,11 +101,7 @@ dmg_parse_ranks(const char *value, void *target, struct strbuf *why)
 	struct fault                             f   = FAULT_INIT;
 	int                                      r   = rank_set_parse(&set, value, &f);
 
-	if (r != 0)
-		strbuf_add(why, f.set ? f.description : strerror(-r));
-	else
-		*(const char **)target = value;
-	return r;
+	return dmg_keep_value(r, &f, value, target, why);
 }
 
 int
@@ -129,11 +135,7 @@ dmg_parse_hosts(const char *value, void *target, struct strbuf *why)
 	int             r   = hostset_parse(value, &set, &f);
 
 	(void)hostset_free(set);
-	if (r != 0)
-		strbuf_add(why, f.set ? f.description : strerror(-r));
-	else
-		*(const char **)target = value;
-	return r;
+	return dmg_keep_value(r, &f, value, target, why);
 }
 
 int

@@ -18,24 +18,13 @@
 
 /* ---- options ---- */
 
-/* The end of a check: the text is kept, or the reason told. */
-static int
-keep(int r, const struct fault *f, const char *value, void *target, struct strbuf *why)
-{
-	if (r != 0)
-		strbuf_add(why, f->set ? f->description : strerror(-r));
-	else
-		*(const char **)target = value;
-	return r;
-}
-
 int
 dmg_parse_pool_size(const char *value, void *target, struct strbuf *why)
 {
 	struct pool_size_amount amount;
 	struct fault            f = FAULT_INIT;
 
-	return keep(pool_size_amount_parse(value, &amount, &f), &f, value, target, why);
+	return dmg_keep_value(pool_size_amount_parse(value, &amount, &f), &f, value, target, why);
 }
 
 int
@@ -54,7 +43,7 @@ dmg_parse_ratios(const char *value, void *target, struct strbuf *why)
 	struct pool_size_ratios ratios;
 	struct fault            f = FAULT_INIT;
 
-	return keep(pool_size_ratios_parse(value, &ratios, &f), &f, value, target, why);
+	return dmg_keep_value(pool_size_ratios_parse(value, &ratios, &f), &f, value, target, why);
 }
 
 int
@@ -73,7 +62,7 @@ dmg_parse_new_pool_settings(const char *value, void *target, struct strbuf *why)
 		r = pool_settings_add(&s, texts->v[i], &f);
 	if (r == 0)
 		r = pool_settings_add(&s, value, &f);
-	return keep(r, &f, value, &texts->v[texts->n++], why);
+	return dmg_keep_value(r, &f, value, &texts->v[texts->n++], why);
 }
 
 /* ---- the pool ---- */

@@ -16,11 +16,7 @@ dmg_parse_pool_settings(const char *value, void *target, struct strbuf *why)
 	struct fault                                       f = FAULT_INIT;
 	int                                                r = pool_settings_add(&s, value, &f);
 
-	if (r != 0)
-		strbuf_add(why, f.set ? f.description : strerror(-r));
-	else
-		*(const char **)target = value;
-	return r;
+	return dmg_keep_value(r, &f, value, target, why);
 }
 
 int
@@ -30,11 +26,7 @@ dmg_parse_pool_prop_names(const char *value, void *target, struct strbuf *why)
 	struct fault                           f  = FAULT_INIT;
 	int                                    r  = pool_prop_names_parse(value, &kv, &f);
 
-	if (r != 0)
-		strbuf_add(why, f.set ? f.description : strerror(-r));
-	else
-		*(const char **)target = value;
-	return r;
+	return dmg_keep_value(r, &f, value, target, why);
 }
 
 /* ---- set ---- */

@@ -15,12 +15,6 @@ take_status(const char *host, const struct rpc_status *status, const ProtobufCMe
 		ctl_fold_status(arg, host, status);
 }
 
-static char *
-text(const char *s)
-{
-	return (char *)(uintptr_t)(s ? s : "");
-}
-
 int
 daosctl_collect_log(struct daosctl *c, const struct daosctl_collect_req *req,
 		    struct daosctl_collect_resp *ret, struct daosctl_error *e)
@@ -34,14 +28,14 @@ daosctl_collect_log(struct daosctl *c, const struct daosctl_collect_req *req,
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
 	m.logfunction          = req->step;
-	m.logcmd               = text(req->command);
-	m.targetfolder         = text(req->folder);
-	m.extralogsdir         = text(req->extra_dir);
-	m.filetransferexecargs = text(req->transfer_args);
-	m.logstartdate         = text(req->start_date);
-	m.logenddate           = text(req->end_date);
-	m.logstarttime         = text(req->start_time);
-	m.logendtime           = text(req->end_time);
+	m.logcmd               = ctl_readonly(req->command);
+	m.targetfolder         = ctl_readonly(req->folder);
+	m.extralogsdir         = ctl_readonly(req->extra_dir);
+	m.filetransferexecargs = ctl_readonly(req->transfer_args);
+	m.logstartdate         = ctl_readonly(req->start_date);
+	m.logenddate           = ctl_readonly(req->end_date);
+	m.logstarttime         = ctl_readonly(req->start_time);
+	m.logendtime           = ctl_readonly(req->end_time);
 	m.stoponerror          = req->stop_on_error;
 	r = ctl_hosts_sync(c, "CollectLog", &ctl__ctl_svc__descriptor, &m.base, NULL, 0,
 			   take_status, fold, e);

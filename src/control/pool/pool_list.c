@@ -91,8 +91,7 @@ static void ask_next(struct queries *q);
 static bool
 lacks_only_space(const struct rpc_status *status)
 {
-	return status->detail == RPC_DETAIL_FAULT &&
-	       status->fault.code == FAULT_SERVER_POOL_INVALID_RANKS &&
+	return rpc_status_has_fault(status, FAULT_SERVER_POOL_INVALID_RANKS) &&
 	       strstr(status->fault.description, UNKNOWN_SPACE_TEXT) != NULL;
 }
 

@@ -132,14 +132,6 @@ daosctl_pool_upgrade(struct daosctl *c, const char *pool, struct daosctl_error *
 	return tell(c, "PoolUpgrade", "pool upgrade", &m.base, e);
 }
 
-/* Answers with a status and nothing else. Services that don't make an error of it send it so. */
-static int
-take_status(const ProtobufCMessage *message, void *arg)
-{
-	*(int32_t *)arg = ((const Mgmt__DaosResp *)message)->status;
-	return 0;
-}
-
 /* Like tell(), with the status of the answer. */
 static int
 tell_rebuild(struct daosctl *c, const char *method, const char *what, const ProtobufCMessage *m,
@@ -151,7 +143,7 @@ tell_rebuild(struct daosctl *c, const char *method, const char *what, const Prot
 				     &(struct ctl_sync_opts){.method        = method,
 							     .req           = m,
 							     .retry         = CTL_RETRY_POOL,
-							     .take          = take_status,
+							     .take          = ctl_take_status,
 							     .arg           = &status,
 							     .what          = what,
 							     .plain_contact = true},
@@ -289,7 +281,7 @@ do_rank(struct daosctl *c, struct rank_change *x, uint64_t end_ms, struct ctl_ar
 	struct ctl_sync_opts opts = {.method     = fill_rank_req(&m, x->op, x->req, ret->rank),
 				     .req        = &m.base,
 				     .retry      = CTL_RETRY_POOL,
-				     .take       = take_status,
+				     .take       = ctl_take_status,
 				     .arg        = &status,
 				     .ret_pool   = &x->pool,
 				     .ret_status = ret_status,
@@ -378,8 +370,7 @@ do_ranks(struct daosctl *c, struct rank_change *x, const struct rank_set *ranks,
 		do_rank(c, x, end_ms, a, &v[i], &status);
 		if (status.detail == RPC_DETAIL_POOL_NOT_FOUND)
 			refuse_ranks(&v[i + 1], left, ranks, v[i].msg);
-		if (status.detail == RPC_DETAIL_FAULT &&
-		    status.fault.code == FAULT_SERVER_POOL_INVALID_RANKS && left > 0 &&
+		if (rpc_status_has_fault(&status, FAULT_SERVER_POOL_INVALID_RANKS) && left > 0 &&
 		    !knows_members) {
 			knows_members = true;
 			refuse_unknown_ranks(c, a, &v[i + 1], left);

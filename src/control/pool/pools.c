@@ -11,6 +11,7 @@
 #include "control/all_pools.h"
 #include "control/pool/ranks_plan.h"
 #include "control/pool/rebuild_wait.h"
+#include "control/request.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
@@ -283,13 +284,6 @@ daosctl_system_cleanup(struct daosctl *c, const char *machine, struct daosctl_po
 
 /* ---- self-healing ---- */
 
-static int
-take_status(const ProtobufCMessage *message, void *arg)
-{
-	*(int32_t *)arg = ((const Mgmt__DaosResp *)message)->status;
-	return 0;
-}
-
 int
 daosctl_system_self_heal(struct daosctl *c, struct daosctl_error *e)
 {
@@ -302,7 +296,7 @@ daosctl_system_self_heal(struct daosctl *c, struct daosctl_error *e)
 							 .req    = &m.base,
 							 .retry  = CTL_RETRY_CONNECTION,
 							 .what   = "system self-heal eval",
-							 .take   = take_status,
+							 .take   = ctl_take_status,
 							 .arg    = &status},
 				  NULL, e);
 	if (r == 0 && status != 0) {

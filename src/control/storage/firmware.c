@@ -118,12 +118,6 @@ finish(struct ctl_fold *fold, struct daosctl_firmware_resp *ret)
 
 /* ---- requests ---- */
 
-static char *
-text(const char *s)
-{
-	return (char *)(uintptr_t)(s ? s : "");
-}
-
 static int
 ask(struct daosctl *c, const struct daosctl_firmware_req *req, char **devices, size_t n,
     struct ctl_fold *fold, struct daosctl_error *e)
@@ -134,13 +128,13 @@ ask(struct daosctl *c, const struct daosctl_firmware_req *req, char **devices, s
 
 	query.queryscm      = req->scm;
 	query.querynvme     = req->nvme;
-	update.firmwarepath = text(req->path);
+	update.firmwarepath = ctl_readonly(req->path);
 	update.type         = req->nvme ? CTL__FIRMWARE_UPDATE_REQ__DEVICE_TYPE__NVMe
 					: CTL__FIRMWARE_UPDATE_REQ__DEVICE_TYPE__SCM;
 	query.deviceids = update.deviceids = devices;
 	query.n_deviceids = update.n_deviceids = n;
-	query.modelid = update.modelid = text(req->model);
-	query.firmwarerev = update.firmwarerev = text(req->revision);
+	query.modelid = update.modelid = ctl_readonly(req->model);
+	query.firmwarerev = update.firmwarerev = ctl_readonly(req->revision);
 	if (req->path == NULL)
 		return ctl_hosts_sync(c, "FirmwareQuery", &ctl__ctl_svc__descriptor, &query.base,
 				      NULL, 0, take_host, fold, e);
@@ -156,7 +150,7 @@ daosctl_firmware(struct daosctl *c, const struct daosctl_firmware_req *req,
 		 struct daosctl_firmware_resp *ret, struct daosctl_error *e)
 {
 	char                  *devices[DEVICES_MAX];
-	_cleanup_(freep) char *copy = strdup(text(req->devices));
+	_cleanup_(freep) char *copy = strdup(ctl_readonly(req->devices));
 	char                  *save = copy;
 	size_t                 n    = 0;
 	struct ctl_fold       *fold = NULL;

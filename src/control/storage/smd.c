@@ -11,13 +11,6 @@
 #include "control/system/unmatched.h"
 #include "ctl/ctl.pb-c.h"
 
-/* protobuf-c messages hold char * also for what is only read. */
-static char *
-readonly(const char *s)
-{
-	return (char *)(uintptr_t)(s ? s : "");
-}
-
 static int
 check_uuid(const char *text, const char *what, struct daosctl_error *e)
 {
@@ -151,7 +144,7 @@ ctl_smd_query(struct daosctl *c, const struct daosctl_smd_query_req *req,
 	m.omit_devices       = !req->devices;
 	m.omit_pools         = !req->pools;
 	m.include_bio_health = req->health;
-	m.uuid               = readonly(req->uuid);
+	m.uuid               = ctl_readonly(req->uuid);
 	m.rank               = req->rank;
 	r = ctl_hosts_sync(c, "SmdQuery", &ctl__ctl_svc__descriptor, &m.base, NULL, 0, take_query,
 			   &q, e);
@@ -259,7 +252,7 @@ daosctl_smd_manage(struct daosctl *c, const struct daosctl_smd_manage_req *req,
 	switch (req->op) {
 	case DAOSCTL_SMD_SET_FAULTY:
 		r           = check_uuid(req->ids, "bad device UUID to set-faulty", e);
-		faulty.uuid = readonly(req->ids);
+		faulty.uuid = ctl_readonly(req->ids);
 		m.op_case   = CTL__SMD_MANAGE_REQ__OP_FAULTY;
 		m.faulty    = &faulty;
 		break;
@@ -267,13 +260,13 @@ daosctl_smd_manage(struct daosctl *c, const struct daosctl_smd_manage_req *req,
 		r = check_uuid(req->ids, "bad old device UUID for replacement", e);
 		if (r == 0)
 			r = check_uuid(req->new_uuid, "bad new device UUID for replacement", e);
-		replace.old_dev_uuid = readonly(req->ids);
-		replace.new_dev_uuid = readonly(req->new_uuid);
+		replace.old_dev_uuid = ctl_readonly(req->ids);
+		replace.new_dev_uuid = ctl_readonly(req->new_uuid);
 		m.op_case            = CTL__SMD_MANAGE_REQ__OP_REPLACE;
 		m.replace            = &replace;
 		break;
 	default:
-		led.ids        = readonly(req->ids);
+		led.ids        = ctl_readonly(req->ids);
 		led.led_action = req->op == DAOSCTL_SMD_LED_CHECK   ? CTL__LED_ACTION__GET
 				 : req->op == DAOSCTL_SMD_LED_BLINK ? CTL__LED_ACTION__SET
 								    : CTL__LED_ACTION__RESET;
@@ -350,7 +343,7 @@ daosctl_nvme_rebind(struct daosctl *c, const char *pci_addr, struct daosctl_stor
 {
 	Ctl__NvmeRebindReq m = CTL__NVME_REBIND_REQ__INIT;
 
-	m.pci_addr = readonly(pci_addr);
+	m.pci_addr = ctl_readonly(pci_addr);
 	return drive_request(c, "StorageNvmeRebind", pci_addr, &m.base, take_rebind, ret, e);
 }
 
@@ -360,7 +353,7 @@ daosctl_nvme_add(struct daosctl *c, const struct daosctl_nvme_add_req *req,
 {
 	Ctl__NvmeAddDeviceReq m = CTL__NVME_ADD_DEVICE_REQ__INIT;
 
-	m.pci_addr           = readonly(req->pci_addr);
+	m.pci_addr           = ctl_readonly(req->pci_addr);
 	m.engine_index       = req->engine;
 	m.storage_tier_index = req->tier;
 	return drive_request(c, "StorageNvmeAddDevice", req->pci_addr, &m.base, take_add, ret, e);

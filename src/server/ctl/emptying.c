@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/release.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/release.h"
 #include "server/db/db.h"
 #include "transport/ms.h"
 #include "transport/retry.h"
@@ -79,16 +80,6 @@ srv_emptying_ask(struct srv_emptying *x, struct srv_op *op)
 	return srv_op_wait(ctl_ms_call(x->s->client, &opts, &x->call));
 }
 
-static bool
-advises_waiting(const struct fault *f)
-{
-	char               list[FAULT_ADVICE_SIZE], *cursor = list;
-	struct advice_step step;
-
-	memcpy(list, f->advice, sizeof(list));
-	return advice_list_next(&cursor, &step) && step.action == ADVICE_WAIT;
-}
-
 /* The stop can cost a pool its leader, and the system too. */
 static bool
 may_pass(const struct srv_emptying *x, const struct rpc_status *failed)
@@ -97,20 +88,14 @@ may_pass(const struct srv_emptying *x, const struct rpc_status *failed)
 
 	if (!x->is_stopped)
 		return !is_answer && elapsed_ms(x) < ELECTION_MS;
-	return (!is_answer || advises_waiting(&failed->fault)) && elapsed_ms(x) < DROP_MS;
-}
-
-static const char *
-status_text(const struct rpc_status *status)
-{
-	return status->fault.set ? status->fault.description : status->message ?: "no answer";
+	return (!is_answer || srv_advises(&failed->fault, ADVICE_WAIT)) && elapsed_ms(x) < DROP_MS;
 }
 
 /* A fault without a code arrives as one text, with its actions beside it. */
 void
 srv_take_refusal(const struct rpc_status *refusal, struct fault *f)
 {
-	const char *text = status_text(refusal);
+	const char *text = srv_status_text(refusal);
 	const char *fix  = strstr(text, "; " MARK_FIX);
 
 	if (refusal->fault.set) {
@@ -135,7 +120,7 @@ explain(const struct rpc_status *failed, struct fault *f)
 		srv_take_refusal(failed, f);
 	} else {
 		(void)fault_plain(f, -EIO, "no leader says whether a pool needs the engine: %s",
-				  status_text(failed));
+				  srv_status_text(failed));
 		fault_advise(f, ADVICE(INSPECT),
 			     "start the replicas, and repeat the format. This shows which are "
 			     "down: " CMD("dmg system health"));
@@ -158,7 +143,7 @@ srv_emptying_take_answer(struct srv_emptying *x, struct srv_op *op,
 	}
 	if (may_pass(x, failed)) {
 		log_debug("the format of engine %u waits: %s", x->req->engine_idx,
-			  status_text(failed));
+			  srv_status_text(failed));
 		return srv_op_repeat_after(op, PAUSE_MS);
 	}
 	explain(failed, &op->fault);

@@ -1,10 +1,12 @@
 /* Asks the management service whether a format may remove data that has no other proof. */
 #pragma once
 
+#include "common/advice.h"
 #include "server/ctl/emptying.h"
 #include "storage/storage.h"
 
 struct rpc_call;
+struct rpc_status;
 struct srv_ctl;
 
 #define SRV_RELEASE_REASON_SIZE 640
@@ -36,3 +38,7 @@ enum srv_release_wait {
 int srv_release_ask(struct srv_ctl *s, const struct stor_format_req *req,
 		    enum srv_release_wait wait, const struct rpc_call *call, srv_release_cb cb,
 		    void *arg);
+
+/* About a refusal: its text, and whether the first step of its advice is this action. */
+const char *srv_status_text(const struct rpc_status *status);
+bool        srv_advises(const struct fault *f, enum advice_action action);
