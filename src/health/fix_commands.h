@@ -159,7 +159,6 @@
 	"If that is refused or unknown, pause the writers for a minute, and stop all "             \
 	"engines: " HARM_STOP_SYSTEM "; then: " CMD("dmg system start")
 
-#define NAME_MAINTENANCE_EXIT CMD_NAME("dmg system maintenance exit")
 #define NAME_MAINTENANCE_LIST CMD_NAME("dmg system maintenance list")
 #define NAME_REVOKE           CMD_NAME("dmg system revoke --list")
 #define NAME_START            CMD_NAME("dmg system start")

@@ -141,7 +141,6 @@ struct hw_block {
 	uint64_t size_bytes;
 	bool     read_only;
 	bool     partition;
-	uint32_t logical_block_size; /* of the whole disk */
 	bool     no_dax;             /* the kernel says that it cannot be mounted with dax */
 };
 

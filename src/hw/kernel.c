@@ -47,7 +47,7 @@ hw_iommu_present(const struct hw_env *env)
 int
 hw_block_read(const struct hw_env *env, dev_t dev, struct hw_block *ret)
 {
-	struct hw_block b = {.logical_block_size = SECTOR_BYTES};
+	struct hw_block b = {0};
 	char            base[HW_PATH_MAX], path[HW_PATH_MAX + 64];
 	uint64_t        sectors, value;
 	int r = hw_path(env, base, sizeof(base), "/sys/dev/block/%u:%u", major(dev), minor(dev));
@@ -65,10 +65,6 @@ hw_block_read(const struct hw_env *env, dev_t dev, struct hw_block *ret)
 		b.read_only = value != 0;
 	(void)snprintf(path, sizeof(path), "%s/partition", base);
 	b.partition = fs_exists(path);
-	(void)snprintf(path, sizeof(path), "%s/%squeue/logical_block_size", base,
-		       b.partition ? "../" : "");
-	if (hw_read_u64(path, 10, &value) == 0 && value <= UINT32_MAX)
-		b.logical_block_size = (uint32_t)value;
 	(void)snprintf(path, sizeof(path), "%s/%squeue/dax", base, b.partition ? "../" : "");
 	b.no_dax = hw_read_u64(path, 10, &value) == 0 && value == 0;
 	*ret = b;

@@ -216,7 +216,6 @@ keep_timeout(struct rpc_call *c, const uint8_t *value, size_t len)
 {
 	uint64_t ms;
 
-	c->has_timeout = true;
 	if (rpc_timeout_decode((const char *)value, len, &ms) < 0)
 		c->bad_timeout = true;
 	else

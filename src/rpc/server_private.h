@@ -104,11 +104,9 @@ struct rpc_call {
 	struct rpc_call    *prev, *next;
 	int32_t             stream_id; /* -1: the stream has gone */
 	bool                headers_done;
-	bool                has_timeout;
 	bool                bad_timeout;
 	bool                answered;   /* something was submitted on the stream */
 	bool                dispatched; /* the state loop has it */
-	bool                end_sent;
 	bool                cancel_posted;
 	size_t              header_bytes;
 	uint64_t            started_ms;

@@ -228,8 +228,7 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 		fault_wrap(f, "formatting control metadata storage");
 		return r;
 	}
-	run.resp.metadata_formatted = plan.metadata.steps.n > 0;
-	r                           = format_engines(&run, &plan);
+	r = format_engines(&run, &plan);
 	for (unsigned i = 0; i < h->n_engines; i++) {
 		is_changed = is_changed || plan.engines[i].scm.steps.n > 0;
 		if (!run.resp.refusal.set)

@@ -209,7 +209,6 @@ struct stor_format_row {
 struct stor_format_resp {
 	VEC(struct stor_format_row) scm;
 	VEC(struct stor_format_row) bdev;
-	bool metadata_formatted;
 	/* engines without an error row: their wait for a format ends now */
 	bool ready[STOR_MAX_ENGINES];
 	struct fault refusal; /* set: nothing was changed, and this is the first reason */

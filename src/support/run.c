@@ -18,7 +18,6 @@
 #define TIMEOUT_MS  120000
 #define LAST_WORDS  200
 #define ARGS_MAX    16
-#define SEARCH_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 extern char **environ;
 

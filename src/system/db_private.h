@@ -55,7 +55,6 @@ struct sys_db {
 	struct sys_op     *head; /* waiting */
 	struct sys_op    **tail;
 	struct sys_op     *running; /* in the log */
-	uint32_t           told_map_version;
 	bool               changed; /* on_change is due */
 	bool               posted;  /* sys_db_turn() will run */
 	bool               leader;

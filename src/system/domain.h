@@ -11,7 +11,6 @@
 #include "common/util.h"
 
 #define SYS_DOMAIN_ROOT_ID    1
-#define SYS_DOMAIN_MAX_LEVELS 2 /* levels of a path, without root and rank */
 
 struct sys_domain {
 	char               *name; /* "" for the root, "rank<N>" for a leaf */

@@ -21,7 +21,6 @@
 #define RETRY_LIMIT_MS 30000 /* after the first round */
 
 #define STATE_UNRESPONSIVE "unresponsive"
-#define STATE_ERRORED      "errored"
 #define STATE_UNKNOWN      "unknown"
 
 static const struct {

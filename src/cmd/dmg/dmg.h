@@ -86,7 +86,6 @@ void dmg_json_rank_set(struct cli_json *j, const char *text);
 
 /* ---- output by host ---- */
 /* Names of earlier days. */
-#define dmg_without_ports show_without_ports
 #define dmg_add_count     show_count
 /* Error block of hosts, appended; nothing when none failed. 0 or -ENOMEM. */
 int dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out);

@@ -32,7 +32,6 @@ struct engine {
 	char                   hostname[65];
 	enum eng_state         state;
 	int                    exit_status;
-	uint64_t               started_ms; /* wall clock */
 	uint64_t               incarnation;
 	char                   listener_path[DRPC_MAX_PATH + 1];
 	char                   server_path[DRPC_MAX_PATH + 1];

@@ -79,12 +79,10 @@ block_devices_have_size_and_mode(void **state)
 	machine_init(&m);
 	machine_file(&m, "/sys/dev/block/8:0/size", "2097152\n");
 	machine_file(&m, "/sys/dev/block/8:0/ro", "1\n");
-	machine_file(&m, "/sys/dev/block/8:0/queue/logical_block_size", "4096\n");
 	machine_file(&m, "/sys/dev/block/8:1/size", "x\n");
 	assert_int_equal(hw_block_read(&m.env, makedev(8, 0), &b), 0);
 	assert_int_equal(b.size_bytes, GIB);
 	assert_true(b.read_only && !b.partition);
-	assert_int_equal(b.logical_block_size, 4096);
 	assert_false(b.no_dax); /* an old kernel does not tell */
 	machine_file(&m, "/sys/dev/block/8:0/queue/dax", "1\n");
 	assert_int_equal(hw_block_read(&m.env, makedev(8, 0), &b), 0);
