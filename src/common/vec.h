@@ -34,6 +34,16 @@ int vec_reserve_raw(void **v, size_t *cap, size_t want, size_t elem_size);
 		_vec_rc;                                                                           \
 	})
 
+/* Appends fresh memory, or frees it. NULL counts as a failed allocation. Returns 0 or -ENOMEM. */
+#define vec_push_take(vec, ptr)                                                                    \
+	({                                                                                         \
+		__typeof__(*(vec)->v) _vec_new = (ptr);                                            \
+		int _vec_err = _vec_new != NULL ? vec_push((vec), _vec_new) : -ENOMEM;             \
+		if (_vec_err < 0)                                                                  \
+			free(_vec_new);                                                            \
+		_vec_err;                                                                          \
+	})
+
 /* Removes element i and keeps the order of the rest. */
 #define vec_remove(vec, i)                                                                         \
 	do {                                                                                       \

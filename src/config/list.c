@@ -7,13 +7,7 @@
 int
 cfg_list_add(struct cfg_list *l, const char *s)
 {
-	char *copy = strdup(s);
-
-	if (copy == NULL || vec_push(l, copy) < 0) {
-		free(copy);
-		return -ENOMEM;
-	}
-	return 0;
+	return vec_push_take(l, strdup(s));
 }
 
 bool

@@ -57,10 +57,8 @@ record_version(struct daos26 *d, const char *address, const char *version)
 
 	if (server == NULL) {
 		server = calloc(1, sizeof(*server) + strlen(address) + 1);
-		if (server == NULL || vec_push(&d->servers, server) < 0) {
-			free(server);
+		if (vec_push_take(&d->servers, server) < 0)
 			return NULL;
-		}
 		memcpy(server->address, address, strlen(address));
 	}
 	(void)snprintf(server->version, sizeof(server->version), "%s", version);

@@ -84,10 +84,8 @@ sort_one(struct sorting *s, const struct pci_addr *addr, const struct dev_drive 
 	dev_driver_read(s->env, pci_addr_format(addr, text), driver, sizeof(driver));
 	if (dev_is_user_driver(driver) == s->req->reset) {
 		sentence = dev_claim_refusal(d ? "drive" : "VMD", text, driver, &why);
-		if (sentence == NULL || vec_push(&s->resp->skipped, sentence) < 0) {
-			free(sentence);
+		if (vec_push_take(&s->resp->skipped, sentence) < 0)
 			return -ENOMEM;
-		}
 	}
 	return pci_set_add(&s->used, addr);
 }
@@ -159,10 +157,8 @@ report_if_unbound(const struct dev_env *env, const struct pci_addr *addr, const 
 		sentence = str_format("%s; then, if the server runs: " CMD(
 					  "dmg storage nvme-rebind -l HOST -a " OPT_ARG),
 				      refusal, text);
-	if (sentence == NULL || vec_push(&resp->skipped, sentence) < 0) {
-		free(sentence);
+	if (vec_push_take(&resp->skipped, sentence) < 0)
 		return -ENOMEM;
-	}
 	return 0;
 }
 

@@ -110,9 +110,7 @@ clean_lockfiles(const struct request *q, struct pbin_bdev_prepare_resp *resp)
 			continue;
 		}
 		name = str_format(LOCK_DIR "/%s", e->d_name);
-		r    = name ? vec_push(&resp->lockfiles_removed, name) : -ENOMEM;
-		if (r < 0)
-			free(name);
+		r    = vec_push_take(&resp->lockfiles_removed, name);
 	}
 	(void)closedir(dir); /* nothing is left to do when it fails */
 	return r;
@@ -163,12 +161,7 @@ static int
 skip(const struct request *q, const char *kind, const char *addr, const char *driver,
      const struct fault *why)
 {
-	char *text = dev_claim_refusal(kind, addr, driver, why);
-	int   r    = text ? vec_push(&q->resp->skipped, text) : -ENOMEM;
-
-	if (r < 0)
-		free(text);
-	return r;
+	return vec_push_take(&q->resp->skipped, dev_claim_refusal(kind, addr, driver, why));
 }
 
 static int

@@ -30,19 +30,6 @@ har_list_fini(struct har_list *l)
 	vec_free_all(&l->items);
 }
 
-static int
-list_take(struct har_list *l, char *s)
-{
-	int r;
-
-	if (s == NULL)
-		return -ENOMEM;
-	r = vec_push(&l->items, s);
-	if (r < 0)
-		free(s);
-	return r;
-}
-
 int
 har_list_add(struct har_list *l, const char *fmt, ...)
 {
@@ -54,7 +41,7 @@ har_list_add(struct har_list *l, const char *fmt, ...)
 	va_end(ap);
 	if (b.s == NULL && strbuf_error(&b) == 0)
 		strbuf_add(&b, "");
-	return list_take(l, strbuf_take(&b));
+	return vec_push_take(&l->items, strbuf_take(&b));
 }
 
 char *const *
@@ -81,7 +68,7 @@ add_option(struct har_list *l, const char *option, const char *fmt, ...)
 	strbuf_vaddf(&b, fmt, ap);
 	va_end(ap);
 	r = har_list_add(l, "%s", option);
-	return r < 0 ? r : list_take(l, strbuf_take(&b));
+	return r < 0 ? r : vec_push_take(&l->items, strbuf_take(&b));
 }
 
 int
@@ -176,7 +163,7 @@ env_assign(struct har_list *env, const char *assignment)
 		vec_remove(&env->items, (size_t)(at - env->items.v));
 	}
 	copy = strdup(assignment);
-	return list_take(env, copy);
+	return vec_push_take(&env->items, copy);
 }
 
 static int env_set(struct har_list *env, const char *name, const char *fmt, ...) _printf_(3, 4);

@@ -82,10 +82,7 @@ keep(struct health_pool_probe *p, const char *text)
 {
 	char *copy = strdup(text);
 
-	if (copy != NULL && vec_push(&p->texts, copy) == 0)
-		return copy;
-	free(copy);
-	return NULL;
+	return vec_push_take(&p->texts, copy) == 0 ? copy : NULL;
 }
 
 int

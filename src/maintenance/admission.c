@@ -36,9 +36,8 @@ check(struct request *x, int r)
 static void *
 own_take(struct request *x, void *p)
 {
-	if (p != NULL && vec_push(&x->out->memory, p) == 0)
+	if (vec_push_take(&x->out->memory, p) == 0)
 		return p;
-	free(p);
 	check(x, -ENOMEM);
 	return NULL;
 }

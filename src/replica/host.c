@@ -29,10 +29,8 @@ rep_seat_new_write(struct rep_seat *s)
 {
 	struct write *w = calloc(1, sizeof(*w));
 
-	if (w == NULL || vec_push(&s->writes, w) < 0) {
-		free(w);
+	if (vec_push_take(&s->writes, w) < 0)
 		return NULL;
-	}
 	w->seat     = s;
 	w->batch    = ++s->batch;
 	w->replaces = s->is_new;

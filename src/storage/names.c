@@ -44,9 +44,7 @@ stor_names_list(const char *dir, unsigned kinds, struct stor_names *names)
 		if (r == 0 && (kind_of(entries[i]->d_name) & kinds) != 0) {
 			char *name = strdup(entries[i]->d_name);
 
-			r = name != NULL ? vec_push(&names->list, name) : -ENOMEM;
-			if (r < 0)
-				free(name);
+			r = vec_push_take(&names->list, name);
 		}
 		free(entries[i]);
 	}

@@ -88,11 +88,7 @@ stor_raft_dir_is_in_place(const struct stor_host *h)
 static int
 say(struct stor_plan_text *t, char *line)
 {
-	int r = line ? vec_push(&t->lines, line) : -ENOMEM;
-
-	if (r < 0)
-		free(line);
-	return r;
+	return vec_push_take(&t->lines, line);
 }
 
 /* The pools come first. The names of an engine's own files mean nothing to an administrator. */

@@ -82,15 +82,6 @@ words_fini(struct words *w)
 	vec_free_all(w);
 }
 
-static int
-add_word_take(struct words *w, char *word)
-{
-	if (word != NULL && vec_push(w, word) == 0)
-		return 0;
-	free(word);
-	return -ENOMEM;
-}
-
 /* Whether an entry of the folder is dmg's, or that of a host. Hosts may share the folder. */
 static bool
 is_collected(int dir, const char *name)
@@ -122,7 +113,7 @@ add_members(struct words *argv, int dir, const char *folder_name)
 
 	for (int i = 0; i < n; i++) {
 		if (r == 0 && is_collected(dir, entries[i]->d_name))
-			r = add_word_take(argv,
+			r = vec_push_take(argv,
 					  str_format("%s/%s", folder_name, entries[i]->d_name));
 		free(entries[i]);
 	}
@@ -139,11 +130,11 @@ make_tar_command(struct words *argv, int dir, const char *path)
 	int                    r      = 0;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(start); i++)
-		r = add_word_take(argv, strdup(start[i]));
+		r = vec_push_take(argv, strdup(start[i]));
 	if (r == 0)
 		r = add_members(argv, dir, basename(path));
 	if (r == 0 && server != NULL)
-		r = add_word_take(argv, strdup(basename(server)));
+		r = vec_push_take(argv, strdup(basename(server)));
 	return r < 0 ? r : vec_push(argv, NULL);
 }
 

@@ -466,9 +466,7 @@ scan_request(const struct ds_nvme_args *a, const struct cfg_server *cfg,
 		char  text[PCI_ADDR_TEXT_MAX];
 		char *copy = strdup(pci_addr_format(&drives.v[i], text));
 
-		r = copy ? vec_push(&req.devices, copy) : -ENOMEM;
-		if (r < 0)
-			free(copy);
+		r = vec_push_take(&req.devices, copy);
 	}
 	if (r == 0)
 		r = ds_helper(PBIN_BDEV_SCAN, &PBIN_BDEV_SCAN_REQ, &req, &PBIN_BDEV_SCAN_RESP, resp,

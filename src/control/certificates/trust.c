@@ -56,10 +56,8 @@ survey_fini(struct survey *s)
 static void
 add_problem_take(struct judgement *j, char *text)
 {
-	if (text == NULL || vec_push(&j->problems, text) < 0) {
-		free(text);
+	if (vec_push_take(&j->problems, text) < 0)
 		j->error = -ENOMEM;
-	}
 }
 
 static bool

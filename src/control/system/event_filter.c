@@ -112,13 +112,9 @@ ctl_event_unknown_ids(const char *patterns, struct strbuf *out)
 static int
 add_host(const char *host, void *arg)
 {
-	struct ctl_event_filter *f    = arg;
-	char                    *copy = strdup(host);
+	struct ctl_event_filter *f = arg;
 
-	if (copy != NULL && vec_push(&f->hosts, copy) == 0)
-		return 0;
-	free(copy);
-	return -ENOMEM;
+	return vec_push_take(&f->hosts, strdup(host));
 }
 
 static int

@@ -214,9 +214,7 @@ read_entry_if_present(struct eng_devices *list, json_t *entry, const char *conf_
 	}
 	eng_log(bio, CRIT, "%s", why.description);
 	name = strdup(json_string_value(json_object_get(json_object_get(entry, "params"), "name")));
-	r    = name != NULL ? vec_push(&list->absent, name) : -ENOMEM;
-	if (r < 0)
-		free(name);
+	r    = vec_push_take(&list->absent, name);
 	return r;
 }
 

@@ -43,10 +43,8 @@ find_line(struct engine *e, uint32_t rank, bool incoming)
 		if ((*p)->rank == rank && (*p)->incoming == incoming)
 			return *p;
 	l = calloc(1, sizeof(*l));
-	if (l == NULL || vec_push(&e->pools->lines, l) < 0) {
-		free(l);
+	if (vec_push_take(&e->pools->lines, l) < 0)
 		return NULL;
-	}
 	l->e        = e;
 	l->rank     = rank;
 	l->incoming = incoming;

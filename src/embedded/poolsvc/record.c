@@ -411,8 +411,7 @@ ps_handle_from_pb(const Pooldb__Handle *pb, struct ps_handle *ret, struct fault 
 	for (size_t i = 0; i < pb->n_groups; i++) {
 		char *group = strdup(pb->groups[i]);
 
-		if (group == NULL || vec_push(&h.groups, group) < 0) {
-			free(group);
+		if (vec_push_take(&h.groups, group) < 0) {
 			ps_handle_fini(&h);
 			return -ENOMEM;
 		}

@@ -114,8 +114,7 @@ query_pool(struct srv_availability *s, const struct avail_request *request)
 {
 	struct srv_map_query *q = calloc(1, sizeof(*q));
 
-	if (q == NULL || vec_push(&s->map_queries, q) < 0) {
-		free(q);
+	if (vec_push_take(&s->map_queries, q) < 0) {
 		avail_pool_queried(s->machine, &request->pool, NULL, loop_now_ms(s->loop));
 		return;
 	}

@@ -229,9 +229,7 @@ start(struct srv_ctl *s, struct rpc_call *call, const struct firmware_op *from,
 	for (size_t i = 0; r == 0 && i < n_devices; i++) {
 		char *copy = strdup(devices[i]);
 
-		r = copy == NULL ? -ENOMEM : vec_push(&op->req.devices, copy);
-		if (r < 0)
-			free(copy);
+		r = vec_push_take(&op->req.devices, copy);
 	}
 	op->err = r; /* The first step checks it. */
 	srv_op_start(&op->probe.base);

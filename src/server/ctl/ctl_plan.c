@@ -87,15 +87,9 @@ plan_ask_leader_cancel(void *arg)
 static int
 add_warning(struct plan_op *op, const char *notice)
 {
-	char *line;
-
 	if (str_empty(notice))
 		return 0;
-	line = str_format("warning: %s", notice);
-	if (line != NULL && vec_push(&op->text.lines, line) == 0)
-		return 0;
-	free(line);
-	return -ENOMEM;
+	return vec_push_take(&op->text.lines, str_format("warning: %s", notice));
 }
 
 static void

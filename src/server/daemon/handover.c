@@ -243,10 +243,8 @@ srv_handover_restore_net(const Handover__State *state, struct srv_net *net)
 	for (size_t i = 0; i < id->n_replicas; i++) {
 		char *copy = strdup(id->replicas[i]);
 
-		if (copy == NULL || vec_push(&net->configured, copy) < 0) {
-			free(copy);
+		if (vec_push_take(&net->configured, copy) < 0)
 			return -ENOMEM;
-		}
 	}
 	for (size_t i = 0; i < MIN(id->n_alias_replicas, id->n_alias_ips); i++) {
 		struct srv_alias alias;

@@ -40,9 +40,7 @@ srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n)
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		char *copy = strdup(replicas[i]);
 
-		r = copy == NULL ? -ENOMEM : vec_push(&fresh, copy);
-		if (r < 0)
-			free(copy);
+		r = vec_push_take(&fresh, copy);
 	}
 	if (r == 0)
 		r = ctl_client_set_hosts(s->client, replicas, n, NULL);

@@ -26,10 +26,8 @@ list_host(struct srv_health *s, const char *address)
 
 	if (host == NULL || !str_eq(host->address, address)) {
 		host = calloc(1, sizeof(*host));
-		if (host == NULL || vec_push(&s->hosts, host) < 0) {
-			free(host);
+		if (vec_push_take(&s->hosts, host) < 0)
 			return NULL;
-		}
 		host->owner       = s;
 		host->check.queue = &s->host_queue;
 		(void)snprintf(host->address, sizeof(host->address), "%s", address);

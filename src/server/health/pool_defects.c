@@ -80,10 +80,8 @@ srv_defects_keep_ranks(struct srv_defects *d, const struct rank_set *ranks, char
 	if (rank_set_empty(ranks))
 		return 0;
 	text = rank_set_text(ranks);
-	if (text == NULL || vec_push(&d->texts, text) < 0) {
-		free(text);
+	if (vec_push_take(&d->texts, text) < 0)
 		return -ENOMEM;
-	}
 	*field = text;
 	return 0;
 }

@@ -71,10 +71,8 @@ list_pool(struct srv_health *s, size_t at, const struct sys_pool *record)
 	}
 	if (at == s->pools.n || !str_eq(s->pools.v[at]->uuid.s, record->uuid.s)) {
 		pool = calloc(1, sizeof(*pool));
-		if (pool == NULL || vec_push(&s->pools, pool) < 0) {
-			free(pool);
+		if (vec_push_take(&s->pools, pool) < 0)
 			return -ENOMEM;
-		}
 		pool->owner = s;
 		pool->uuid  = record->uuid;
 		memmove(&s->pools.v[at + 1], &s->pools.v[at],

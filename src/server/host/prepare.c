@@ -221,14 +221,9 @@ add_replica(struct srv_net *net, const struct cfg_server *cfg, const struct hw_n
 static int
 copy_configured(struct srv_net *net)
 {
-	vec_foreach (&net->configured, a) {
-		char *copy = strdup(*a);
-
-		if (copy == NULL || vec_push(&net->replicas, copy) < 0) {
-			free(copy);
+	vec_foreach (&net->configured, a)
+		if (vec_push_take(&net->replicas, strdup(*a)) < 0)
 			return -ENOMEM;
-		}
-	}
 	return 0;
 }
 
