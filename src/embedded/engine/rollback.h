@@ -14,7 +14,7 @@ int eng_rollback_open(struct engine *e, struct fault *f);
 /* What the leader compares with its record before the join. None, if the storage has no pool. */
 struct start_history eng_rollback_starts(struct engine *e);
 /*
- * Before SetUp, for a leader of release 0.3.0, which does not compare. last_start: the rank's
- * previous incarnation as the system recorded it; 0: unknown.
+ * Before SetUp. It also covers storage without a pool, which the leader does not compare.
+ * last_start: the rank's previous incarnation as the system recorded it; 0: unknown.
  */
 int eng_rollback_check(struct engine *e, uint64_t last_start, struct fault *f);

@@ -109,7 +109,7 @@ prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
 	return srv_db_if_leading(s->deps.database) != NULL ? BATCH_HOSTS : 0;
 }
 
-/* An older server checks in after its reexec, and a host of another system stays one. */
+/* Upstream's server lacks the method, and a host of another system stays one. */
 static void
 on_result(struct ctl_rollout_host *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)

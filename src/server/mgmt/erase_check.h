@@ -8,7 +8,7 @@ typedef void (*srv_erase_check_cb)(int err, void *arg);
 
 /*
  * Adds an error to `results` for each rank that runs or whose host does not answer, then calls
- * cb. A host that refuses the question, as older servers do, is no obstacle.
+ * cb. A host that refuses the question, as upstream's server does, is no obstacle.
  * An AdminExcluded rank whose host does not answer gets a result without an error: it is skipped.
  * A voter that does not answer sets `f`.
  *

@@ -222,7 +222,7 @@ on_result(struct ctl_rollout_host *peer, const struct rpc_status *status,
 	struct srv_revocation *s = arg;
 
 	note_refusal(s, peer->address, status);
-	if (status->code == RPC_UNIMPLEMENTED) /* it asks after its upgrade */
+	if (status->code == RPC_UNIMPLEMENTED) /* upstream's server */
 		peer->state = CTL_ROLLOUT_REFUSED;
 	else if (status->code == RPC_OK && peer->step == STEP_FETCH)
 		take_foreign_list(s, peer->address, (const Admin__ListRevokedResp *)resp);
