@@ -174,26 +174,21 @@ static int
 send_change(struct daosctl *c, struct choice *x, Health__ChangeMutesReq *req,
 	    struct daosctl_error *e)
 {
-	struct rpc_status    status   = RPC_STATUS_INIT;
 	uint64_t             until_ms = 0;
-	struct ctl_sync_opts opts     = {.service    = &health__mute_svc__descriptor,
-					 .method     = "ChangeMutes",
-					 .req        = &req->base,
-					 .take       = take_end,
-					 .arg        = &until_ms,
-					 .ret_status = &status};
+	struct ctl_sync_opts opts     = {.service = &health__mute_svc__descriptor,
+					 .method  = "ChangeMutes",
+					 .req     = &req->base,
+					 .take    = take_end,
+					 .arg     = &until_ms};
 	int                  r;
 
 	req->mutes   = x->mutes.v;
 	req->n_mutes = x->mutes.n;
 
-	r = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support mutes: " CTL_FIX_UNSUPPORTED
-				  ". " MARK_OR
-				  "Until then, use " CMD_NAME("dmg system health --ignore"));
-	rpc_status_fini(&status);
+	r = ctl_ms_sync_added(c, opts,
+			      "the server does not support mutes: " CTL_FIX_UNSUPPORTED ". " MARK_OR
+			      "Until then, use " CMD_NAME("dmg system health --ignore"),
+			      e);
 	for (size_t i = 0; !req->lift && i < x->mutes.n; i++) {
 		x->mutes.v[i]->until_ms = until_ms;
 		x->mutes.v[i]->reason   = ctl_readonly(ctl_arena_text(x->memory, req->reason));

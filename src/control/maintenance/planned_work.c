@@ -264,21 +264,15 @@ static int
 call(struct daosctl *c, const char *method, const ProtobufCMessage *req, ctl_take_fn take,
      void *arg, bool *ret_was_repeated, struct daosctl_error *e)
 {
-	struct rpc_status    status = RPC_STATUS_INIT;
 	struct ctl_sync_opts opts   = {.service          = &admin__maintenance_svc__descriptor,
 				       .method           = method,
 				       .req              = req,
 				       .take             = take,
 				       .arg              = arg,
-				       .ret_status       = &status,
 				       .ret_was_repeated = ret_was_repeated};
-	int                  r      = ctl_ms_sync(c, &opts, e);
 
-	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support this command: " CTL_FIX_UNSUPPORTED);
-	rpc_status_fini(&status);
-	return r;
+	return ctl_ms_sync_added(
+	    c, opts, "the server does not support this command: " CTL_FIX_UNSUPPORTED, e);
 }
 
 int

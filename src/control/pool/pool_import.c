@@ -20,24 +20,17 @@ daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char
 		    struct daosctl_error *e)
 {
 	Admin__PoolImportReq m      = ADMIN__POOL_IMPORT_REQ__INIT;
-	struct rpc_status    status = RPC_STATUS_INIT;
-	struct ctl_sync_opts opts   = {.service    = &admin__pool_record_svc__descriptor,
-				       .method     = "PoolImport",
-				       .req        = &m.base,
-				       .retry      = CTL_RETRY_POOL,
-				       .take       = take_label,
-				       .arg        = ret_label,
-				       .ret_status = &status};
-	int                  r;
+	struct ctl_sync_opts opts   = {.service = &admin__pool_record_svc__descriptor,
+				       .method  = "PoolImport",
+				       .req     = &m.base,
+				       .retry   = CTL_RETRY_POOL,
+				       .take    = take_label,
+				       .arg     = ret_label};
 
 	if (str_empty(uuid))
 		return ctl_error_set(e, -EINVAL, "no pool was named");
 	m.id    = ctl_readonly(uuid);
 	m.label = ctl_readonly(label != NULL ? label : "");
-	r       = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the leader cannot import pools: " CTL_FIX_UNSUPPORTED);
-	rpc_status_fini(&status);
-	return r;
+	return ctl_ms_sync_added(c, opts, "the leader cannot import pools: " CTL_FIX_UNSUPPORTED,
+				 e);
 }

@@ -68,29 +68,24 @@ int
 ctl_pool_destroy_plan(struct daosctl *c, const struct daosctl_pool_destroy_req *req,
 		      ProtobufCMessage **ret, struct daosctl_error *e)
 {
-	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
 	Mgmt__PoolDestroyReq                         m      = MGMT__POOL_DESTROY_REQ__INIT;
-	struct ctl_sync_opts                         opts   = {.service       = &plan__plan_svc__descriptor,
-							       .method        = "PoolDestroyPlan",
-							       .req           = &m.base,
-							       .retry         = CTL_RETRY_POOL,
-							       .what          = "pool destroy",
-							       .plain_contact = true,
-							       .is_disruptive = true,
-							       .take          = ctl_take_reply,
-							       .arg           = ret,
-							       .ret_status    = &status};
-	int                                          r;
+	struct ctl_sync_opts                         opts = {.service = &plan__plan_svc__descriptor,
+							     .method  = "PoolDestroyPlan",
+							     .req     = &m.base,
+							     .retry   = CTL_RETRY_POOL,
+							     .what    = "pool destroy",
+							     .plain_contact = true,
+							     .is_disruptive = true,
+							     .take          = ctl_take_reply,
+							     .arg           = ret};
 
 	m.id        = ctl_readonly(req->pool);
 	m.recursive = req->recursive;
 	m.force     = req->force;
-	r           = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		return ctl_error_set(e, -EOPNOTSUPP,
-				     "no pool was destroyed: the server does not support a dry "
-				     "run: " CTL_FIX_UNSUPPORTED);
-	return r;
+	return ctl_ms_sync_added(c, opts,
+				 "no pool was destroyed: the server does not support a dry "
+				 "run: " CTL_FIX_UNSUPPORTED,
+				 e);
 }
 
 int

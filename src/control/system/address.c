@@ -37,26 +37,18 @@ move_members(struct daosctl *c, const struct daosctl_set_address_req *req, struc
 	     struct daosctl_error *e)
 {
 	Admin__SetAddressReq m      = ADMIN__SET_ADDRESS_REQ__INIT;
-	struct rpc_status    status = RPC_STATUS_INIT;
-	struct ctl_sync_opts opts   = {.service    = &admin__address_svc__descriptor,
-				       .method     = "SetAddress",
-				       .req        = &m.base,
-				       .take       = take_steps,
-				       .arg        = s,
-				       .ret_status = &status};
-	int                  r;
+	struct ctl_sync_opts opts   = {.service = &admin__address_svc__descriptor,
+				       .method  = "SetAddress",
+				       .req     = &m.base,
+				       .take    = take_steps,
+				       .arg     = s};
 
 	m.old_address = (char *)(uintptr_t)req->old_address; /* only packed */
 	m.new_address = (char *)(uintptr_t)req->new_address;
 	m.force       = req->force;
 
-	r = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(
-		    e, -EOPNOTSUPP,
-		    "the server does not support address changes: " CTL_FIX_UNSUPPORTED);
-	rpc_status_fini(&status);
-	return r;
+	return ctl_ms_sync_added(
+	    c, opts, "the server does not support address changes: " CTL_FIX_UNSUPPORTED, e);
 }
 
 /* The dead voter goes first, so the quorum never grows beyond the replicas that run. */
@@ -125,25 +117,20 @@ int
 daosctl_system_set_uuid(struct daosctl *c, uint32_t rank, const char *uuid, struct daosctl_error *e)
 {
 	Admin__SetUuidReq    m      = ADMIN__SET_UUID_REQ__INIT;
-	struct rpc_status    status = RPC_STATUS_INIT;
 	bool                 start  = false;
-	struct ctl_sync_opts opts   = {.service    = &admin__address_svc__descriptor,
-				       .method     = "SetUuid",
-				       .req        = &m.base,
-				       .take       = take_start,
-				       .arg        = &start,
-				       .ret_status = &status};
+	struct ctl_sync_opts opts   = {.service = &admin__address_svc__descriptor,
+				       .method  = "SetUuid",
+				       .req     = &m.base,
+				       .take    = take_start,
+				       .arg     = &start};
 	char                 ranks[16];
 	int                  r;
 
 	m.rank = rank;
 	m.uuid = (char *)(uintptr_t)uuid; /* only packed */
 
-	r = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support UUID changes: " CTL_FIX_UNSUPPORTED);
-	rpc_status_fini(&status);
+	r = ctl_ms_sync_added(c, opts,
+			      "the server does not support UUID changes: " CTL_FIX_UNSUPPORTED, e);
 	if (r != 0 || !start)
 		return r;
 	(void)snprintf(ranks, sizeof(ranks), "%u", rank);

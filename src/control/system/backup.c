@@ -47,28 +47,22 @@ static int
 read_chunk(struct daosctl *c, struct download *d, struct daosctl_error *e)
 {
 	Admin__BackupReadReq req    = ADMIN__BACKUP_READ_REQ__INIT;
-	struct rpc_status    status = RPC_STATUS_INIT;
-	struct ctl_sync_opts opts   = {.service    = &admin__backup_svc__descriptor,
-				       .method     = "BackupRead",
-				       .req        = &req.base,
-				       .retry      = d->starts > 0 ? CTL_RETRY_CONNECTION : 0,
-				       .take       = take_chunk,
-				       .arg        = d,
-				       .ret_status = &status};
-	int                  r;
+	struct ctl_sync_opts opts   = {.service = &admin__backup_svc__descriptor,
+				       .method  = "BackupRead",
+				       .req     = &req.base,
+				       .retry   = d->starts > 0 ? CTL_RETRY_CONNECTION : 0,
+				       .take    = take_chunk,
+				       .arg     = d};
 
 	req.id     = d->id;
 	req.offset = d->data.len;
 
-	r = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support backups: " CTL_FIX_UNSUPPORTED
-				  ". " MARK_OR
-				  "Until then, stop a replica and copy its control_raft "
-				  "directory");
-	rpc_status_fini(&status);
-	return r;
+	return ctl_ms_sync_added(c, opts,
+				 "the server does not support backups: " CTL_FIX_UNSUPPORTED
+				 ". " MARK_OR
+				 "Until then, stop a replica and copy its control_raft "
+				 "directory",
+				 e);
 }
 
 static int

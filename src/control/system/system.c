@@ -316,25 +316,20 @@ int
 ctl_stop_for_upgrade(struct daosctl *c, struct ctl_upgrade_stop req,
 		     struct daosctl_rank_results *ret, struct daosctl_error *e)
 {
-	_cleanup_(rpc_status_fini) struct rpc_status status = RPC_STATUS_INIT;
 	Admin__StopForUpgradeReq                     m      = ADMIN__STOP_FOR_UPGRADE_REQ__INIT;
-	struct ctl_sync_opts                         opts   = {
-	    .service = req.dry_run ? &plan__plan_svc__descriptor : &admin__upgrade_svc__descriptor,
-	    .method  = req.dry_run ? "UpgradeStopPlan" : "StopForUpgrade",
-	    .req     = &m.base,
-	    .take    = take_stop,
-	    .arg     = ret,
-	    .is_disruptive = true,
-	    .ret_status    = &status};
-	int r;
+	struct ctl_sync_opts opts = {.service = req.dry_run ? &plan__plan_svc__descriptor
+							    : &admin__upgrade_svc__descriptor,
+				     .method  = req.dry_run ? "UpgradeStopPlan" : "StopForUpgrade",
+				     .req     = &m.base,
+				     .take    = take_stop,
+				     .arg     = ret,
+				     .is_disruptive = true};
 
 	m.ignore_pools = req.ignore_pools;
-	r              = ctl_ms_sync(c, &opts, e);
-	if (status.code == RPC_UNIMPLEMENTED)
-		return ctl_error_set(e, -EOPNOTSUPP,
-				     "nothing was stopped: the server does not support "
-				     "--upgrade: " CTL_FIX_UNSUPPORTED);
-	return r;
+	return ctl_ms_sync_added(c, opts,
+				 "nothing was stopped: the server does not support "
+				 "--upgrade: " CTL_FIX_UNSUPPORTED,
+				 e);
 }
 
 int
