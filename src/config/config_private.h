@@ -150,6 +150,9 @@ void cfg_source_find(const struct cfg_source *s, const char *key, unsigned *ret_
 
 /* Appends; *add is consumed (its texts are freed even on failure). 0 or -ENOMEM. */
 int cfg_problems_add(struct cfg_problems *p, struct cfg_problem *add);
+/* One that was found while loading, at the place of its key. */
+int cfg_problems_add_load(struct cfg_problems *p, const struct cfg_source *source,
+			  enum cfg_severity severity, const char *key, const struct fault *f);
 /*
  * Appends in front of all soft problems of the parse stage: upstream's decoder stops at a hard one
  * and says nothing of soft ones before it.

@@ -40,17 +40,6 @@ cfg_control_free(struct cfg_control *cfg)
 }
 
 static int
-add_problem(struct cfg_control *cfg, struct cfg_problems *problems, const char *key,
-	    const struct fault *f)
-{
-	struct cfg_problem q = {
-	    .severity = CFG_ERROR, .stage = CFG_STAGE_LOAD, .key = strdup(key), .fault = *f};
-
-	cfg_source_find(cfg->source, key, &q.line, &q.column);
-	return cfg_problems_add(problems, &q);
-}
-
-static int
 check(struct cfg_control *cfg, struct cfg_problems *problems)
 {
 	struct fault f = FAULT_INIT;
@@ -60,7 +49,7 @@ check(struct cfg_control *cfg, struct cfg_problems *problems)
 	(void)fault_plain(
 	    &f, -EINVAL, "invalid system name: \"%.60s\"; " MARK_REASON "1 to %d bytes are allowed",
 	    cfg->name, SYSTEM_NAME_MAX);
-	return add_problem(cfg, problems, "name", &f);
+	return cfg_problems_add_load(problems, cfg->source, CFG_ERROR, "name", &f);
 }
 
 /* The default host applies only without a hostlist key: a key without a value is an empty list. */
@@ -96,7 +85,7 @@ cfg_control_load_text(const char *name, const char *text, size_t len, struct cfg
 		r = cfg_source_new(&cfg->source);
 	if (r == 0 && len == 0) { /* unlike the server's, an empty file is taken for a mistake */
 		(void)fault_plain(&f, -EINVAL, "%s is empty", name);
-		r = add_problem(cfg, problems, "", &f);
+		r = cfg_problems_add_load(problems, cfg->source, CFG_ERROR, "", &f);
 	}
 	if (r == 0)
 		r = decode(text, len, cfg, problems);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/size.h"
+#include "common/sorted.h"
 #include "config/config_private.h"
 
 #define TARGET_HUGEPAGE_BYTES GIB         /* DMA memory of one target */
@@ -230,14 +231,6 @@ cfg_server_derive_hugepages(struct cfg_server *cfg, const struct cfg_host *host,
 	return add_problem(cfg, problems, CFG_NOTICE, "nr_hugepages", &f);
 }
 
-static int
-compare_unsigned(const void *a, const void *b)
-{
-	unsigned x = *(const unsigned *)a, y = *(const unsigned *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 /* Sorted nodes of all engines → unique ones; whether each has as many engines as the others. */
 static size_t
 unique_nodes(unsigned *nodes, size_t n, bool *ret_even)
@@ -273,7 +266,7 @@ cfg_server_hugepage_nodes(const struct cfg_server *cfg, unsigned **ret_nodes, si
 		nodes[i] = cfg->engines[i].numa_node;
 	}
 	if (bdevs) {
-		qsort(nodes, cfg->n_engines, sizeof(*nodes), compare_unsigned);
+		qsort(nodes, cfg->n_engines, sizeof(*nodes), u32_order);
 		n = unique_nodes(nodes, cfg->n_engines, &even);
 	} else {
 		nodes[0] = 0;

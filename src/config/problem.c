@@ -65,6 +65,17 @@ cfg_problems_add(struct cfg_problems *p, struct cfg_problem *add)
 }
 
 int
+cfg_problems_add_load(struct cfg_problems *p, const struct cfg_source *source,
+		      enum cfg_severity severity, const char *key, const struct fault *f)
+{
+	struct cfg_problem q = {
+	    .severity = severity, .stage = CFG_STAGE_LOAD, .key = strdup(key), .fault = *f};
+
+	cfg_source_find(source, key, &q.line, &q.column);
+	return cfg_problems_add(p, &q);
+}
+
+int
 cfg_problems_add_at(struct cfg_problems *p, const struct cfg_source *source, const char *key,
 		    enum cfg_severity severity, const struct fault *f)
 {

@@ -108,17 +108,6 @@ cfg_server_free(struct cfg_server *cfg)
 
 /* ---- after decoding ---- */
 
-static int
-add_load_problem(struct cfg_server *cfg, struct cfg_problems *problems, enum cfg_severity severity,
-		 const char *key, const struct fault *f)
-{
-	struct cfg_problem q = {
-	    .severity = severity, .stage = CFG_STAGE_LOAD, .key = strdup(key), .fault = *f};
-
-	cfg_source_find(cfg->source, key, &q.line, &q.column);
-	return cfg_problems_add(problems, &q);
-}
-
 /* Number of names in a comma-separated list. */
 static size_t
 count_names(const char *text)
@@ -181,7 +170,7 @@ resolve_replicas(struct cfg_server *cfg, struct cfg_problems *problems)
 		    &f, -EINVAL,
 		    "access_points is deprecated and mgmt_svc_replicas is set; " MARK_FIX
 		    "remove access_points");
-		return add_load_problem(cfg, problems, CFG_ERROR, "access_points", &f);
+		return cfg_problems_add_load(problems, cfg->source, CFG_ERROR, "access_points", &f);
 	}
 	if (cfg->access_points.n > 0) {
 		(void)fault_plain(&f, -EINVAL,
@@ -189,7 +178,8 @@ resolve_replicas(struct cfg_server *cfg, struct cfg_problems *problems)
 				  "please use mgmt_svc_replicas instead");
 		cfg->mgmt_svc_replicas = cfg->access_points;
 		cfg->access_points     = (struct cfg_list){0};
-		return add_load_problem(cfg, problems, CFG_NOTICE, "access_points", &f);
+		return cfg_problems_add_load(problems, cfg->source, CFG_NOTICE, "access_points",
+					     &f);
 	}
 	if (cfg->mgmt_svc_replicas.n == 0) {
 		char text[64];
@@ -211,7 +201,7 @@ check_name(struct cfg_server *cfg, struct cfg_problems *problems)
 	(void)fault_plain(
 	    &f, -EINVAL, "invalid system name: \"%.60s\"; " MARK_REASON "1 to %d bytes are allowed",
 	    cfg->name, SYSTEM_NAME_MAX);
-	return add_load_problem(cfg, problems, CFG_ERROR, "name", &f);
+	return cfg_problems_add_load(problems, cfg->source, CFG_ERROR, "name", &f);
 }
 
 static int
@@ -224,7 +214,7 @@ check_providers(struct cfg_server *cfg, struct cfg_problems *problems)
 	(void)fault_plain(&f, -EINVAL,
 			  "fabric provider string \"%.100s\" includes more than one provider",
 			  cfg->fabric.provider);
-	return add_load_problem(cfg, problems, CFG_ERROR, "provider", &f);
+	return cfg_problems_add_load(problems, cfg->source, CFG_ERROR, "provider", &f);
 }
 
 int

@@ -69,14 +69,7 @@ daosctl_set_logmasks(struct daosctl *c, const struct daosctl_set_logmasks_req *r
 	r                  = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	r = ctl_hosts_sync(c, "SetEngineLogMasks", &ctl__ctl_svc__descriptor, &m.base, NULL, 0,
-			   take_masks, fold, e);
-	if (r == 0) {
-		r = ctl_fold_finish(fold, ret);
-		if (r != 0)
-			(void)ctl_error_set(e, r,
-					    "unable to read the answers to SetEngineLogMasks");
-	}
+	r = ctl_hosts_fold(c, "SetEngineLogMasks", &m.base, take_masks, fold, fold, ret, e);
 	(void)ctl_fold_free(fold);
 	return r;
 }

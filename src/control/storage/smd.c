@@ -21,10 +21,10 @@ check_uuid(const char *text, const char *what, struct daosctl_error *e)
 		   : ctl_error_set(e, -EINVAL, "%s: \"%s\" is no UUID", what, text ? text : "");
 }
 
-/* The request to hosts, its answers folded. */
-static int
-ask(struct daosctl *c, const char *method, const ProtobufCMessage *m, ctl_take_host_fn take,
-    void *arg, struct ctl_fold *fold, struct daosctl_storage_resp *ret, struct daosctl_error *e)
+int
+ctl_hosts_fold(struct daosctl *c, const char *method, const ProtobufCMessage *m,
+	       ctl_take_host_fn take, void *arg, struct ctl_fold *fold,
+	       struct daosctl_storage_resp *ret, struct daosctl_error *e)
 {
 	int r = ctl_hosts_sync(c, method, &ctl__ctl_svc__descriptor, m, NULL, 0, take, arg, e);
 
@@ -146,13 +146,7 @@ ctl_smd_query(struct daosctl *c, const struct daosctl_smd_query_req *req,
 	m.include_bio_health = req->health;
 	m.uuid               = ctl_readonly(req->uuid);
 	m.rank               = req->rank;
-	r = ctl_hosts_sync(c, "SmdQuery", &ctl__ctl_svc__descriptor, &m.base, NULL, 0, take_query,
-			   &q, e);
-	if (r == 0) {
-		r = ctl_fold_finish(q.fold, ret);
-		if (r != 0)
-			(void)ctl_error_set(e, r, "unable to read the answers to SmdQuery");
-	}
+	r = ctl_hosts_fold(c, "SmdQuery", &m.base, take_query, &q, q.fold, ret, e);
 	if (r == 0)
 		*ret_any_rank = q.any_rank;
 	(void)ctl_fold_free(q.fold);
@@ -285,7 +279,8 @@ daosctl_smd_manage(struct daosctl *c, const struct daosctl_smd_manage_req *req,
 	r = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	r = ask(c, "SmdManage", &m.base, take_manage, &(struct manage){c, fold}, fold, ret, e);
+	r = ctl_hosts_fold(c, "SmdManage", &m.base, take_manage, &(struct manage){c, fold}, fold,
+			   ret, e);
 	(void)ctl_fold_free(fold);
 	return r;
 }
@@ -332,7 +327,7 @@ drive_request(struct daosctl *c, const char *method, const char *pci_addr,
 	r = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	r = ask(c, method, m, take, fold, fold, ret, e);
+	r = ctl_hosts_fold(c, method, m, take, fold, fold, ret, e);
 	(void)ctl_fold_free(fold);
 	return r;
 }
