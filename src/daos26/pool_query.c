@@ -69,8 +69,8 @@ clear_text(char *text)
 static Mgmt__PoolQueryResp *
 decode(ProtobufCMessage *old)
 {
-	bool                      has_dead = false;
-	Mgmt__PoolQueryResp      *m;
+	bool                 has_dead = false;
+	Mgmt__PoolQueryResp *m;
 
 	for (unsigned i = 0; i < old->n_unknown_fields; i++) {
 		if (old->unknown_fields[i].tag != OLD_DEAD_RANKS)

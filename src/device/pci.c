@@ -48,9 +48,9 @@ parse_behind_vmd(const struct dev_env *env, const char *kernel, struct pci_addr 
 static int
 fill_drive(const struct dev_env *env, const char *kernel, struct dev_drive *d)
 {
-	char           path[SYSFS_PATH_MAX];
-	int            r = strcspn(kernel, ":") > 4 ? parse_behind_vmd(env, kernel, &d->addr)
-						    : pci_addr_parse(kernel, &d->addr, NULL);
+	char path[SYSFS_PATH_MAX];
+	int  r = strcspn(kernel, ":") > 4 ? parse_behind_vmd(env, kernel, &d->addr)
+					  : pci_addr_parse(kernel, &d->addr, NULL);
 
 	if (r < 0)
 		return r;

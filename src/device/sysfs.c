@@ -75,8 +75,8 @@ dev_sysfs_write(const char *path, const char *text)
 void
 dev_sysfs_link(const char *path, char *buf, size_t size)
 {
-	char        target[SYSFS_PATH_MAX];
-	ssize_t     n = readlink(path, target, sizeof(target) - 1);
+	char    target[SYSFS_PATH_MAX];
+	ssize_t n = readlink(path, target, sizeof(target) - 1);
 
 	target[MAX(n, 0)] = '\0';
 	(void)snprintf(buf, size, "%s", basename(target)); /* names in sysfs are short */

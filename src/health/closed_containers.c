@@ -45,12 +45,9 @@ health_erasure_risk_of(struct health_run *run, enum health_erasing_step step,
 {
 	_cleanup_(health_erasure_verdict_fini) struct health_erasure_verdict v    = {0};
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss             loss = {0};
-	const struct health_erasure                                          x    = {step,
-										     pool,
-										     ranks,
-										     &loss.down,
-										     health_domain_in_view,
-										     &(struct health_domain_view){run, pool}};
+	const struct health_domain_view                                      view = {run, pool};
+	const struct health_erasure x = {step, pool, ranks, &loss.down, health_domain_in_view,
+					 &view};
 
 	if (pool->status != NULL && pool->status->degraded)
 		health_pool_loss_init(&loss, run, pool, NULL);

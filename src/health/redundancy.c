@@ -51,7 +51,7 @@ const char *
 health_domain_in_view(uint32_t number, const void *arg)
 {
 	const struct health_domain_view *view = arg;
-	const Health__Rank       *rank = health_find_rank(view->run, number);
+	const Health__Rank              *rank = health_find_rank(view->run, number);
 
 	if (rank == NULL)
 		return NULL;
@@ -62,7 +62,7 @@ size_t
 health_domains_of(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
 {
 	struct health_domain_view view  = {run, pool};
-	size_t             count = 0;
+	size_t                    count = 0;
 
 	health_note_error(run, health_count_domains(ranks, health_domain_in_view, &view, &count));
 	return count;

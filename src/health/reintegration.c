@@ -60,8 +60,8 @@ add_unadvised(struct health_run *run, const Health__Pool *pool, const struct ran
 	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT;
 
 	health_note_error(run, health_ranks_add(&out, pool->status->disabled_ranks));
-	health_note_error(
-	    run, health_ranks_add(&out, pool->status->new_ranks)); /* it would fail for these */
+	/* It would fail for these. */
+	health_note_error(run, health_ranks_add(&out, pool->status->new_ranks));
 	if (pool->history != NULL) /* a drain that runs has not disabled them yet */
 		health_note_error(run, health_ranks_add(&out, pool->history->drained_ranks));
 	health_note_error(run,

@@ -41,7 +41,7 @@ health_survey_cache_add(struct health_survey_cache *c, const struct health_pool_
 		return;
 	if (request->survey_version != c->version)
 		health_survey_cache_fini(c);
-	c->version = request->survey_version;
+	c->version   = request->survey_version;
 	row.rank     = rank_of(request);
 	row.response = message_repack(response, response->descriptor);
 	if (row.response != NULL && vec_push(&c->ranks, row) < 0)

@@ -228,9 +228,9 @@ hw_net_is_on_device(const struct hw_env *env, const char *name, const char *devi
 bool
 hw_net_has_driver(const struct hw_env *env, const char *name, const char *driver)
 {
-	char        backing[IFNAMSIZ];
-	char        path[HW_PATH_MAX];
-	char        target[HW_PATH_MAX] = "";
+	char backing[IFNAMSIZ];
+	char path[HW_PATH_MAX];
+	char target[HW_PATH_MAX] = "";
 
 	hw_net_backing(env, name, backing);
 	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/driver", backing) < 0 ||

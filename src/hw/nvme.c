@@ -88,8 +88,8 @@ kernel_name(const struct hw_env *env, const char *pci_addr, char buf[PCI_ADDR_TE
 static int
 find_ctrl(const struct hw_env *env, const char *pci_addr, char path[HW_PATH_MAX])
 {
-	char           parent[HW_PATH_MAX];
-	int r = hw_path(env, parent, sizeof(parent), "/sys/bus/pci/devices/%s/nvme", pci_addr);
+	char parent[HW_PATH_MAX];
+	int  r = hw_path(env, parent, sizeof(parent), "/sys/bus/pci/devices/%s/nvme", pci_addr);
 
 	if (r < 0)
 		return r;
@@ -174,8 +174,8 @@ hw_has_drive_at(const struct hw_env *env, const struct pci_addr *addr)
 size_t
 hw_count_nvme(const struct hw_env *env)
 {
-	char           path[HW_PATH_MAX];
-	size_t         n = 0;
+	char   path[HW_PATH_MAX];
+	size_t n = 0;
 
 	if (hw_path(env, path, sizeof(path), "/sys/bus/pci/devices") < 0)
 		return 0;

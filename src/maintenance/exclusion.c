@@ -3,13 +3,13 @@
  * also harms if the ranks are down already, because the pools then give up waiting for them.
  */
 #include "maintenance/exclusion.h"
-#include "maintenance/stop_private.h"
 
 #include "common/escape.h"
 #include "common/name_list.h"
 #include "health/closed_containers.h"
 #include "health/overlaps.h"
 #include "health/health_run.h"
+#include "maintenance/stop_private.h"
 
 enum loss_kind {
 	LOSS_REDUNDANCY,

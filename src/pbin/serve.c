@@ -17,8 +17,8 @@
 int
 pbin_caller(char *buf, size_t size)
 {
-	char        path[64], exe[4096];
-	ssize_t     n;
+	char    path[64], exe[4096];
+	ssize_t n;
 
 	(void)snprintf(path, sizeof(path), "/proc/%d/exe", (int)getppid()); /* fits */
 	n = readlink(path, exe, sizeof(exe) - 1);

@@ -45,7 +45,7 @@ load_snapshot(const struct jrn_record *r, struct raft_snapshot **ret)
 	s->term                = r->term;
 	s->configuration_index = le_get64(p);
 	conf    = (struct raft_buffer){.base = (void *)(uintptr_t)(p + 16), .len = le_get64(p + 8)};
-	rest = r->len - 16 - conf.len;
+	rest    = r->len - 16 - conf.len;
 	s->bufs = raft_calloc(1, sizeof(*s->bufs));
 	if (s->bufs == NULL || raft_configuration_decode(&conf, &s->configuration) != 0) {
 		raft_free(s->bufs);

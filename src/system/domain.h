@@ -10,7 +10,7 @@
 #include "common/fault.h"
 #include "common/util.h"
 
-#define SYS_DOMAIN_ROOT_ID    1
+#define SYS_DOMAIN_ROOT_ID 1
 
 struct sys_domain {
 	char               *name; /* "" for the root, "rank<N>" for a leaf */

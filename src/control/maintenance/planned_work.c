@@ -264,12 +264,12 @@ static int
 call(struct daosctl *c, const char *method, const ProtobufCMessage *req, ctl_take_fn take,
      void *arg, bool *ret_was_repeated, struct daosctl_error *e)
 {
-	struct ctl_sync_opts opts   = {.service          = &admin__maintenance_svc__descriptor,
-				       .method           = method,
-				       .req              = req,
-				       .take             = take,
-				       .arg              = arg,
-				       .ret_was_repeated = ret_was_repeated};
+	struct ctl_sync_opts opts = {.service          = &admin__maintenance_svc__descriptor,
+				     .method           = method,
+				     .req              = req,
+				     .take             = take,
+				     .arg              = arg,
+				     .ret_was_repeated = ret_was_repeated};
 
 	return ctl_ms_sync_added(
 	    c, opts, "the server does not support this command: " CTL_FIX_UNSUPPORTED, e);

@@ -19,13 +19,13 @@ int
 daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char *ret_label,
 		    struct daosctl_error *e)
 {
-	Admin__PoolImportReq m      = ADMIN__POOL_IMPORT_REQ__INIT;
-	struct ctl_sync_opts opts   = {.service = &admin__pool_record_svc__descriptor,
-				       .method  = "PoolImport",
-				       .req     = &m.base,
-				       .retry   = CTL_RETRY_POOL,
-				       .take    = take_label,
-				       .arg     = ret_label};
+	Admin__PoolImportReq m    = ADMIN__POOL_IMPORT_REQ__INIT;
+	struct ctl_sync_opts opts = {.service = &admin__pool_record_svc__descriptor,
+				     .method  = "PoolImport",
+				     .req     = &m.base,
+				     .retry   = CTL_RETRY_POOL,
+				     .take    = take_label,
+				     .arg     = ret_label};
 
 	if (str_empty(uuid))
 		return ctl_error_set(e, -EINVAL, "no pool was named");

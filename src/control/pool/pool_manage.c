@@ -68,16 +68,16 @@ int
 ctl_pool_destroy_plan(struct daosctl *c, const struct daosctl_pool_destroy_req *req,
 		      ProtobufCMessage **ret, struct daosctl_error *e)
 {
-	Mgmt__PoolDestroyReq                         m      = MGMT__POOL_DESTROY_REQ__INIT;
-	struct ctl_sync_opts                         opts = {.service = &plan__plan_svc__descriptor,
-							     .method  = "PoolDestroyPlan",
-							     .req     = &m.base,
-							     .retry   = CTL_RETRY_POOL,
-							     .what    = "pool destroy",
-							     .plain_contact = true,
-							     .is_disruptive = true,
-							     .take          = ctl_take_reply,
-							     .arg           = ret};
+	Mgmt__PoolDestroyReq m    = MGMT__POOL_DESTROY_REQ__INIT;
+	struct ctl_sync_opts opts = {.service       = &plan__plan_svc__descriptor,
+				     .method        = "PoolDestroyPlan",
+				     .req           = &m.base,
+				     .retry         = CTL_RETRY_POOL,
+				     .what          = "pool destroy",
+				     .plain_contact = true,
+				     .is_disruptive = true,
+				     .take          = ctl_take_reply,
+				     .arg           = ret};
 
 	m.id        = ctl_readonly(req->pool);
 	m.recursive = req->recursive;

@@ -36,12 +36,12 @@ static int
 move_members(struct daosctl *c, const struct daosctl_set_address_req *req, struct steps *s,
 	     struct daosctl_error *e)
 {
-	Admin__SetAddressReq m      = ADMIN__SET_ADDRESS_REQ__INIT;
-	struct ctl_sync_opts opts   = {.service = &admin__address_svc__descriptor,
-				       .method  = "SetAddress",
-				       .req     = &m.base,
-				       .take    = take_steps,
-				       .arg     = s};
+	Admin__SetAddressReq m    = ADMIN__SET_ADDRESS_REQ__INIT;
+	struct ctl_sync_opts opts = {.service = &admin__address_svc__descriptor,
+				     .method  = "SetAddress",
+				     .req     = &m.base,
+				     .take    = take_steps,
+				     .arg     = s};
 
 	m.old_address = (char *)(uintptr_t)req->old_address; /* only packed */
 	m.new_address = (char *)(uintptr_t)req->new_address;
@@ -116,13 +116,13 @@ take_start(const ProtobufCMessage *message, void *arg)
 int
 daosctl_system_set_uuid(struct daosctl *c, uint32_t rank, const char *uuid, struct daosctl_error *e)
 {
-	Admin__SetUuidReq    m      = ADMIN__SET_UUID_REQ__INIT;
-	bool                 start  = false;
-	struct ctl_sync_opts opts   = {.service = &admin__address_svc__descriptor,
-				       .method  = "SetUuid",
-				       .req     = &m.base,
-				       .take    = take_start,
-				       .arg     = &start};
+	Admin__SetUuidReq    m     = ADMIN__SET_UUID_REQ__INIT;
+	bool                 start = false;
+	struct ctl_sync_opts opts  = {.service = &admin__address_svc__descriptor,
+				      .method  = "SetUuid",
+				      .req     = &m.base,
+				      .take    = take_start,
+				      .arg     = &start};
 	char                 ranks[16];
 	int                  r;
 

@@ -46,13 +46,13 @@ take_chunk(const ProtobufCMessage *message, void *arg)
 static int
 read_chunk(struct daosctl *c, struct download *d, struct daosctl_error *e)
 {
-	Admin__BackupReadReq req    = ADMIN__BACKUP_READ_REQ__INIT;
-	struct ctl_sync_opts opts   = {.service = &admin__backup_svc__descriptor,
-				       .method  = "BackupRead",
-				       .req     = &req.base,
-				       .retry   = d->starts > 0 ? CTL_RETRY_CONNECTION : 0,
-				       .take    = take_chunk,
-				       .arg     = d};
+	Admin__BackupReadReq req  = ADMIN__BACKUP_READ_REQ__INIT;
+	struct ctl_sync_opts opts = {.service = &admin__backup_svc__descriptor,
+				     .method  = "BackupRead",
+				     .req     = &req.base,
+				     .retry   = d->starts > 0 ? CTL_RETRY_CONNECTION : 0,
+				     .take    = take_chunk,
+				     .arg     = d};
 
 	req.id     = d->id;
 	req.offset = d->data.len;

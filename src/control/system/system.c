@@ -316,14 +316,14 @@ int
 ctl_stop_for_upgrade(struct daosctl *c, struct ctl_upgrade_stop req,
 		     struct daosctl_rank_results *ret, struct daosctl_error *e)
 {
-	Admin__StopForUpgradeReq                     m      = ADMIN__STOP_FOR_UPGRADE_REQ__INIT;
-	struct ctl_sync_opts opts = {.service = req.dry_run ? &plan__plan_svc__descriptor
-							    : &admin__upgrade_svc__descriptor,
-				     .method  = req.dry_run ? "UpgradeStopPlan" : "StopForUpgrade",
-				     .req     = &m.base,
-				     .take    = take_stop,
-				     .arg     = ret,
-				     .is_disruptive = true};
+	Admin__StopForUpgradeReq m    = ADMIN__STOP_FOR_UPGRADE_REQ__INIT;
+	struct ctl_sync_opts     opts = {.service = req.dry_run ? &plan__plan_svc__descriptor
+								: &admin__upgrade_svc__descriptor,
+					 .method = req.dry_run ? "UpgradeStopPlan" : "StopForUpgrade",
+					 .req           = &m.base,
+					 .take          = take_stop,
+					 .arg           = ret,
+					 .is_disruptive = true};
 
 	m.ignore_pools = req.ignore_pools;
 	return ctl_ms_sync_added(c, opts,

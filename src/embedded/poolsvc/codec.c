@@ -14,7 +14,7 @@
 int
 ps_command_pack(const Pooldb__Command *cmd, void **ret, size_t *ret_len)
 {
-	Pooldb__Record         rec  = POOLDB__RECORD__INIT;
+	Pooldb__Record         rec = POOLDB__RECORD__INIT;
 	size_t                 len;
 	_cleanup_(freep) void *body = message_pack(&cmd->base, &len);
 	void                  *buf;

@@ -150,7 +150,7 @@ static bool
 has_nothing_to_tell(const struct rpc_status *status)
 {
 	return status->code == RPC_UNIMPLEMENTED ||
-	       (rpc_status_has_fault(status, FAULT_CLIENT_CONNECTION_REFUSED));
+	       rpc_status_has_fault(status, FAULT_CLIENT_CONNECTION_REFUSED);
 }
 
 /* Without an answer, the earlier one about the same incarnation stays. */
