@@ -3,9 +3,11 @@
  * chosen in the same way. A new leader's first choice also reads the ranks of the pools' records.
  */
 #include <stdio.h>
-#include <time.h>
 
+#include "measure.h"
 #include "server/space/rank_space.h"
+
+#define cpu_ms() (clock_s(CLOCK_THREAD_CPUTIME_ID) * 1e3)
 
 #define RANKS  2048
 #define POOLS  500
@@ -80,15 +82,6 @@ make_system(void)
 					     .n_tiers    = SYS_POOL_TIERS};
 		check(pools[i].ranks != NULL);
 	}
-}
-
-static double
-cpu_ms(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
 static void

@@ -16,6 +16,7 @@
 
 #include "common/str.h"
 #include "fabric/fabric.h"
+#include "measure.h"
 
 #define OPCODE     1
 #define N_SMALL    5000
@@ -158,14 +159,6 @@ run(struct bench *b, unsigned calls, size_t len, unsigned in_flight)
 	return now_us(CLOCK_MONOTONIC) - begin;
 }
 
-static int
-by_value(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 static void
 stop(struct loop_timer *t, void *arg)
 {
@@ -204,7 +197,7 @@ main(int argc, char **argv)
 	b.trips_us = trips;
 	(void)run(&b, N_SMALL, 64, 1);
 	b.trips_us = NULL;
-	qsort(trips, N_SMALL, sizeof(*trips), by_value);
+	qsort(trips, N_SMALL, sizeof(*trips), compare_doubles);
 	printf("fabric_call_p50\t%.1f\tµs\n", trips[N_SMALL / 2]);
 	printf("fabric_call_p99\t%.1f\tµs\n", trips[N_SMALL / 100 * 99]);
 	took = run(&b, N_LARGE, LARGE, IN_FLIGHT);

@@ -20,6 +20,7 @@
 #include "common/str.h"
 #include "common/version.h"
 #include "config/transport.h"
+#include "measure.h"
 #include "rpc/policy.h"
 #include "rpc_handlers.h"
 
@@ -46,15 +47,6 @@ check(int r, const char *what)
 		fprintf(stderr, "rpc_bench: %s: %s\n", what, strerror(-r));
 		exit(1);
 	}
-}
-
-static double
-now_s(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (double)ts.tv_sec + (double)ts.tv_nsec / 1e9;
 }
 
 static struct sec_tls *
@@ -294,14 +286,6 @@ run_calls(struct client *c, unsigned n, unsigned in_flight)
 		loop_run_once(c->loop, true);
 	if (c->failed > 0)
 		die("calls failed");
-}
-
-static int
-compare_doubles(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
 }
 
 /* ---- figures ---- */

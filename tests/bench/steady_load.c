@@ -18,6 +18,8 @@
 #include <daos_control/attr.h>
 #include <daos_embedded/kv.h>
 
+#include "measure.h"
+
 #define VALUES_PER_CONNECTION 16
 #define PAUSE_NS              2000000
 
@@ -35,15 +37,6 @@ static const char       *pool_name;
 static const char       *container_name;
 static atomic_bool       stopping;
 static pthread_barrier_t first_round;
-
-static double
-now_s(void)
-{
-	struct timespec t = {0};
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec + ((double)t.tv_nsec / 1e9);
-}
 
 /* Ends one operation and starts the next. Returns ok. */
 static bool

@@ -11,9 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/fs.h"
+#include "measure.h"
 #include "store/store.h"
 
 #define BATCH        64 /* values under way, and in a commit of plain LMDB */
@@ -37,15 +37,6 @@ check(int err, const char *what)
 		return;
 	(void)fprintf(stderr, "%s: error %d\n", what, err);
 	exit(1);
-}
-
-static double
-now_s(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (double)ts.tv_sec + (double)ts.tv_nsec / 1e9;
 }
 
 /* ---- plain LMDB ---- */

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/fs.h"
 #include "common/version.h"
+#include "measure.h"
 #include "system/system.h"
 
 #define ADDRESS "127.0.0.1:10001"
@@ -24,15 +24,6 @@ struct bench {
 	bool           done;
 	size_t         joined;
 };
-
-static double
-now_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (double)ts.tv_sec * 1e3 + (double)ts.tv_nsec / 1e6;
-}
 
 static void
 on_leadership(bool is_leader, void *arg)

@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <time.h>
 
+#include "../measure.h"
 #include "common/str.h"
 #include "config/transport.h"
 #include "storm.h"
@@ -69,10 +70,7 @@ static const char usage[] =
 double
 storm_now_s(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (double)ts.tv_sec + (double)ts.tv_nsec / 1e9;
+	return now_s();
 }
 
 void
@@ -80,14 +78,6 @@ storm_figure(const char *name, double value, const char *unit)
 {
 	printf("%s %.9g %s\n", name, value, unit);
 	fflush(stdout);
-}
-
-static int
-compare_doubles(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
 }
 
 void
