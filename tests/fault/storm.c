@@ -241,14 +241,14 @@ tell(const struct storm *s)
 static void
 rest(struct storm *s)
 {
-	uint64_t end = rep_test_ms() + 60000;
+	uint64_t end = real_ms() + 60000;
 
 	for (size_t i = 0; i < N_NODES; i++) {
 		s->c->cut[i] = false;
 		open_one(s, i);
 	}
 	while (!all_equal(s)) {
-		if (rep_test_ms() > end) {
+		if (real_ms() > end) {
 			tell(s);
 			fail_msg("the replicas do not come to agree within a minute");
 		}
@@ -277,11 +277,11 @@ static void
 storm(void **state)
 {
 	struct storm s   = {.c = *state, .random = seed};
-	uint64_t     end = rep_test_ms() + seconds * 1000ULL;
+	uint64_t     end   = real_ms() + seconds * 1000ULL;
 	unsigned     rests = 0;
 
 	assert_int_equal(loop_timer_new(s.c->l, over, &s, &s.timer), 0);
-	while (rep_test_ms() < end && s.numbers < COUNTER_NUMBERS) {
+	while (real_ms() < end && s.numbers < COUNTER_NUMBERS) {
 		rest(&s);
 		rests++;
 		if (below(&s, 3) == 0)
@@ -308,7 +308,7 @@ main(int argc, char **argv)
 	};
 
 	setvbuf(stdout, NULL, _IOLBF, 0); /* a failure may hang in the end */
-	seed = (uint32_t)rep_test_ms();
+	seed = (uint32_t)real_ms();
 	if (argc < 2 || str_to_u32(argv[1], 10, &seconds) < 0 ||
 	    (argc > 2 && str_to_u32(argv[2], 10, &seed) < 0)) {
 		fputs("usage: storm SECONDS [SEED]\n", stderr);

@@ -3,30 +3,8 @@
  */
 #pragma once
 
-#include <time.h>
-
 #include "rep_counter.h"
-
-#define REP_TEST_DEADLINE_MS 60000
-
-static inline uint64_t
-rep_test_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_BOOTTIME, &ts); /* real also with idle_clock.h */
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
-/* Runs the loop until the condition holds; a deadline makes a hang a failure. */
-#define run_until(l, cond)                                                                         \
-	do {                                                                                       \
-		uint64_t _end = rep_test_ms() + REP_TEST_DEADLINE_MS;                              \
-		while (!(cond)) {                                                                  \
-			assert_true(rep_test_ms() < _end);                                         \
-			(void)loop_run_once((l), true);                                            \
-		}                                                                                  \
-	} while (0)
+#include "run_until.h"
 
 struct rep_test_node {
 	struct loop         *l;

@@ -80,11 +80,11 @@ back_up_followers(struct cluster *c)
 static inline void
 lead_with_first(struct cluster *c)
 {
-	uint64_t              end_ms = rep_test_ms() + REP_TEST_DEADLINE_MS;
+	uint64_t              end_ms = real_ms() + RUN_DEADLINE_MS;
 	struct rep_test_node *x;
 
 	while (!c->nodes[0].leader) {
-		assert_true(rep_test_ms() < end_ms);
+		assert_true(real_ms() < end_ms);
 		x = leader_but(c, 0);
 		if (x != NULL)
 			(void)rep_node_resign(x->n, rep_id(c->nodes[0].address));

@@ -11,15 +11,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 
 #include <cmocka.h>
 
 #include "common/fs.h"
 #include "drpc/drpc.h"
 #include "drpc/frame_private.h"
-
-#define DEADLINE_MS 10000
+#include "run_until.h"
 
 struct fixture {
 	struct loop       *loop;
@@ -53,25 +51,8 @@ fixture_fini(struct fixture *x)
 	assert_int_equal(fs_remove_tree(x->dir), 0);
 }
 
-static inline uint64_t
-monotonic_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
 /* Turns the loop until the expression is true; fails the test after the deadline. */
-#define turn_until(x, condition)                                                                   \
-	do {                                                                                       \
-		uint64_t _end = monotonic_ms() + DEADLINE_MS;                                      \
-		while (!(condition)) {                                                             \
-			if (monotonic_ms() > _end)                                                 \
-				fail_msg("waited in vain for %s", #condition);                     \
-			(void)loop_run_once((x)->loop, true);                                      \
-		}                                                                                  \
-	} while (0)
+#define turn_until(x, condition) run_until((x)->loop, condition)
 
 static inline int
 readable(int fd)

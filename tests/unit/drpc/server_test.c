@@ -487,8 +487,8 @@ test_no_descriptors_left(void **state)
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
 	assert_int_equal(connect(fd, (struct sockaddr *)&a, sizeof(a)), 0);
 	loop_timer_stop(s->x.tick); /* only the listener turns the loop now */
-	end = monotonic_ms() + 50;
-	while (monotonic_ms() < end && turns < 100) {
+	end = real_ms() + 50;
+	while (real_ms() < end && turns < 100) {
 		(void)loop_run_once(s->x.loop, true);
 		turns++;
 	}

@@ -125,7 +125,7 @@ hear(int fd, uint64_t *ret)
 {
 	struct pollfd p = {.fd = fd, .events = POLLIN};
 
-	assert_int_equal(poll(&p, 1, REP_TEST_DEADLINE_MS), 1);
+	assert_int_equal(poll(&p, 1, RUN_DEADLINE_MS), 1);
 	return read(fd, ret, sizeof(*ret)) == (ssize_t)sizeof(*ret);
 }
 

@@ -1,16 +1,11 @@
 /* Reservations on a real replica. */
 #include "system/reservation.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
-#include "common/fs.h"
 #include "common/str.h"
+#include "sys_db_fixture.h"
 
-#define ADDRESS "127.0.0.1:10001"
 #define RANKS   3
 
 /* As release 0.3.0 stores it: host 10.0.0.2:10001 with rank 1 is in maintenance. */
@@ -27,15 +22,6 @@
 /* Release 0.9.0: a rolling restart of ranks 0-2 with a drain, and up to 20 hosts in a step. */
 #define STORED_PLAN "0a0f726f6c6c696e675f7265737461727410042203302d325801b80101c00114"
 
-static struct {
-	struct loop            *loop;
-	struct sys_db          *db;
-	char                    tmp[64], dir[96];
-	bool                    leader, done;
-	int                     err;
-	struct sys_join_outcome outcome;
-} x;
-
 static size_t n_decoded;
 
 // NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
@@ -49,48 +35,6 @@ __wrap_sys_attr_to_message(const ProtobufCMessageDescriptor *d, const char *text
 	return __real_sys_attr_to_message(d, text);
 }
 // NOLINTEND(bugprone-reserved-identifier)
-
-static void
-on_leadership(bool is_leader, void *arg)
-{
-	x.leader = is_leader;
-}
-
-static void
-on_fatal(const struct fault *f, void *arg)
-{
-	fail_msg("fatal: %s", f->description);
-}
-
-static void
-on_closed(void *arg)
-{
-	x.done = true;
-}
-
-static void
-on_done(int err, const struct fault *f, void *arg)
-{
-	x.done = true;
-	x.err  = err;
-}
-
-static void
-on_joined(int err, const struct fault *f, const struct sys_join_outcome *outcomes, size_t n,
-	  uint32_t map_version, void *arg)
-{
-	x.outcome = outcomes[0];
-	on_done(err, f, arg);
-}
-
-static int
-await(int started)
-{
-	assert_int_equal(started, 0);
-	for (x.done = false; !x.done;)
-		(void)loop_run_once(x.loop, true);
-	return x.err;
-}
 
 static enum sys_join_result
 join(uint32_t rank, uint64_t incarnation)
@@ -118,49 +62,14 @@ stop(uint32_t rank)
 	assert_int_equal(await(sys_db_update_members(x.db, &result, 1, false, on_done, NULL)), 0);
 }
 
-static void
-set_attr(const char *key, const char *value)
-{
-	assert_int_equal(
-	    await(sys_db_set_attrs(x.db, &(struct sys_attr){key, value}, 1, on_done, NULL)), 0);
-}
-
 static int
 setup(void **state)
 {
-	static const char *const replicas[] = {ADDRESS};
-
-	memset(&x, 0, sizeof(x));
-	(void)snprintf(x.tmp, sizeof(x.tmp), "/tmp/reservation.XXXXXX");
-	assert_non_null(mkdtemp(x.tmp));
-	(void)snprintf(x.dir, sizeof(x.dir), "%s/control_raft", x.tmp);
-	assert_int_equal(loop_new(&x.loop), 0);
-	assert_int_equal(sys_db_open(x.loop,
-				     &(struct sys_db_opts){.dir           = x.dir,
-							   .address       = ADDRESS,
-							   .replicas      = replicas,
-							   .n_replicas    = 1,
-							   .on_leadership = on_leadership,
-							   .on_fatal      = on_fatal},
-				     &x.db, NULL),
-			 0);
-	while (!x.leader)
-		(void)loop_run_once(x.loop, true);
+	(void)set_up_db(state);
 	set_attr(SYS_ATTR_FABRIC_PROVIDERS, "ofi+tcp");
 	for (uint32_t rank = 0; rank < RANKS; rank++)
 		assert_int_equal(join(rank, 100 + rank), SYS_JOIN_ADDED);
 	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	x.done = false;
-	sys_db_close(x.db, on_closed, NULL);
-	while (!x.done)
-		(void)loop_run_once(x.loop, true);
-	loop_free(x.loop);
-	return fs_remove_tree(x.tmp);
 }
 
 static bool
@@ -314,7 +223,7 @@ removed_storage_cannot_join_again(void **state)
 	assert_null(sys_db_member(x.db, 1));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, tear_down_db)
 
 int
 main(void)

@@ -10,13 +10,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 #include "common/crc.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "rep_counter.h"
+#include "run_until.h"
 #include "sysdb/sysdb.pb-c.h"
 #include "system/db_private.h"
 #include "system/ms_recover.h"
@@ -26,8 +26,7 @@
 #include "system/stale_state_private.h"
 #include "system/system.h"
 
-#define DEADLINE_MS 20000
-#define ADDRESS     "127.0.0.1:10001"
+#define ADDRESS "127.0.0.1:10001"
 
 struct fixture {
 	struct loop               *l;
@@ -48,24 +47,6 @@ struct fixture {
 	enum sys_providers_verdict providers;
 	char                       before[32];
 };
-
-static uint64_t
-mono_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
-#define run_until(l, cond)                                                                         \
-	do {                                                                                       \
-		uint64_t _end = mono_ms() + DEADLINE_MS;                                           \
-		while (!(cond)) {                                                                  \
-			assert_true(mono_ms() < _end);                                             \
-			(void)loop_run_once((l), true);                                            \
-		}                                                                                  \
-	} while (0)
 
 static void
 on_leadership(bool is_leader, void *arg)

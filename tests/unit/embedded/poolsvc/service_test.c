@@ -7,13 +7,11 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "common/fs.h"
 #include "pool_fixture.h"
 #include "poolsvc/poolsvc.h"
-
-#define DEADLINE_MS 20000
+#include "run_until.h"
 
 struct fixture {
 	struct loop       *l;
@@ -25,24 +23,6 @@ struct fixture {
 	unsigned           answers;
 	int32_t            last;
 };
-
-static uint64_t
-now_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
-#define RUN_UNTIL(x, cond)                                                                         \
-	do {                                                                                       \
-		uint64_t _end = now_ms() + DEADLINE_MS;                                            \
-		while (!(cond)) {                                                                  \
-			assert_true(now_ms() < _end);                                              \
-			(void)loop_run_once((x)->l, true);                                         \
-		}                                                                                  \
-	} while (0)
 
 static void
 on_leadership(bool is_leader, void *arg)
@@ -77,11 +57,11 @@ reopen(struct fixture *x)
 	if (x->svc != NULL) {
 		x->closed = false;
 		ps_svc_close(x->svc, on_closed, x);
-		RUN_UNTIL(x, x->closed);
+		run_until(x->l, x->closed);
 	}
 	x->leader = false;
 	assert_int_equal(ps_svc_open(x->l, &x->opts, &x->svc, NULL), 0);
-	RUN_UNTIL(x, x->leader);
+	run_until(x->l, x->leader);
 }
 
 static int
@@ -115,7 +95,7 @@ teardown(void **state)
 
 	ps_svc_close(x->svc, on_closed, x);
 	x->closed = false;
-	RUN_UNTIL(x, x->closed);
+	run_until(x->l, x->closed);
 	assert_null(rep_host_free(x->host));
 	loop_free(x->l);
 	assert_int_equal(fs_remove_tree(x->tmp), 0);
@@ -165,20 +145,20 @@ changes_come_one_by_one_and_stay(void **state)
 
 	assert_false(ps_svc_is_leader(x->svc)); /* leads a service that has no pool yet */
 	change(x, found);
-	RUN_UNTIL(x, x->answers == 1);
+	run_until(x->l, x->answers == 1);
 	assert_int_equal(x->last, 0);
 	assert_true(ps_svc_is_leader(x->svc));
 	for (int i = 0; i < 3; i++)
 		change(x, count_up);
 	assert_int_equal(x->answers, 1); /* never from inside the call */
-	RUN_UNTIL(x, x->answers == 4);
+	run_until(x->l, x->answers == 4);
 	assert_int_equal(x->last, 0);
 	assert_int_equal(ps_svc_state(x->svc)->pool.props.number[5], 4);
 	change(x, count_up);
-	RUN_UNTIL(x, x->answers == 5);
+	run_until(x->l, x->answers == 5);
 	assert_int_equal(x->last, -DER_INVAL);
 	change(x, nothing);
-	RUN_UNTIL(x, x->answers == 6);
+	run_until(x->l, x->answers == 6);
 	assert_int_equal(x->last, 0);
 	reopen(x);
 	assert_true(ps_svc_is_leader(x->svc));
@@ -197,7 +177,7 @@ closing_answers_what_waits(void **state)
 	ps_svc_close(x->svc, on_closed, x);
 	assert_int_equal(x->answers, 2);
 	assert_int_equal(x->last, -DER_CANCELED);
-	RUN_UNTIL(x, x->closed);
+	run_until(x->l, x->closed);
 	x->svc = NULL;
 	reopen(x);
 }

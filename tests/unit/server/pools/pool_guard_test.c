@@ -1,75 +1,14 @@
 /* What each kind of reservation forbids, on a real replica. Rank 1 is the reserved one. */
 #include "server/pools/pool_guard.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdio.h>
-
-#include <cmocka.h>
-
-#include "common/fs.h"
+#include "sys_db_fixture.h"
 #include "system/attr_message.h"
 #include "system/reservation.h"
 
-#define ADDRESS  "127.0.0.1:10001"
 #define HOST     "10.0.0.2:10001"
 #define POOL     "11111111-0000-4000-8000-0000000000aa"
 #define KIND(k)  ADMIN__RESERVATION__KIND__##k
 #define PHASE(p) ADMIN__RESERVATION__PHASE__##p
-
-static struct {
-	struct loop   *loop;
-	struct sys_db *db;
-	char           tmp[64], dir[96];
-	bool           leader, done;
-} x;
-
-static void
-on_leadership(bool is_leader, void *arg)
-{
-	x.leader = is_leader;
-}
-
-static void
-on_fatal(const struct fault *f, void *arg)
-{
-	fail_msg("fatal: %s", f->description);
-}
-
-static void
-on_closed(void *arg)
-{
-	x.done = true;
-}
-
-static void
-on_done(int err, const struct fault *f, void *arg)
-{
-	assert_int_equal(err, 0);
-	x.done = true;
-}
-
-static void
-on_joined(int err, const struct fault *f, const struct sys_join_outcome *outcomes, size_t n,
-	  uint32_t map_version, void *arg)
-{
-	on_done(err, f, arg);
-}
-
-static void
-await(int started)
-{
-	assert_int_equal(started, 0);
-	while (!x.done)
-		(void)loop_run_once(x.loop, true);
-	x.done = false;
-}
-
-static void
-set_attr(const char *key, const char *value)
-{
-	await(sys_db_set_attrs(x.db, &(struct sys_attr){key, value}, 1, on_done, NULL));
-}
 
 static void
 reserve(Admin__Reservation__Kind kind, Admin__Reservation__Phase phase, bool degrade)
@@ -90,43 +29,18 @@ reserve(Admin__Reservation__Kind kind, Admin__Reservation__Phase phase, bool deg
 static int
 setup(void **state)
 {
-	static const char *const replicas[] = {ADDRESS};
-
-	memset(&x, 0, sizeof(x));
-	(void)snprintf(x.tmp, sizeof(x.tmp), "/tmp/pool_guard.XXXXXX");
-	assert_non_null(mkdtemp(x.tmp));
-	(void)snprintf(x.dir, sizeof(x.dir), "%s/control_raft", x.tmp);
-	assert_int_equal(loop_new(&x.loop), 0);
-	assert_int_equal(sys_db_open(x.loop,
-				     &(struct sys_db_opts){.dir           = x.dir,
-							   .address       = ADDRESS,
-							   .replicas      = replicas,
-							   .n_replicas    = 1,
-							   .on_leadership = on_leadership,
-							   .on_fatal      = on_fatal},
-				     &x.db, NULL),
-			 0);
-	while (!x.leader)
-		(void)loop_run_once(x.loop, true);
+	(void)set_up_db(state);
 	set_attr(SYS_ATTR_FABRIC_PROVIDERS, "ofi+tcp");
-	await(sys_db_join(x.db,
-			  &(struct sys_join_req){.rank = 1,
-						 .uuid = "11111111-0000-4000-8000-000000000001",
-						 .addr = HOST,
-						 .uri  = "ofi+tcp://10.0.0.2:20000",
-						 .fault_domain = "/host2"},
-			  1, on_joined, NULL));
+	(void)await(
+	    sys_db_join(x.db,
+			&(struct sys_join_req){.rank = 1,
+					       .uuid = "11111111-0000-4000-8000-000000000001",
+					       .addr = HOST,
+					       .uri  = "ofi+tcp://10.0.0.2:20000",
+					       .fault_domain = "/host2"},
+			1, on_joined, NULL));
 	assert_non_null(sys_db_member(x.db, 1));
 	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	sys_db_close(x.db, on_closed, NULL);
-	await(0);
-	loop_free(x.loop);
-	return fs_remove_tree(x.tmp);
 }
 
 static void
@@ -139,7 +53,7 @@ a_pool_with_a_held_rank_that_is_down_is_not_destroyed(void **state)
 
 	reserve(KIND(MAINTENANCE), PHASE(DOWN), false);
 	assert_int_equal(srv_guard_destruction(x.db, &with, NULL), 0);
-	await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL));
+	assert_int_equal(await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL)), 0);
 	assert_int_equal(srv_guard_destruction(x.db, &with, &f), -EINVAL);
 	assert_non_null(strstr(f.description, "dmg system maintenance exit " HOST));
 	assert_non_null(strstr(f.description,
@@ -161,7 +75,7 @@ a_held_rank_is_absent_while_it_is_down(void **state)
 	reserve(KIND(MAINTENANCE), PHASE(DOWN), false);
 	assert_int_equal(sys_db_awaited_ranks(x.db, &absent), 0);
 	assert_true(rank_set_empty(&absent));
-	await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL));
+	assert_int_equal(await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL)), 0);
 	assert_int_equal(sys_db_awaited_ranks(x.db, &absent), 0);
 	assert_true(rank_set_has(&absent, 1));
 }
@@ -179,7 +93,7 @@ an_overridden_self_heal_cannot_be_set(void **state)
 	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, NULL), 0);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, tear_down_db)
 
 int
 main(void)

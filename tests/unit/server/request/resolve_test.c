@@ -1,54 +1,9 @@
 /* Which members a request means: over a real database of four members on two hosts, one of them excluded. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-#include "common/fs.h"
 #include "server/request/resolve.h"
-
-#define WAIT_MS 20000
-#define ADDRESS "127.0.0.1:10001"
-
-struct fixture {
-	char               dir[64];
-	struct loop       *loop;
-	struct loop_timer *timer;
-	struct sys_db     *db;
-	bool               leader, done, closed, timed_out;
-	int                err;
-};
-
-static void
-too_late(struct loop_timer *t, void *arg)
-{
-	((struct fixture *)arg)->timed_out = true;
-}
-
-static void
-run_until(struct fixture *fx, const bool *flag)
-{
-	while (!*flag && !fx->timed_out)
-		(void)loop_run_once(fx->loop, true);
-	assert_false(fx->timed_out);
-}
-
-static void
-on_leadership(bool is_leader, void *arg)
-{
-	((struct fixture *)arg)->leader = is_leader;
-}
-
-static void
-on_done(int err, const struct fault *f, void *arg)
-{
-	struct fixture *fx = arg;
-
-	fx->done = true;
-	fx->err  = err;
-}
+#include "sys_db_fixture.h"
 
 static void
 on_providers(int err, const struct fault *f, enum sys_providers_verdict verdict, const char *before,
@@ -66,49 +21,16 @@ on_join(int err, const struct fault *f, const struct sys_join_outcome *o, size_t
 	on_done(err, f, arg);
 }
 
-static void
-on_closed(void *arg)
-{
-	((struct fixture *)arg)->closed = true;
-}
-
-static void
-finish(struct fixture *fx, int started)
-{
-	assert_int_equal(started, 0);
-	run_until(fx, &fx->done);
-	assert_int_equal(fx->err, 0);
-	fx->done = false;
-}
-
 /* Ranks 0 and 1 at 10.0.0.1:10001, 2 and 3 at 10.0.0.2:10001; 3 is admin-excluded. */
 static int
 set_up(void **state)
 {
-	static const char *const replicas[] = {ADDRESS};
 	static const uint32_t    excluded   = 3;
-	static struct fixture    fx;
 	struct sys_join_req      reqs[4];
 	char                     uuids[4][UUID_TEXT_LEN + 1];
-	struct sys_db_opts       opts = {.address       = ADDRESS,
-					 .replicas      = replicas,
-					 .n_replicas    = 1,
-					 .on_leadership = on_leadership,
-					 .arg           = &fx};
-	char                     path[96];
-	struct fault             f = FAULT_INIT;
 
-	fx = (struct fixture){.dir = "/tmp/resolve_test.XXXXXX"};
-	assert_non_null(mkdtemp(fx.dir));
-	(void)snprintf(path, sizeof(path), "%s/control_raft", fx.dir);
-	opts.dir = path;
-	assert_int_equal(loop_new(&fx.loop), 0);
-	assert_int_equal(loop_timer_new(fx.loop, too_late, &fx, &fx.timer), 0);
-	loop_timer_start(fx.timer, WAIT_MS, 0);
-	if (sys_db_open(fx.loop, &opts, &fx.db, &f) < 0)
-		fail_msg("%s", f.description);
-	run_until(&fx, &fx.leader);
-	finish(&fx, sys_db_check_providers(fx.db, "ofi+tcp", on_providers, &fx));
+	(void)set_up_db(state);
+	assert_int_equal(await(sys_db_check_providers(x.db, "ofi+tcp", on_providers, NULL)), 0);
 	for (uint32_t k = 0; k < 4; k++) {
 		(void)snprintf(uuids[k], sizeof(uuids[k]), "00000000-0000-4000-8000-00000000000%u",
 			       k);
@@ -120,22 +42,9 @@ set_up(void **state)
 						.fault_domain = k < 2 ? "/a" : "/b",
 						.incarnation  = 1};
 	}
-	finish(&fx, sys_db_join(fx.db, reqs, 4, on_join, &fx));
-	finish(&fx, sys_db_admin_exclude(fx.db, &excluded, 1, false, on_done, &fx));
-	*state = &fx;
+	assert_int_equal(await(sys_db_join(x.db, reqs, 4, on_join, NULL)), 0);
+	assert_int_equal(await(sys_db_admin_exclude(x.db, &excluded, 1, false, on_done, NULL)), 0);
 	return 0;
-}
-
-static int
-tear_down(void **state)
-{
-	struct fixture *fx = *state;
-
-	sys_db_close(fx->db, on_closed, fx);
-	run_until(fx, &fx->closed);
-	fx->timer = loop_timer_free(fx->timer);
-	fx->loop  = loop_free(fx->loop);
-	return fs_remove_tree(fx->dir);
 }
 
 static void
@@ -171,14 +80,13 @@ test_selection(void **state)
 	    {"", "10.0.0.9:10001", 0, "", "", "10.0.0.9:10001"},
 	    {"0", "10.0.0.1", -EINVAL, "", "", ""},
 	};
-	struct fixture *fx = *state;
 
 	for (size_t k = 0; k < ARRAY_SIZE(rows); k++) {
 		struct srv_selection sel = {0};
 		struct fault         f   = FAULT_INIT;
 		char                 hit[64];
 
-		if (srv_select(fx->db, NULL, rows[k].ranks, rows[k].hosts, &sel, &f) != rows[k].r)
+		if (srv_select(x.db, NULL, rows[k].ranks, rows[k].hosts, &sel, &f) != rows[k].r)
 			fail_msg("row %zu: %s", k, f.description);
 		if (rows[k].r < 0) {
 			assert_true(f.set);
@@ -199,5 +107,5 @@ main(void)
 	    cmocka_unit_test(test_selection),
 	};
 
-	return cmocka_run_group_tests_name("resolve", tests, set_up, tear_down);
+	return cmocka_run_group_tests_name("resolve", tests, set_up, tear_down_db);
 }
