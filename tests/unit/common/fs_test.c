@@ -11,21 +11,7 @@
 #include <cmocka.h>
 
 #include "common/str.h"
-
-static char dir[64];
-
-static int
-make_dir(void **state)
-{
-	(void)snprintf(dir, sizeof(dir), "/tmp/fs_test.XXXXXX");
-	return mkdtemp(dir) ? 0 : -1;
-}
-
-static int
-remove_dir(void **state)
-{
-	return fs_remove_tree(dir);
-}
+#include "temp_dir.h"
 
 static char *
 in_dir(const char *name)

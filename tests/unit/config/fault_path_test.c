@@ -12,23 +12,16 @@
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "temp_dir.h"
 
-static char dir[64], script[96];
+static char script[96];
 
 static int
-make_dir(void **state)
+set_up(void **state)
 {
-	(void)snprintf(dir, sizeof(dir), "/tmp/fault_path_test.XXXXXX");
-	if (mkdtemp(dir) == NULL)
-		return -1;
+	assert_int_equal(make_dir(state), 0);
 	(void)snprintf(script, sizeof(script), "%s/script", dir);
 	return 0;
-}
-
-static int
-remove_dir(void **state)
-{
-	return fs_remove_tree(dir);
 }
 
 /* Writes the script with a body and runs it. */
@@ -167,5 +160,5 @@ main(void)
 	    cmocka_unit_test(test_beside_a_linked_configuration),
 	};
 
-	return cmocka_run_group_tests(tests, make_dir, remove_dir);
+	return cmocka_run_group_tests(tests, set_up, remove_dir);
 }

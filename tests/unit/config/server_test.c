@@ -8,21 +8,7 @@
 
 #include "common/fs.h"
 #include "config_text.h"
-
-static char dir[64];
-
-static int
-make_dir(void **state)
-{
-	(void)snprintf(dir, sizeof(dir), "/tmp/server_test.XXXXXX");
-	return mkdtemp(dir) != NULL ? 0 : -1;
-}
-
-static int
-remove_dir(void **state)
-{
-	return fs_remove_tree(dir);
-}
+#include "temp_dir.h"
 
 /* Writes a file into the directory and returns its path (static). */
 static const char *

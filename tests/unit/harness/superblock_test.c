@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "common/fs.h"
+#include "temp_dir.h"
 
 #define UUID_TEXT "74085d3a-1ff7-4a6f-86d8-80261078ef20"
 #define GOOD                                                                                       \
@@ -242,8 +243,6 @@ test_bad_values_are_named(void **state)
 	}
 }
 
-static char dir[] = "/tmp/superblock_test.XXXXXX";
-
 static void
 test_file_round_trip_mode_and_replacement(void **state)
 {
@@ -310,18 +309,6 @@ test_write_failure_names_the_file(void **state)
 	assert_non_null(strstr(f.description, path));
 }
 
-static int
-set_up(void **state)
-{
-	return mkdtemp(dir) == NULL ? -1 : 0;
-}
-
-static int
-tear_down(void **state)
-{
-	return fs_remove_tree(dir);
-}
-
 int
 main(void)
 {
@@ -342,5 +329,5 @@ main(void)
 	    cmocka_unit_test(test_write_failure_names_the_file),
 	};
 
-	return cmocka_run_group_tests_name("superblock", tests, set_up, tear_down);
+	return cmocka_run_group_tests_name("superblock", tests, make_dir, remove_dir);
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "assert_text.h"
 #include "health/health.h"
 #include "maintenance/exclusion.h"
 
@@ -123,13 +124,6 @@ problem(const char *id)
 	return NULL;
 }
 
-static void
-assert_has(const char *text, const char *part)
-{
-	if (strstr(text, part) == NULL)
-		fail_msg("\"%s\" lacks \"%s\"", text, part);
-}
-
 /* Empty if the domains suffice. */
 static const char *
 short_class(void)
@@ -206,7 +200,7 @@ a_degraded_pool_is_reported_once_it_has_rebuilt(void **state)
 	s.status.degraded = false;
 	assert_int_equal(problem(TOO_FEW)->severity, HEALTH_WARN);
 	assert_string_equal(problem(TOO_FEW)->ranks, "2");
-	assert_has(problem(TOO_FEW)->summary, "may not survive another failure");
+	assert_contains(problem(TOO_FEW)->summary, "may not survive another failure");
 	s.status.single_copy = true;
 	assert_string_equal(short_class(), "");
 }
@@ -227,16 +221,16 @@ the_fix_fits_the_reason_for_the_absence(void **state)
 {
 	make_system(1, 3, 1, 1);
 	take_out(1);
-	assert_has(problem(TOO_FEW)->fix, "Bring back a failed rank");
+	assert_contains(problem(TOO_FEW)->fix, "Bring back a failed rank");
 	s.history.drained_ranks = TEXT("2");
-	assert_has(problem(TOO_FEW)->fix, "dmg pool reintegrate tank --ranks 2");
+	assert_contains(problem(TOO_FEW)->fix, "dmg pool reintegrate tank --ranks 2");
 	drain_for_maintenance();
-	assert_has(problem(TOO_FEW)->fix, "dmg system maintenance exit n2:1");
+	assert_contains(problem(TOO_FEW)->fix, "dmg system maintenance exit n2:1");
 
 	/* One more domain would make the class EC_4P1. */
 	make_system(1, 5, 1, 1);
 	remove_from_system(3);
-	assert_has(problem(TOO_FEW)->fix, "add ranks of 3 more fault domains");
+	assert_contains(problem(TOO_FEW)->fix, "add ranks of 3 more fault domains");
 	assert_null(strstr(problem(TOO_FEW)->fix, "stay out"));
 }
 
@@ -266,7 +260,7 @@ a_failure_after_the_shortage_may_have_damaged_files(void **state)
 	assert_null(strstr(problem("CONTAINERS_UNCHECKED")->summary, "read wrong"));
 	failure.ranks = TEXT("1");
 	take_out(2);
-	assert_has(problem("CONTAINERS_UNCHECKED")->summary, "read wrong");
+	assert_contains(problem("CONTAINERS_UNCHECKED")->summary, "read wrong");
 	assert_null(strstr(problem("CONTAINERS_UNCHECKED")->summary, "tolerate"));
 }
 
@@ -297,14 +291,14 @@ commands_warn_before_and_during_a_shortage(void **state)
 	assert_string_equal(warning(DRAIN, 2), "");
 	assert_string_equal(warning(EXCLUDE, 2), "");
 	s.history.drained_ranks = TEXT("3"); /* its drain still runs */
-	assert_has(warning(DRAIN, 2), "pool tank (2 of the 3 for EC_2P1)");
+	assert_contains(warning(DRAIN, 2), "pool tank (2 of the 3 for EC_2P1)");
 	assert_string_equal(warning(DRAIN, 9), "");
 	take_out(1);
-	assert_has(warning(EXCLUDE, 2), "may not survive another failure: tank");
+	assert_contains(warning(EXCLUDE, 2), "may not survive another failure: tank");
 	assert_string_equal(warning(DEGRADE, 2), "");
 	take_out(2);
-	assert_has(warning(DEGRADE, 1), "may not survive the exclusion");
-	assert_has(warning(EXCLUDE, 1), "may not survive the exclusion: tank");
+	assert_contains(warning(DEGRADE, 1), "may not survive the exclusion");
+	assert_contains(warning(EXCLUDE, 1), "may not survive the exclusion: tank");
 	s.pool.label = TEXT("other");
 	assert_string_equal(warning(DRAIN, 1), "");
 }
@@ -331,7 +325,7 @@ incremental_reintegration_is_a_warning(void **state)
 	make_system(1, 3, 1, 1);
 	assert_null(problem("POOL_INCREMENTAL"));
 	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__INCREMENTAL;
-	assert_has(problem("POOL_INCREMENTAL")->fix, "reintegration:data_sync");
+	assert_contains(problem("POOL_INCREMENTAL")->fix, "reintegration:data_sync");
 }
 
 int

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "assert_text.h"
 #include "health/health.h"
 #include "maintenance/planned.h"
 
@@ -124,13 +125,6 @@ problem(const char *id)
 			return p;
 	fail_msg("the report lacks %s", id);
 	abort();
-}
-
-static void
-assert_contains(const char *text, const char *part)
-{
-	if (strstr(text, part) == NULL)
-		fail_msg("\"%s\" lacks \"%s\"", text, part);
 }
 
 /* ---- what can happen to the system ---- */

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "assert_text.h"
 #include "maintenance/admission.h"
 
 #define HOSTS   7
@@ -147,13 +148,6 @@ plan(unsigned mask, bool now)
 }
 
 static void
-assert_has(const char *text, const char *part)
-{
-	if (strstr(text, part) == NULL)
-		fail_msg("\"%s\" lacks \"%s\"", text, part);
-}
-
-static void
 a_step_takes_what_the_service_can_spare(void **state)
 {
 	static const struct {
@@ -184,19 +178,19 @@ static void
 a_removal_that_cannot_end_is_refused_with_a_way_on(void **state)
 {
 	new_system(1, SIX, "30", 1);
-	assert_has(plan(OLD, false), "STOP_POOL_SERVICE: a pool with svc_rf 0");
+	assert_contains(plan(OLD, false), "STOP_POOL_SERVICE: a pool with svc_rf 0");
 	assert_string_equal(plan(HOST(1) | HOST(2), false), "10,20");
 	s.status.single_copy = true;
-	assert_has(plan(OLD, false), "dmg pool set-prop tank svc_rf:1");
+	assert_contains(plan(OLD, false), "dmg pool set-prop tank svc_rf:1");
 
 	/* The last old host would have one of two replicas. */
 	new_system(1, "10,20,30,40", "10,20,30", 3);
-	assert_has(plan(OLD, false), "STOP_POOL_SERVICE: first give the pool ranks");
+	assert_contains(plan(OLD, false), "STOP_POOL_SERVICE: first give the pool ranks");
 	assert_string_equal(plan(HOST(1) | HOST(2), false), "10 | 20");
 
 	new_system(1, SIX, "10,20,40", 3);
 	s.pool.ranks_without_replica = TEXT("40");
-	assert_has(plan(OLD, false), "STOP_POOL_SERVICE: first bring back");
+	assert_contains(plan(OLD, false), "STOP_POOL_SERVICE: first bring back");
 }
 
 static void
@@ -204,7 +198,7 @@ a_growing_service_is_awaited(void **state)
 {
 	new_system(1, SIX, "10", 3); /* just extended */
 	assert_string_equal(plan(HOST(1), false), "10");
-	assert_has(plan(HOST(1), true), "STOP_POOL_SERVICE: wait");
+	assert_contains(plan(HOST(1), true), "STOP_POOL_SERVICE: wait");
 
 	/* With rank 20 as a fourth replica, only two would remain. */
 	new_system(1, SIX, "10,40,50", 5);

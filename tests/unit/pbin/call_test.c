@@ -11,8 +11,7 @@
 #include "common/version.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
-
-static char dir[64];
+#include "temp_dir.h"
 
 static char *
 script(const char *body)
@@ -136,19 +135,6 @@ the_helper_has_our_version(void **state)
 	old          = script("echo '{\"Error\":null,\"Payload\":{\"Version\":\"2.8.3\"}}'");
 	opts.program = old;
 	assert_int_equal(pbin_check(&opts, NULL, &f), 0);
-}
-
-static int
-make_dir(void **state)
-{
-	(void)snprintf(dir, sizeof(dir), "/tmp/pbin-call-XXXXXX");
-	return mkdtemp(dir) == NULL;
-}
-
-static int
-remove_dir(void **state)
-{
-	return fs_remove_tree(dir);
 }
 
 int

@@ -1,6 +1,7 @@
 /* An engine looks blank, but its storage holds the data of another engine or configuration. */
 #include <sys/file.h>
 
+#include "assert_text.h"
 #include "common/engine_mark.h"
 #include "format_fixture.h"
 #include "storage/absent.h"
@@ -70,13 +71,6 @@ dry_run(struct fix *x, const struct stor_format_req *req)
 	return strbuf_take(&text);
 }
 
-static void
-assert_has(const char *text, const char *part)
-{
-	if (strstr(text, part) == NULL)
-		fail_msg("\"%s\" lacks \"%s\"", text, part);
-}
-
 /* Each format without force, and its dry run, gives this reason and leaves the engine's files alone. */
 static void
 assert_refused(struct fix *x, unsigned idx, const char *reason)
@@ -84,7 +78,7 @@ assert_refused(struct fix *x, unsigned idx, const char *reason)
 	const struct stor_format_req *reqs[] = {&plain_req, &replace_req, &plain_req};
 	_cleanup_(freep) char        *plan   = dry_run(x, &plain_req);
 
-	assert_has(plan, reason);
+	assert_contains(plan, reason);
 	for (size_t i = 0; i < ARRAY_SIZE(reqs); i++) {
 		struct stor_format_resp resp = {0};
 		struct fault            f    = FAULT_INIT;
@@ -93,7 +87,7 @@ assert_refused(struct fix *x, unsigned idx, const char *reason)
 		strbuf_reset(&x->log);
 		r = stor_format(&x->host, reqs[i], &resp, &f);
 		if (r == 0 || reqs[i] == &plain_req)
-			assert_has(r < 0 ? f.description : resp.scm.v[idx].error, reason);
+			assert_contains(r < 0 ? f.description : resp.scm.v[idx].error, reason);
 		assert_false(resp.ready[idx]);
 		assert_null(strstr(strbuf_str(&x->log), x->host.engines[idx].scm_mount));
 		assert_null(strstr(strbuf_str(&x->log), "make "));
@@ -110,7 +104,7 @@ assert_start_refused(struct fix *x, unsigned idx, const char *reason)
 
 	strbuf_reset(&x->log);
 	assert_true(stor_engine_check(&x->host, idx, &need, &f) < 0);
-	assert_has(f.description, reason);
+	assert_contains(f.description, reason);
 	assert_null(strstr(strbuf_str(&x->log), "mount "));
 }
 
@@ -272,8 +266,8 @@ a_format_leaves_the_cache_of_a_stopped_engine_to_its_start(void **state)
 		assert_int_equal(stor_engine_after_exit(&x.host, 0, NULL), 0);
 		strbuf_reset(&x.log);
 		plan = dry_run(&x, &plain_req);
-		assert_has(plan, "a cache that the engine's start refills), rank 1");
-		assert_has(plan, "engine 0: nothing to do");
+		assert_contains(plan, "a cache that the engine's start refills), rank 1");
+		assert_contains(plan, "engine 0: nothing to do");
 		format(&x, &plain_req, &resp);
 		assert_row(&resp.scm.v[0], "/scm0", STOR_STATUS_SUCCESS, "", "already formatted");
 		assert_true(resp.ready[0]);
@@ -363,7 +357,7 @@ a_locked_file_is_in_use(void **state)
 	/* The lock may be that of the engine which the format stops. */
 	assert_int_equal(stor_format_precheck(&x.host, &stopping, NULL), 0);
 	plan = dry_run(&x, &stopping);
-	assert_has(plan, "aio0 as a file");
+	assert_contains(plan, "aio0 as a file");
 	fix_fini(&x);
 }
 
@@ -386,7 +380,7 @@ storage_within_another_ramdisk_is_refused(void **state)
 	set_path(&x, &e->marker, "link/inner/" STOR_MARKER);
 	assert_refused(&x, 1, "the scm_mount of engine 0");
 	stor_predict(&x.host, &prediction);
-	assert_has(prediction.engines[1].description, "the scm_mount of engine 0");
+	assert_contains(prediction.engines[1].description, "the scm_mount of engine 0");
 
 	/* An earlier release has formatted it. */
 	make_dir(&x, "scm0/inner");
@@ -497,7 +491,7 @@ advice_about_one_engine_names_no_forced_format(void **state)
 	remove_path(&x, "scm1/daos_nvme.conf");
 	assert_int_equal(stor_engine_check_nvme_conf(&x.host, 1, &written, &f), -ENOENT);
 	assert_null(strstr(f.resolution, "force"));
-	assert_has(f.resolution, "empty file");
+	assert_contains(f.resolution, "empty file");
 	fix_write(&x, "scm1/daos_nvme.conf", "");
 	assert_int_equal(stor_engine_check_nvme_conf(&x.host, 1, &written, NULL), 0);
 	assert_true(written);
@@ -505,7 +499,7 @@ advice_about_one_engine_names_no_forced_format(void **state)
 	remove_path(&x, "scm1/superblock");
 	make_dir(&x, "scm1/" POOL);
 	plan = dry_run(&x, &plain_req);
-	assert_has(plan, "Discard the data of one engine");
+	assert_contains(plan, "Discard the data of one engine");
 	assert_null(strstr(plan, "force"));
 	fix_fini(&x);
 }
@@ -533,9 +527,9 @@ storage_of_another_server_is_refused_while_it_runs(void **state)
 
 	stor_claim(&other, 0);
 	assert_int_equal(stor_format_precheck(&x.host, &forced, &f), -EBUSY);
-	assert_has(f.description, reason);
+	assert_contains(f.description, reason);
 	assert_int_equal(stor_format(&x.host, &forced, &resp, &f), 0);
-	assert_has(resp.refusal.description, reason);
+	assert_contains(resp.refusal.description, reason);
 	stor_format_resp_fini(&resp);
 	assert_true(fs_exists(x.host.engines[0].superblock));
 

@@ -10,22 +10,16 @@
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "temp_dir.h"
 
-static char dir[64], conf[96];
+static char conf[96];
 
 static int
 set_up(void **state)
 {
-	(void)snprintf(dir, sizeof(dir), "/tmp/devices-test-XXXXXX");
-	assert_non_null(mkdtemp(dir));
+	assert_int_equal(make_dir(state), 0);
 	(void)snprintf(conf, sizeof(conf), "%s/daos_nvme.conf", dir);
 	return 0;
-}
-
-static int
-tear_down(void **state)
-{
-	return fs_remove_tree(dir);
 }
 
 static void
@@ -166,8 +160,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(test_devices_and_targets, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_refusals, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_devices_and_targets, set_up, remove_dir),
+	    cmocka_unit_test_setup_teardown(test_refusals, set_up, remove_dir),
 	    cmocka_unit_test(test_roles),
 	};
 

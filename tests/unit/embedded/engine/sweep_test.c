@@ -15,8 +15,9 @@
 #include "engine/elog.h"
 #include "engine/group.h"
 #include "engine/sysdb.h"
+#include "temp_dir.h"
 
-static char dir[64], conf[96];
+static char conf[96];
 
 /* Runs until the code makes fewer than n allocations; `check` looks at the world after each run. */
 static void
@@ -159,17 +160,9 @@ test_masks(void **state)
 static int
 set_up(void **state)
 {
-	(void)snprintf(dir, sizeof(dir), "/tmp/engine-sweep-XXXXXX");
-	if (mkdtemp(dir) == NULL)
-		return -1;
+	assert_int_equal(make_dir(state), 0);
 	(void)snprintf(conf, sizeof(conf), "%s/daos_nvme.conf", dir);
 	return 0;
-}
-
-static int
-tear_down(void **state)
-{
-	return fs_remove_tree(dir);
 }
 
 int
@@ -182,5 +175,5 @@ main(void)
 	    cmocka_unit_test(test_masks),
 	};
 
-	return cmocka_run_group_tests(tests, set_up, tear_down);
+	return cmocka_run_group_tests(tests, set_up, remove_dir);
 }

@@ -11,8 +11,9 @@
 
 #include "common/fs.h"
 #include "mgmt/svc.pb-c.h"
+#include "temp_dir.h"
 
-static char dir[64], path[96];
+static char path[96];
 
 static int
 set_up(void **state)
@@ -20,8 +21,7 @@ set_up(void **state)
 	struct eng_sysdb db;
 	struct uuid      u;
 
-	(void)snprintf(dir, sizeof(dir), "/tmp/sysdb-test-XXXXXX");
-	assert_non_null(mkdtemp(dir));
+	assert_int_equal(make_dir(state), 0);
 	(void)snprintf(path, sizeof(path), "%s/daos_sys/sys_db", dir);
 	assert_int_equal(eng_sysdb_open(dir, &db, NULL), 0);
 	assert_int_equal(db.incarnation, 0);
@@ -31,12 +31,6 @@ set_up(void **state)
 	assert_int_equal(eng_sysdb_save(&db, NULL), 0);
 	eng_sysdb_close(&db);
 	return 0;
-}
-
-static int
-tear_down(void **state)
-{
-	return fs_remove_tree(dir);
 }
 
 static void
@@ -169,9 +163,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(test_kept, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_flipped_bits, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_truncated_foreign_and_newer, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_kept, set_up, remove_dir),
+	    cmocka_unit_test_setup_teardown(test_flipped_bits, set_up, remove_dir),
+	    cmocka_unit_test_setup_teardown(test_truncated_foreign_and_newer, set_up, remove_dir),
 	    cmocka_unit_test(test_missed_starts),
 	    cmocka_unit_test(test_starts_travel_in_a_join),
 	    cmocka_unit_test(test_stored_starts),

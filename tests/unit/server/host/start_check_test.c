@@ -12,8 +12,7 @@
 
 #include "common/fs.h"
 #include "server/host/preflight.h"
-
-static char dir[] = "/tmp/start_check_test.XXXXXX";
+#include "temp_dir.h"
 
 static void
 test_a_second_server_is_refused_with_the_pid_of_the_first(void **state)
@@ -192,18 +191,6 @@ test_fabric_providers(void **state)
 	}
 }
 
-static int
-set_up(void **state)
-{
-	return mkdtemp(dir) == NULL ? -1 : 0;
-}
-
-static int
-tear_down(void **state)
-{
-	return fs_remove_tree(dir);
-}
-
 int
 main(void)
 {
@@ -216,5 +203,5 @@ main(void)
 	    cmocka_unit_test(test_fabric_providers),
 	};
 
-	return cmocka_run_group_tests_name("start_check", tests, set_up, tear_down);
+	return cmocka_run_group_tests_name("start_check", tests, make_dir, remove_dir);
 }
