@@ -1,11 +1,7 @@
 /* The steps from a failed drive to a whole pool, and the verdicts on a rank that is partly out. */
 #include "health/health.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "common/der.h"
 #include "common/engine_faults.h"
@@ -20,146 +16,69 @@
 #define KIND(name) HEALTH__FAULTY_DEVICE__KIND__##name
 
 /* Host i has rank i with four targets. The drive of targets 2 and 3 of the last rank has failed. */
-static struct system {
-	Health__SystemFacts  facts;
-	Health__Host         hosts[HOSTS], *host_list[HOSTS];
-	Health__HostFacts    host_facts[HOSTS];
-	Health__Database     databases[HOSTS];
-	Health__DatabaseCopy copy;
-	Health__Engine       engines[HOSTS], *engine_list[HOSTS];
-	Health__Rank         ranks[HOSTS], *rank_list[HOSTS];
-	char                 addresses[HOSTS][32], domains[HOSTS][16];
-	Health__Pool         pool, *pool_list;
-	Health__PoolStatus   status;
-	Health__PoolTier     tier, *tier_list;
-	uint32_t             service_ranks[3], last_rank;
+#include "health_system.h"
+
+static struct damage {
+	uint32_t             last_rank;
 	Admin__RankTargets   in_use, *in_use_list, unopened, *unopened_list;
 	Health__FaultyDevice drive, *drive_list;
 	Admin__Reservation   reservation, *reservation_list;
-} s;
-
-static struct health_report report;
+} d;
 
 static void
-add_host(unsigned i)
+degrade_pool(void)
 {
-	(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "node%u:10001", i);
-	(void)snprintf(s.domains[i], sizeof(s.domains[i]), "/node%u", i);
-	health__host__init(&s.hosts[i]);
-	health__host_facts__init(&s.host_facts[i]);
-	health__database__init(&s.databases[i]);
-	health__engine__init(&s.engines[i]);
-	health__rank__init(&s.ranks[i]);
-	s.host_list[i]            = &s.hosts[i];
-	s.hosts[i].address        = s.addresses[i];
-	s.hosts[i].role           = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
-	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
-	s.hosts[i].facts          = &s.host_facts[i];
-	s.host_facts[i].database  = &s.databases[i];
-	s.host_facts[i].copy      = &s.copy;
-	s.host_facts[i].engines   = &s.engine_list[i];
-	s.host_facts[i].n_engines = 1;
-	s.databases[i].state =
-	    i < 3 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
-	s.databases[i].is_leader = i == 0;
-	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
-	s.engines[i].state                                    = HEALTH__ENGINE__STATE__READY;
-	s.ranks[i].state                                      = TEXT("joined");
-	s.ranks[i].fault_domain                               = s.domains[i];
-	s.engine_list[i]                                      = &s.engines[i];
-	s.rank_list[i]                                        = &s.ranks[i];
-}
-
-static void
-add_pool(void)
-{
-	s.facts.pools              = &s.pool_list;
-	s.facts.n_pools            = 1;
 	s.pool.uuid                = TEXT("11111111-0000-4000-8000-000000000001");
-	s.pool.label               = TEXT("tank");
-	s.pool.state               = TEXT("Ready");
-	s.pool.service_ranks       = s.service_ranks;
-	s.pool.n_service_ranks     = ARRAY_SIZE(s.service_ranks);
-	s.pool.status              = &s.status;
-	s.status.total_targets     = 4 * HOSTS;
 	s.status.disabled_targets  = 2;
-	s.status.enabled_ranks     = TEXT("0-2");
 	s.status.disabled_ranks    = TEXT("3");
 	s.status.has_partial_ranks = true;
 	s.status.partial_ranks     = TEXT("3");
-	s.status.partial_targets   = &s.in_use_list;
+	s.status.partial_targets   = &d.in_use_list;
 	s.status.n_partial_targets = 1;
-	s.in_use.rank              = LAST;
-	s.in_use.targets           = TEXT("0-1");
-	s.status.has_rd_fac        = true;
-	s.status.rd_fac            = 1;
-	s.status.has_containers    = true;
+	d.in_use.rank              = LAST;
+	d.in_use.targets           = TEXT("0-1");
 	s.status.containers        = 1;
-	s.status.tiers             = &s.tier_list;
-	s.status.n_tiers           = 1;
 	s.tier.nvme                = true;
-	s.tier.total_bytes = s.tier.free_bytes = 1000;
 }
 
 static void
 add_drive(void)
 {
-	s.host_facts[LAST].faulty_devices   = &s.drive_list;
+	s.host_facts[LAST].faulty_devices   = &d.drive_list;
 	s.host_facts[LAST].n_faulty_devices = 1;
-	s.drive.rank                        = LAST;
-	s.drive.uuid                        = TEXT("old");
-	s.drive.kind                        = KIND(NVME);
-	s.drive.slot                        = TEXT("0000:81:00.0");
-	s.drive.has_targets                 = true;
-	s.drive.targets                     = TEXT("2-3");
-	s.drive.roles                       = 1;
-	s.drive.superblock                  = TEXT("/meta/superblock");
+	d.drive.rank                        = LAST;
+	d.drive.uuid                        = TEXT("old");
+	d.drive.kind                        = KIND(NVME);
+	d.drive.slot                        = TEXT("0000:81:00.0");
+	d.drive.has_targets                 = true;
+	d.drive.targets                     = TEXT("2-3");
+	d.drive.roles                       = 1;
+	d.drive.superblock                  = TEXT("/meta/superblock");
 }
 
 static int
 setup(void **state)
 {
-	s = (struct system){.facts            = HEALTH__SYSTEM_FACTS__INIT,
-			    .copy             = HEALTH__DATABASE_COPY__INIT,
-			    .pool             = HEALTH__POOL__INIT,
-			    .status           = HEALTH__POOL_STATUS__INIT,
-			    .tier             = HEALTH__POOL_TIER__INIT,
-			    .in_use           = ADMIN__RANK_TARGETS__INIT,
-			    .unopened         = ADMIN__RANK_TARGETS__INIT,
-			    .drive            = HEALTH__FAULTY_DEVICE__INIT,
-			    .reservation      = ADMIN__RESERVATION__INIT,
-			    .pool_list        = &s.pool,
-			    .tier_list        = &s.tier,
-			    .in_use_list      = &s.in_use,
-			    .unopened_list    = &s.unopened,
-			    .drive_list       = &s.drive,
-			    .reservation_list = &s.reservation,
-			    .service_ranks    = {0, 1, 2},
-			    .last_rank        = LAST};
-	for (unsigned i = 0; i < HOSTS; i++)
-		add_host(i);
-	s.facts.time_ms      = 1800000000000ULL;
-	s.facts.has_database = true;
-	s.facts.hosts        = s.host_list;
-	s.facts.ranks        = s.rank_list;
-	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
-	add_pool();
+	make_system(3, "0-2", 4 * HOSTS, (uint32_t[]){0, 1, 2});
+	d               = (struct damage){.in_use           = ADMIN__RANK_TARGETS__INIT,
+					  .unopened         = ADMIN__RANK_TARGETS__INIT,
+					  .drive            = HEALTH__FAULTY_DEVICE__INIT,
+					  .reservation      = ADMIN__RESERVATION__INIT,
+					  .in_use_list      = &d.in_use,
+					  .unopened_list    = &d.unopened,
+					  .drive_list       = &d.drive,
+					  .reservation_list = &d.reservation,
+					  .last_rank        = LAST};
+	s.facts.time_ms = 1800000000000ULL;
+	degrade_pool();
 	add_drive();
-	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	health_report_fini(&report);
 	return 0;
 }
 
 static const struct health_problem *
 problem(const char *id)
 {
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	evaluate();
 	vec_foreach (&report.problems, p)
 		if (str_eq(p->id, id))
 			return p;
@@ -210,10 +129,10 @@ fail_engine(void)
 static void
 reserve(void)
 {
-	s.reservation.name     = s.addresses[LAST];
-	s.reservation.ranks    = TEXT("3");
-	s.reservation.end_ms   = s.facts.time_ms + 1;
-	s.facts.reservations   = &s.reservation_list;
+	d.reservation.name     = s.addresses[LAST];
+	d.reservation.ranks    = TEXT("3");
+	d.reservation.end_ms   = s.facts.time_ms + 1;
+	s.facts.reservations   = &d.reservation_list;
 	s.facts.n_reservations = 1;
 }
 
@@ -230,7 +149,7 @@ static void
 a_target_on_a_working_drive_is_reintegrated(void **state)
 {
 	s.status.disabled_targets = 3;
-	s.in_use.targets          = TEXT("0");
+	d.in_use.targets          = TEXT("0");
 	assert_string_equal(cause_of("POOL_DEGRADED"), "");
 	assert_fix("POOL_DEGRADED", "dmg pool reintegrate tank --ranks 3");
 }
@@ -238,8 +157,8 @@ a_target_on_a_working_drive_is_reintegrated(void **state)
 static void
 a_drive_of_release_0_5_blocks_its_whole_rank(void **state)
 {
-	s.drive      = (Health__FaultyDevice)HEALTH__FAULTY_DEVICE__INIT;
-	s.drive.rank = LAST;
+	d.drive      = (Health__FaultyDevice)HEALTH__FAULTY_DEVICE__INIT;
+	d.drive.rank = LAST;
 	take_rank_out();
 	assert_no_reintegration();
 }
@@ -251,11 +170,11 @@ an_nvme_drive_is_replaced_while_the_engine_runs(void **state)
 	assert_fix("DEVICE_FAULTY", "wait for the rebuild");
 	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__IDLE;
 	assert_fix("DEVICE_FAULTY", "dmg storage nvme-rebind -l node3:10001 -a 0000:81:00.0");
-	s.drive.spare_uuid = TEXT("new");
-	s.drive.spare_slot = s.drive.slot;
+	d.drive.spare_uuid = TEXT("new");
+	d.drive.spare_slot = d.drive.slot;
 	assert_fix("DEVICE_FAULTY",
 		   "dmg storage replace nvme -l node3:10001 --old-uuid old --new-uuid new");
-	s.drive.unplugged = true; /* the engine may not have marked it as faulty */
+	d.drive.unplugged = true; /* the engine may not have marked it as faulty */
 	assert_fix("DEVICE_FAULTY", "\"Replace a drive that was pulled\"");
 }
 
@@ -263,13 +182,13 @@ static void
 a_hotplug_is_advised_only_after_the_cases_that_need_a_format(void **state)
 {
 	for (int has_spare = 0; has_spare <= 1; has_spare++) {
-		s.drive.spare_uuid = TEXT(has_spare ? "new" : "");
-		s.drive.unplugged  = false;
+		d.drive.spare_uuid = TEXT(has_spare ? "new" : "");
+		d.drive.unplugged  = false;
 		assert_true(
 		    str_starts(problem("DEVICE_FAULTY")->fix,
 			       "if DAOS 2.6 has formatted the drive, a pool was destroyed"));
 		assert_fix("DEVICE_FAULTY", "by a format\" in docs/repair.md. Otherwise ");
-		s.drive.unplugged = true; /* now the server would recognize a drive of 2.6 */
+		d.drive.unplugged = true; /* now the server would recognize a drive of 2.6 */
 		assert_true(str_starts(problem("DEVICE_FAULTY")->fix, "if a pool was destroyed"));
 	}
 }
@@ -284,7 +203,7 @@ a_pulled_drive_is_read_before_its_targets_are_excluded(void **state)
 	s.status.disabled_ranks = s.status.partial_ranks = TEXT("");
 	s.status.n_partial_targets                       = 0;
 	assert_null(strstr(problem("DEVICE_FAULTY")->fix, "read enough"));
-	s.drive.unplugged = true;
+	d.drive.unplugged = true;
 	read              = strstr(problem("DEVICE_FAULTY")->fix, "read enough redundant data");
 	assert_non_null(read);
 	assert_non_null(strstr(read, "after those reads"));
@@ -294,8 +213,8 @@ a_pulled_drive_is_read_before_its_targets_are_excluded(void **state)
 static void
 the_leader_of_a_pool_takes_no_drive_while_it_runs(void **state)
 {
-	s.drive.spare_uuid  = TEXT("new");
-	s.drive.spare_slot  = s.drive.slot;
+	d.drive.spare_uuid  = TEXT("new");
+	d.drive.spare_slot  = d.drive.slot;
 	s.status.has_leader = true;
 	assert_fix("DEVICE_FAULTY", "dmg storage replace nvme");
 	s.pool.status = NULL; /* its leader is not known */
@@ -325,8 +244,8 @@ static void
 a_refused_drain_is_not_reported_as_running(void **state)
 {
 	reserve();
-	s.reservation.phase = ADMIN__RESERVATION__PHASE__DRAINING;
-	s.reservation.error = TEXT("the drain has not begun");
+	d.reservation.phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	d.reservation.error = TEXT("the drain has not begun");
 	assert_non_null(strstr(problem("HOST_MAINTENANCE")->summary, "not drained"));
 	assert_fix("HOST_MAINTENANCE", "repeat the drain");
 }
@@ -407,7 +326,7 @@ correct_engines(uint32_t but)
 static void
 a_drain_waits_for_the_rebuild_while_an_engine_lacks_the_correction(void **state)
 {
-	s.drive.needs_format = true;
+	d.drive.needs_format = true;
 	correct_engines(ENGINE_FAULT_OVERLAPS);
 	assert_fix("DEVICE_FAULTY", "--drain");
 	rebuild_the_drive();
@@ -554,7 +473,7 @@ the_other_ranks_return_before_the_leader_restarts(void **state)
 static void
 other_drives_are_replaced_by_a_drain_and_a_format(void **state)
 {
-	s.drive.needs_format = true;
+	d.drive.needs_format = true;
 	assert_fix("DEVICE_FAULTY", "dmg system maintenance enter node3:10001 --drain");
 	take_rank_out();
 	assert_fix("DEVICE_FAULTY", "--ranks 3; put a new drive in 0000:81:00.0");
@@ -571,7 +490,7 @@ the_other_engine_of_the_host_keeps_running(void **state)
 	s.engines[LAST].index        = 1;
 	s.host_facts[LAST].engines   = list;
 	s.host_facts[LAST].n_engines = 2;
-	s.drive.needs_format         = true;
+	d.drive.needs_format         = true;
 	assert_fix("DEVICE_FAULTY", "dmg system drain --ranks 3 --wait");
 	take_rank_out();
 	assert_fix("DEVICE_FAULTY", "--engine-idx 1 --wait");
@@ -663,7 +582,7 @@ the_last_copies_are_not_replaced(void **state)
 	s.status.rd_fac   = 0;
 	s.status.degraded = true;
 	assert_fix("DEVICE_FAULTY", "keep this drive and the rank's others");
-	s.drive.needs_format = true;
+	d.drive.needs_format = true;
 	take_rank_out();
 	assert_fix("DEVICE_FAULTY", "keep this drive and the rank's others");
 }
@@ -671,7 +590,7 @@ the_last_copies_are_not_replaced(void **state)
 static void
 the_engines_own_drive_stops_the_rank(void **state)
 {
-	s.drive.is_system = true;
+	d.drive.is_system = true;
 	fail_engine();
 	assert_non_null(strstr(problem("DEVICE_FAULTY")->summary, "SysXS"));
 	assert_string_equal(cause_of("RANK_NOT_JOINED"), "DEVICE_FAULTY");
@@ -689,8 +608,8 @@ the_engines_own_drive_stops_the_rank(void **state)
 static void
 a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance(void **state)
 {
-	s.drive.unplugged = s.drive.prevents_start = true;
-	s.drive.has_targets                        = false;
+	d.drive.unplugged = d.drive.prevents_start = true;
+	d.drive.has_targets                        = false;
 	reserve();
 	fail_engine();
 	assert_string_equal(cause_of("RANK_NOT_JOINED"), "DEVICE_FAULTY");
@@ -713,10 +632,10 @@ a_held_rank_returns_before_its_drain(void **state)
 static void
 a_rank_that_cannot_start_is_given_up_only_if_the_others_can_rebuild_it(void **state)
 {
-	s.drive.unplugged = s.drive.prevents_start = true;
+	d.drive.unplugged = d.drive.prevents_start = true;
 	reserve();
-	s.reservation.name = TEXT("power-on");
-	s.reservation.kind = ADMIN__RESERVATION__KIND__POWER_ON;
+	d.reservation.name = TEXT("power-on");
+	d.reservation.kind = ADMIN__RESERVATION__KIND__POWER_ON;
 	fail_engine();
 	assert_fix("DEVICE_FAULTY", "dmg system exclude --ranks 3; when the pools have rebuilt it: "
 				    "dmg system clear-exclude");
@@ -743,7 +662,7 @@ targets_in_use_on_a_faulty_drive_are_excluded_first(void **state)
 static void
 two_drives_of_a_rank_have_the_same_next_step(void **state)
 {
-	Health__FaultyDevice own = s.drive, *list[] = {&own, &s.drive};
+	Health__FaultyDevice own = d.drive, *list[] = {&own, &d.drive};
 
 	own.uuid                            = TEXT("own");
 	own.is_system                       = true;
@@ -759,7 +678,7 @@ two_drives_of_a_rank_have_the_same_next_step(void **state)
 static void
 the_steps_go_on_after_an_exclusion_by_command(void **state)
 {
-	s.drive.is_system = true;
+	d.drive.is_system = true;
 	fail_engine();
 	take_rank_out();
 	s.ranks[LAST].state     = TEXT("adminexcluded");
@@ -779,7 +698,7 @@ the_only_replica_needs_no_others_for_its_format(void **state)
 	s.hosts[LAST].role          = HEALTH__HOST__ROLE__VOTER;
 	s.databases[LAST].state     = HEALTH__DATABASE__STATE__RUNNING;
 	s.databases[LAST].is_leader = true;
-	s.drive.needs_format        = true;
+	d.drive.needs_format        = true;
 	take_rank_out();
 	assert_fix("DEVICE_FAULTY", "--engine-idx 0");
 }
@@ -788,10 +707,10 @@ static void
 unopened_targets_need_a_restart_first(void **state)
 {
 	s.host_facts[LAST].n_faulty_devices   = 0;
-	s.host_facts[LAST].unopened_targets   = &s.unopened_list;
+	s.host_facts[LAST].unopened_targets   = &d.unopened_list;
 	s.host_facts[LAST].n_unopened_targets = 1;
-	s.unopened.rank                       = LAST;
-	s.unopened.targets                    = TEXT("2-3");
+	d.unopened.rank                       = LAST;
+	d.unopened.targets                    = TEXT("2-3");
 	assert_fix("POOL_DEGRADED", "dmg system rolling-restart --ranks 3");
 	assert_no_reintegration();
 }
@@ -800,7 +719,7 @@ static void
 a_shard_on_drives_is_not_deleted_from_the_ramdisk(void **state)
 {
 	s.host_facts[LAST].n_faulty_devices  = 0;
-	s.host_facts[LAST].md_on_ssd_ranks   = &s.last_rank;
+	s.host_facts[LAST].md_on_ssd_ranks   = &d.last_rank;
 	s.host_facts[LAST].n_md_on_ssd_ranks = 1;
 	s.pool.ranks_not_started             = TEXT("3");
 	assert_fix("POOL_SHARD_MISSING", "Discard the data of one engine");
@@ -845,7 +764,7 @@ its_drain_needs_space_for_the_targets_in_use(void **state)
 	assert_int_equal(verdict_on_drain(), HEALTH_ERROR);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, free_report)
 
 int
 main(void)

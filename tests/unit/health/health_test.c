@@ -1,11 +1,7 @@
 /* The evaluator and ok-to-stop on a made-up system, changed in one way for each case. */
 #include "health/health.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "alloc_fault.h"
 #include "common/der.h"
@@ -17,106 +13,20 @@
 #include "maintenance/planned.h"
 
 #define HOSTS   40
-#define RANKS   (2 * HOSTS)
+#define ENGINES 2
 #define NOW_S   1800000000
 #define DAY_S   86400
 #define HOST(i) (1ULL << (i))
 
 /* Hosts 0 to 2 are the replicas. Host i has ranks 2i and 2i+1. The pool is on hosts 3 to 7. */
-static struct system {
-	Health__SystemFacts  facts;
-	Health__Host         hosts[HOSTS], *host_list[HOSTS];
-	Health__HostFacts    host_facts[HOSTS];
-	Health__Database     databases[HOSTS];
-	Health__DatabaseCopy copies[HOSTS];
-	Health__Engine       engines[RANKS], *engine_list[RANKS];
-	Health__Rank         ranks[RANKS], *rank_list[RANKS];
-	char                 addresses[HOSTS][32], domains[HOSTS][16];
-	Health__Pool         pool, *pool_list[1];
-	Health__PoolStatus   status;
-	Health__PoolTier     tier, *tier_list[1];
-	uint32_t             service_ranks[3];
-} s;
-
-static struct health_report report;
-
-static void
-add_host(unsigned i)
-{
-	(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "node%u:10001", i);
-	(void)snprintf(s.domains[i], sizeof(s.domains[i]), "/node%u", i);
-	health__host__init(&s.hosts[i]);
-	health__host_facts__init(&s.host_facts[i]);
-	health__database__init(&s.databases[i]);
-	health__database_copy__init(&s.copies[i]);
-	s.host_list[i]            = &s.hosts[i];
-	s.hosts[i].address        = s.addresses[i];
-	s.hosts[i].role           = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
-	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
-	s.hosts[i].facts          = &s.host_facts[i];
-	s.host_facts[i].database  = &s.databases[i];
-	s.host_facts[i].copy      = &s.copies[i];
-	s.host_facts[i].engines   = &s.engine_list[2 * (size_t)i];
-	s.host_facts[i].n_engines = 2;
-	s.databases[i].state =
-	    i < 3 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
-	s.databases[i].is_leader  = i == 0;
-	s.copies[i].data_version  = 5000;
-	s.copies[i].checksum_kind = 1;
-	for (unsigned rank = 2 * i; rank < 2 * i + 2; rank++) {
-		health__engine__init(&s.engines[rank]);
-		health__rank__init(&s.ranks[rank]);
-		s.engines[rank].rank = s.ranks[rank].rank = rank;
-		s.engines[rank].state                     = HEALTH__ENGINE__STATE__READY;
-		s.ranks[rank].host                        = i;
-		s.ranks[rank].state                       = TEXT("joined");
-		s.ranks[rank].fault_domain                = s.domains[i];
-		s.engine_list[rank]                       = &s.engines[rank];
-		s.rank_list[rank]                         = &s.ranks[rank];
-	}
-}
+#include "health_system.h"
 
 static int
 setup(void **state)
 {
-	s = (struct system){.facts         = HEALTH__SYSTEM_FACTS__INIT,
-			    .pool          = HEALTH__POOL__INIT,
-			    .status        = HEALTH__POOL_STATUS__INIT,
-			    .tier          = HEALTH__POOL_TIER__INIT,
-			    .pool_list     = {&s.pool},
-			    .tier_list     = {&s.tier},
-			    .service_ranks = {6, 8, 10}};
-	for (unsigned i = 0; i < HOSTS; i++)
-		add_host(i);
-	s.facts.time_ms         = NOW_S * 1000ULL;
-	s.facts.has_database    = true;
-	s.facts.hosts           = s.host_list;
-	s.facts.n_hosts         = HOSTS;
-	s.facts.ranks           = s.rank_list;
-	s.facts.n_ranks         = ARRAY_SIZE(s.ranks);
-	s.facts.pools           = s.pool_list;
-	s.facts.n_pools         = 1;
-	s.pool.label            = TEXT("tank");
-	s.pool.state            = TEXT("Ready");
-	s.pool.service_ranks    = s.service_ranks;
-	s.pool.n_service_ranks  = 3;
-	s.pool.status           = &s.status;
-	s.status.total_targets  = 40;
-	s.status.enabled_ranks  = TEXT("[6-15]");
-	s.status.has_rd_fac     = true;
-	s.status.rd_fac         = 1;
-	s.status.has_containers = true;
-	s.status.tiers          = s.tier_list;
-	s.status.n_tiers        = 1;
-	s.tier.nvme             = true;
-	s.tier.total_bytes = s.tier.free_bytes = 1000;
-	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	health_report_fini(&report);
+	make_system(3, "[6-15]", 40, (uint32_t[]){6, 8, 10});
+	s.facts.time_ms = NOW_S * 1000ULL;
+	s.tier.nvme     = true;
 	return 0;
 }
 
@@ -138,8 +48,7 @@ ids(void)
 static const char *
 problems(void)
 {
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	evaluate();
 	return ids();
 }
 
@@ -153,14 +62,6 @@ reasons(uint64_t hosts)
 	health_report_fini(&report);
 	assert_int_equal(health_ok_to_stop(&s.facts, stop, &report), 0);
 	return ids();
-}
-
-static void
-kill_host(unsigned i)
-{
-	s.hosts[i].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
-	s.hosts[i].failure = HEALTH__HOST__FAILURE__REFUSED;
-	s.hosts[i].facts   = NULL;
 }
 
 /* Host 7's ranks leave the pool. */
@@ -570,8 +471,7 @@ a_stop_must_be_safe_by_the_former_and_the_present_domains(void **state)
 	edit_domain(7, "/old", "/rack");
 	assert_null(strstr(stop_reasons(6, 7), "STOP_POOL_REDUNDANCY"));
 
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	evaluate();
 	assert_string_equal(ids(), "FAULT_DOMAIN_CHANGED");
 }
 
@@ -583,8 +483,7 @@ problems_with_names(const char *first, const char *second)
 		s.ranks[rank].fault_domain = TEXT("/image");
 	s.host_facts[6].named_domain = TEXT(first);
 	s.host_facts[7].named_domain = TEXT(second);
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	evaluate();
 	return ids();
 }
 
@@ -2446,7 +2345,7 @@ an_old_layout_is_a_note_and_no_problem(void **state)
 	assert_int_equal(report.notes[HEALTH_NOTE_TOO_OLD_LAYOUT].pools.n, 1);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, free_report)
 
 static void
 a_live_rank_behind_a_silent_server_degrades_no_pool(void **state)

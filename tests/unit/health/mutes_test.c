@@ -1,11 +1,7 @@
 /* Causes, similar problems and mutes, on a made-up system. */
 #include "health/mutes.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "common/str.h"
 #include "maintenance/planned.h"
@@ -15,95 +11,31 @@
 #define NOW_MS 1800000000000ULL
 
 /* Hosts 0 to 2 are the replicas. Host i has rank i. The pools are on all ranks. */
-static struct {
-	Health__SystemFacts facts;
-	Health__Host        hosts[HOSTS], *host_list[HOSTS];
-	Health__HostFacts   host_facts[HOSTS];
-	Health__Database    databases[HOSTS];
-	Health__Engine      engines[HOSTS], *engine_list[HOSTS];
-	Health__Rank        ranks[HOSTS], *rank_list[HOSTS];
-	Health__Pool        pools[POOLS], *pool_list[POOLS];
-	Health__PoolStatus  status;
-	Health__PoolTier    tier, *tier_list[1];
-	char                addresses[HOSTS][16], labels[POOLS][8];
-	uint32_t            service_rank;
-	Health__Mute        mutes[8], *mute_list[8];
-	char                summaries[8][256], rank_texts[8][32];
-} s;
+#include "health_system.h"
 
-static struct health_report report;
-
-static void
-add_host(unsigned i)
-{
-	(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "n%u:1", i);
-	health__host__init(s.host_list[i] = &s.hosts[i]);
-	health__engine__init(s.engine_list[i] = &s.engines[i]);
-	health__rank__init(s.rank_list[i] = &s.ranks[i]);
-	health__host_facts__init(&s.host_facts[i]);
-	health__database__init(&s.databases[i]);
-	s.hosts[i].address        = s.addresses[i];
-	s.hosts[i].role           = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
-	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
-	s.hosts[i].facts          = &s.host_facts[i];
-	s.host_facts[i].database  = &s.databases[i];
-	s.host_facts[i].engines   = &s.engine_list[i];
-	s.host_facts[i].n_engines = 1;
-	s.databases[i].state      = HEALTH__DATABASE__STATE__RUNNING;
-	s.databases[i].is_leader  = i == 0;
-	s.engines[i].state        = HEALTH__ENGINE__STATE__READY;
-	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
-	s.ranks[i].state                                      = TEXT("joined");
-	s.ranks[i].fault_domain                               = s.addresses[i];
-}
+static Health__Pool pools[POOLS], *pool_list[POOLS];
+static Health__Mute mutes[8], *mute_list[8];
+static char         labels[POOLS][8], summaries[8][256], rank_texts[8][32];
 
 static int
 setup(void **state)
 {
-	memset(&s, 0, sizeof(s));
-	health__system_facts__init(&s.facts);
-	health__pool_status__init(&s.status);
-	health__pool_tier__init(s.tier_list[0] = &s.tier);
+	make_system(3, "0-5", 0, (uint32_t[3]){0});
 	for (unsigned i = 0; i < HOSTS; i++)
-		add_host(i);
+		(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "n%u:1", i);
 	for (unsigned i = 0; i < POOLS; i++) {
-		(void)snprintf(s.labels[i], sizeof(s.labels[i]), "p%u", i);
-		health__pool__init(s.pool_list[i] = &s.pools[i]);
-		s.pools[i].uuid = s.pools[i].label = s.labels[i];
-		s.pools[i].state                   = TEXT("Ready");
-		s.pools[i].service_ranks           = &s.service_rank;
-		s.pools[i].n_service_ranks         = 1;
-		s.pools[i].status                  = &s.status;
+		(void)snprintf(labels[i], sizeof(labels[i]), "p%u", i);
+		pools[i]      = s.pool;
+		pools[i].uuid = pools[i].label = labels[i];
+		pools[i].n_service_ranks       = 1;
+		pool_list[i]                   = &pools[i];
 	}
-	s.facts.time_ms      = NOW_MS;
-	s.facts.has_database = true;
-	s.facts.hosts        = s.host_list;
-	s.facts.ranks        = s.rank_list;
-	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
-	s.facts.pools                     = s.pool_list;
-	s.facts.n_pools                   = 1;
-	s.facts.mutes                     = s.mute_list;
-	s.status.enabled_ranks            = TEXT("0-5");
-	s.status.has_rd_fac               = true;
-	s.status.rd_fac                   = 1;
-	s.status.tiers                    = s.tier_list;
-	s.status.n_tiers                  = 1;
+	s.facts.time_ms         = NOW_MS;
+	s.facts.pools           = pool_list;
+	s.facts.mutes           = mute_list;
+	s.status.has_containers = false;
 	s.tier.total_bytes = s.tier.free_bytes = 100;
 	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	health_report_fini(&report);
-	return 0;
-}
-
-static void
-evaluate(void)
-{
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
 }
 
 /* "WARN ID<CAUSE (MUTED_ID) ..." */
@@ -136,25 +68,18 @@ mute(enum health_check check)
 
 		if (item->check != check)
 			continue;
-		(void)snprintf(s.summaries[i], sizeof(s.summaries[i]), "%s", item->summary);
-		(void)snprintf(s.rank_texts[i], sizeof(s.rank_texts[i]), "%s", ranks);
-		health__mute__init(s.mute_list[s.facts.n_mutes++] = &s.mutes[i]);
-		s.mutes[i].check    = TEXT(item->id);
-		s.mutes[i].host     = item->host != NULL ? item->host->address : TEXT("");
-		s.mutes[i].ranks    = s.rank_texts[i];
-		s.mutes[i].pool_id  = TEXT(item->pool_uuid);
-		s.mutes[i].summary  = s.summaries[i];
-		s.mutes[i].level    = item->level;
-		s.mutes[i].variant  = item->variant;
-		s.mutes[i].until_ms = NOW_MS + 1000;
+		(void)snprintf(summaries[i], sizeof(summaries[i]), "%s", item->summary);
+		(void)snprintf(rank_texts[i], sizeof(rank_texts[i]), "%s", ranks);
+		health__mute__init(mute_list[s.facts.n_mutes++] = &mutes[i]);
+		mutes[i].check    = TEXT(item->id);
+		mutes[i].host     = item->host != NULL ? item->host->address : TEXT("");
+		mutes[i].ranks    = rank_texts[i];
+		mutes[i].pool_id  = TEXT(item->pool_uuid);
+		mutes[i].summary  = summaries[i];
+		mutes[i].level    = item->level;
+		mutes[i].variant  = item->variant;
+		mutes[i].until_ms = NOW_MS + 1000;
 	}
-}
-
-static void
-kill_host(unsigned i)
-{
-	s.hosts[i].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
-	s.hosts[i].failure = HEALTH__HOST__FAILURE__REFUSED;
 }
 
 static void
@@ -189,8 +114,8 @@ the_same_problem_of_many_pools_is_linked_and_kept(void **state)
 {
 	s.facts.n_pools = POOLS;
 	for (unsigned i = 0; i < POOLS; i++)
-		s.pools[i].status = NULL;
-	s.pools[POOLS - 1].error = TEXT("another error");
+		pools[i].status = NULL;
+	pools[POOLS - 1].error = TEXT("another error");
 	evaluate();
 	assert_int_equal(report.counts[HEALTH_POOL_UNCHECKED], POOLS);
 	for (unsigned i = 0; i < POOLS; i++)
@@ -273,7 +198,7 @@ count_after(const Health__ChangeMutesReq *req, uint64_t now_ms)
 {
 	Health__MuteList old = HEALTH__MUTE_LIST__INIT, list;
 
-	old.mutes   = s.mute_list;
+	old.mutes   = mute_list;
 	old.n_mutes = s.facts.n_mutes;
 	assert_int_equal(health_mutes_change(&old, req, now_ms, &list, NULL), 0);
 	free((void *)list.mutes);
@@ -288,7 +213,7 @@ a_change_replaces_its_mutes_and_drops_expired_ones(void **state)
 	stop_rank(3);
 	stop_rank(4);
 	mute(HEALTH_RANK_NOT_JOINED);
-	req.mutes      = s.mute_list;
+	req.mutes      = mute_list;
 	req.n_mutes    = 1;
 	req.duration_s = 60;
 	assert_int_equal(count_after(&req, NOW_MS), 2);
@@ -303,18 +228,18 @@ a_mute_outlasts_a_change_of_the_cause(void **state)
 	Health__ChangeMutesReq req = HEALTH__CHANGE_MUTES_REQ__INIT;
 
 	kill_host(3);
-	s.pools[0].status = NULL;
-	s.pools[0].error  = TEXT("timed out");
+	pools[0].status = NULL;
+	pools[0].error  = TEXT("timed out");
 	mute(HEALTH_SERVER_UNREACHABLE);
 	mute(HEALTH_POOL_UNCHECKED);
 	s.hosts[3].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
-	s.pools[0].error   = TEXT("no leader");
+	pools[0].error     = TEXT("no leader");
 	assert_string_equal(describe(), "OK (SERVER_UNREACHABLE) "
 					"(RANK_UNRESPONSIVE<SERVER_UNREACHABLE) (POOL_UNCHECKED)");
 
 	mute(HEALTH_SERVER_UNREACHABLE);
 	req.lift    = true;
-	req.mutes   = &s.mute_list[2];
+	req.mutes   = &mute_list[2];
 	req.n_mutes = 1;
 	assert_int_equal(count_after(&req, NOW_MS), 1);
 }
@@ -346,8 +271,8 @@ the_duration_and_the_size_are_limited(void **state)
 
 	stop_rank(3);
 	mute(HEALTH_RANK_NOT_JOINED);
-	s.mutes[0].summary = memset(large, 'x', sizeof(large) - 1);
-	req.mutes          = s.mute_list;
+	mutes[0].summary   = memset(large, 'x', sizeof(large) - 1);
+	req.mutes          = mute_list;
 	req.n_mutes        = 1;
 	assert_int_equal(health_mutes_change(&none, &req, NOW_MS, &list, NULL), -E2BIG);
 }
@@ -376,7 +301,7 @@ a_replica_on_a_failed_file_system_does_not_count(void **state)
 	}
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, free_report)
 
 static void
 a_mute_outlasts_a_new_wording(void **state)
@@ -384,7 +309,7 @@ a_mute_outlasts_a_new_wording(void **state)
 	s.facts.n_pools = 0;
 	stop_rank(3);
 	mute(HEALTH_RANK_NOT_JOINED);
-	s.mutes[0].summary = TEXT("as another release has put it");
+	mutes[0].summary = TEXT("as another release has put it");
 	assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
 	s.ranks[3].state = TEXT("errored");
 	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
@@ -395,8 +320,8 @@ a_mute_of_an_earlier_release_keeps_its_meaning(void **state)
 {
 	s.tier.free_bytes = 13;
 	mute(HEALTH_POOL_NEARLY_FULL);
-	s.mutes[0].variant = 0;
-	s.mutes[0].summary = TEXT("the fullest target uses 87% of its SCM or metadata space");
+	mutes[0].variant = 0;
+	mutes[0].summary = TEXT("the fullest target uses 87% of its SCM or metadata space");
 	assert_string_equal(describe(), "OK (POOL_NEARLY_FULL)");
 	s.tier.nvme = true;
 	assert_string_equal(describe(), "WARN POOL_NEARLY_FULL");
@@ -404,8 +329,8 @@ a_mute_of_an_earlier_release_keeps_its_meaning(void **state)
 	s.facts.n_pools = 0;
 	stop_rank(3);
 	mute(HEALTH_RANK_NOT_JOINED);
-	s.mutes[1].variant = 0;
-	s.mutes[1].summary = TEXT("the rank is stopped");
+	mutes[1].variant = 0;
+	mutes[1].summary = TEXT("the rank is stopped");
 	assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
 	s.ranks[3].state = TEXT("errored");
 	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
@@ -426,14 +351,14 @@ stored_mutes_apply(void **state)
 	s.facts.n_pools = 0;
 	s.facts.n_mutes = 1;
 	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
-		s.mute_list[0] = health__mute__unpack(NULL, sizes[i], bytes);
-		assert_non_null(s.mute_list[0]);
-		assert_int_equal(s.mute_list[0]->variant != 0, i == 1);
+		mute_list[0] = health__mute__unpack(NULL, sizes[i], bytes);
+		assert_non_null(mute_list[0]);
+		assert_int_equal(mute_list[0]->variant != 0, i == 1);
 		stop_rank(3);
 		assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
 		s.ranks[3].state = TEXT("errored");
 		assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
-		health__mute__free_unpacked(s.mute_list[0], NULL);
+		health__mute__free_unpacked(mute_list[0], NULL);
 	}
 }
 

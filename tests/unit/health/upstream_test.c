@@ -1,11 +1,7 @@
 /* Health and ok-to-stop on the facts that dmg collects from upstream's servers. */
 #include "health/upstream.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "assert_text.h"
 #include "health/health.h"
@@ -13,96 +9,25 @@
 
 #define HOSTS 5
 
-static const char *const addresses[HOSTS] = {"a:1", "b:1", "c:1", "d:1", "e:1"};
-static const char *const domains[HOSTS]   = {"/a", "/b", "/c", "/d", "/e"};
-
 /* Host i has rank i. Hosts 0 to 2 are the replicas. The pool has rd_fac 1, and ranks 1 to 4. */
-static struct system {
-	Health__SystemFacts facts;
-	Health__Host        hosts[HOSTS], *host_list[HOSTS];
-	Health__HostFacts   host_facts[HOSTS];
-	Health__Database    databases[HOSTS];
-	Health__Engine      engines[HOSTS], *engine_list[HOSTS];
-	Health__Rank        ranks[HOSTS], *rank_list[HOSTS];
-	Health__Pool        pool, *pool_list[1];
-	Health__PoolStatus  status;
-	Health__PoolTier    tier, *tier_list[1];
-	Health__Certificate certificate, *certificate_list[1];
-	uint32_t            service_ranks[3];
-} s;
+#include "health_system.h"
 
-static struct health_report report;
-
-static void
-add_host(unsigned i)
-{
-	health__host__init(&s.hosts[i]);
-	health__host_facts__init(&s.host_facts[i]);
-	health__database__init(&s.databases[i]);
-	health__rank__init(&s.ranks[i]);
-	s.host_list[i]           = &s.hosts[i];
-	s.rank_list[i]           = &s.ranks[i];
-	s.hosts[i].address       = TEXT(addresses[i]);
-	s.hosts[i].role          = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
-	s.hosts[i].contact       = HEALTH__HOST__CONTACT__UNSUPPORTED;
-	s.hosts[i].facts         = i < 3 ? &s.host_facts[i] : NULL;
-	s.host_facts[i].database = &s.databases[i];
-	s.databases[i].is_leader = i == 0;
-	s.databases[i].state =
-	    i < 3 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
-	s.ranks[i].rank = s.ranks[i].host = i;
-	s.ranks[i].state                  = TEXT("joined");
-	s.ranks[i].fault_domain           = TEXT(domains[i]);
-}
+static Health__Certificate certificate         = HEALTH__CERTIFICATE__INIT,
+			   *certificate_list[] = {&certificate};
 
 static int
 setup(void **state)
 {
-	s = (struct system){.facts            = HEALTH__SYSTEM_FACTS__INIT,
-			    .pool             = HEALTH__POOL__INIT,
-			    .status           = HEALTH__POOL_STATUS__INIT,
-			    .tier             = HEALTH__POOL_TIER__INIT,
-			    .certificate      = HEALTH__CERTIFICATE__INIT,
-			    .pool_list        = {&s.pool},
-			    .tier_list        = {&s.tier},
-			    .certificate_list = {&s.certificate},
-			    .service_ranks    = {1, 2, 3}};
-	for (unsigned i = 0; i < HOSTS; i++)
-		add_host(i);
-	s.facts.source       = s.hosts[0].address;
-	s.facts.has_database = true;
-	s.facts.hosts        = s.host_list;
-	s.facts.ranks        = s.rank_list;
-	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
-	s.facts.pools                     = s.pool_list;
-	s.facts.n_pools                   = 1;
-	s.pool.label                      = TEXT("tank");
-	s.pool.state                      = TEXT("Ready");
-	s.pool.service_ranks              = s.service_ranks;
-	s.pool.n_service_ranks            = ARRAY_SIZE(s.service_ranks);
-	s.pool.status                     = &s.status;
-	s.status.total_targets            = 4;
-	s.status.enabled_ranks            = TEXT("[1-4]");
-	s.status.has_rd_fac = s.status.has_containers = true;
-	s.status.rd_fac                               = 1;
-	s.status.tiers                                = s.tier_list;
-	s.status.n_tiers                              = 1;
-	s.tier.total_bytes = s.tier.free_bytes = 1000;
+	make_system(3, "[1-4]", 4, (uint32_t[]){1, 2, 3});
+	name_hosts_by_letters();
+	for (unsigned i = 0; i < HOSTS; i++) {
+		s.hosts[i].contact        = HEALTH__HOST__CONTACT__UNSUPPORTED;
+		s.hosts[i].facts          = i < 3 ? &s.host_facts[i] : NULL;
+		s.host_facts[i].copy      = NULL;
+		s.host_facts[i].n_engines = 0;
+	}
+	s.facts.source = s.hosts[0].address;
 	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	health_report_fini(&report);
-	return 0;
-}
-
-static void
-evaluate(void)
-{
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
 }
 
 /* `hosts` is a mask. */
@@ -130,21 +55,8 @@ problem(const char *id)
 /* ---- what can happen to the system ---- */
 
 static void
-kill_host(unsigned i)
-{
-	s.hosts[i].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
-	s.hosts[i].failure = HEALTH__HOST__FAILURE__REFUSED;
-	s.hosts[i].facts   = NULL;
-}
-
-static void
 use_our_server(unsigned i)
 {
-	health__engine__init(&s.engines[i]);
-	s.engines[i].rank         = i;
-	s.engines[i].state        = HEALTH__ENGINE__STATE__READY;
-	s.engine_list[i]          = &s.engines[i];
-	s.host_facts[i].engines   = &s.engine_list[i];
 	s.host_facts[i].n_engines = 1;
 	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
 	s.hosts[i].facts          = &s.host_facts[i];
@@ -243,7 +155,7 @@ apply(unsigned event)
 		s.status.label = TEXT("other");
 		break;
 	case OWN_CERTIFICATE:
-		s.facts.client_certificates   = s.certificate_list;
+		s.facts.client_certificates   = certificate_list;
 		s.facts.n_client_certificates = 1;
 		break;
 	case STOPPED_SYSTEM:
@@ -455,7 +367,7 @@ a_host_that_does_not_answer_gets_no_plain_yes_while_a_pool_uses_it(void **state)
 	assert_int_equal(report.status, HEALTH_OK);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, free_report)
 
 int
 main(void)

@@ -1,120 +1,46 @@
 /* The leader's verdicts on requests and reservations. health_test.c has the reasons themselves. */
 #include "maintenance/admission.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
-
 #include "common/engine_faults.h"
 #include "maintenance/exclusion.h"
 #include "maintenance/planned.h"
 
 #define HOSTS 6
 
-static const char *const addresses[HOSTS] = {"a:1", "b:1", "c:1", "d:1", "e:1", "f:1"};
-static const char *const numbers[HOSTS]   = {"0", "1", "2", "3", "4", "5"};
-static const char *const domains[HOSTS]   = {"/a", "/b", "/c", "/d", "/e", "/f"};
+static const char *const numbers[HOSTS] = {"0", "1", "2", "3", "4", "5"};
 
 /* Host i has rank i. Host 0 is the replica. The pool has rd_fac 1, and its service is on 1 to 3. */
-static struct system {
-	Health__SystemFacts     facts;
-	Health__Host            hosts[HOSTS], *host_list[HOSTS];
-	Health__HostFacts       host_facts[HOSTS];
-	Health__Database        databases[HOSTS];
-	Health__DatabaseCopy    copy;
-	Health__Engine          engines[HOSTS], *engine_list[HOSTS];
-	Health__Rank            ranks[HOSTS], *rank_list[HOSTS];
-	Health__Pool            pool, *pool_list[1];
-	Health__PoolStatus      status;
-	Health__PoolTier        tier, *tier_list[1];
-	uint32_t                service_ranks[3];
-	Admin__Reservation      reservations[2], *reservation_list[2];
-	struct strbuf           why;
-	struct health_admission admission;
-} s;
+#include "health_system.h"
 
-static void
-add_host(unsigned i)
-{
-	health__host__init(&s.hosts[i]);
-	health__host_facts__init(&s.host_facts[i]);
-	health__database__init(&s.databases[i]);
-	health__engine__init(&s.engines[i]);
-	health__rank__init(&s.ranks[i]);
-	s.host_list[i]            = &s.hosts[i];
-	s.engine_list[i]          = &s.engines[i];
-	s.rank_list[i]            = &s.ranks[i];
-	s.hosts[i].address        = TEXT(addresses[i]);
-	s.hosts[i].role           = i == 0 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
-	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
-	s.hosts[i].facts          = &s.host_facts[i];
-	s.host_facts[i].database  = &s.databases[i];
-	s.host_facts[i].copy      = &s.copy;
-	s.host_facts[i].engines   = &s.engine_list[i];
-	s.host_facts[i].n_engines = 1;
-	s.databases[i].is_leader  = i == 0;
-	s.databases[i].state =
-	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
-	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
-	s.engines[i].state                                    = HEALTH__ENGINE__STATE__READY;
-	s.ranks[i].state                                      = TEXT("joined");
-	s.ranks[i].fault_domain                               = TEXT(domains[i]);
-}
+static Admin__Reservation reservations[2],
+    *reservation_list[] = {&reservations[0], &reservations[1]};
+static struct strbuf           why;
+static struct health_admission admission;
 
 static int
 setup(void **state)
 {
-	s = (struct system){.facts            = HEALTH__SYSTEM_FACTS__INIT,
-			    .copy             = HEALTH__DATABASE_COPY__INIT,
-			    .pool             = HEALTH__POOL__INIT,
-			    .status           = HEALTH__POOL_STATUS__INIT,
-			    .tier             = HEALTH__POOL_TIER__INIT,
-			    .pool_list        = {&s.pool},
-			    .tier_list        = {&s.tier},
-			    .service_ranks    = {1, 2, 3},
-			    .reservation_list = {&s.reservations[0], &s.reservations[1]}};
-	for (unsigned i = 0; i < HOSTS; i++)
-		add_host(i);
-	s.facts.has_database = true;
-	s.facts.hosts        = s.host_list;
-	s.facts.ranks        = s.rank_list;
-	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
-	s.facts.pools                     = s.pool_list;
-	s.facts.n_pools                   = 1;
-	s.facts.reservations              = s.reservation_list;
-
-	s.pool.label           = TEXT("tank");
-	s.pool.state           = TEXT("Ready");
-	s.pool.service_ranks   = s.service_ranks;
-	s.pool.n_service_ranks = ARRAY_SIZE(s.service_ranks);
-	s.pool.status          = &s.status;
-
-	s.status.total_targets = 5;
-	s.status.enabled_ranks = TEXT("[1-5]");
-	s.status.has_rd_fac = s.status.has_containers = true;
-	s.status.rd_fac                               = 1;
-	s.status.tiers                                = s.tier_list;
-	s.status.n_tiers                              = 1;
-	s.tier.total_bytes = s.tier.free_bytes = 1000;
+	make_system(1, "[1-5]", 5, (uint32_t[]){1, 2, 3});
+	name_hosts_by_letters();
+	s.facts.reservations = reservation_list;
 	return 0;
 }
 
 static int
 teardown(void **state)
 {
-	strbuf_fini(&s.why);
-	health_admission_fini(&s.admission);
+	strbuf_fini(&why);
+	health_admission_fini(&admission);
 	return 0;
 }
 
 static Admin__Reservation *
 reserve(unsigned host)
 {
-	Admin__Reservation *r = &s.reservations[s.facts.n_reservations++];
+	Admin__Reservation *r = &reservations[s.facts.n_reservations++];
 
 	admin__reservation__init(r);
-	r->name  = TEXT(addresses[host]);
+	r->name  = s.addresses[host];
 	r->ranks = TEXT(numbers[host]);
 	r->state = ADMIN__RESERVATION__STATE__CHECKING;
 	return r;
@@ -137,16 +63,16 @@ judge(const char *name, const char *next)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
-	strbuf_fini(&s.why);
+	strbuf_fini(&why);
 	assert_int_equal(rank_set_parse(&ranks, next, NULL), 0);
-	return health_judge_stop(&s.facts, name, &ranks, &s.why);
+	return health_judge_stop(&s.facts, name, &ranks, &why);
 }
 
 static void
 assert_reason(const char *part)
 {
-	if (strstr(strbuf_str(&s.why), part) == NULL)
-		fail_msg("\"%s\" lacks \"%s\"", strbuf_str(&s.why), part);
+	if (strstr(strbuf_str(&why), part) == NULL)
+		fail_msg("\"%s\" lacks \"%s\"", strbuf_str(&why), part);
 }
 
 /* Returns the error number. `hosts` is a mask. */
@@ -158,19 +84,18 @@ admit(Admin__ReserveReq req, unsigned hosts)
 	req.addresses = list;
 	for (unsigned i = 0; i < HOSTS; i++)
 		if ((hosts & 1U << i) != 0)
-			list[req.n_addresses++] = TEXT(addresses[i]);
-	health_admission_fini(&s.admission);
-	assert_int_equal(health_admit(&s.facts, &req, &s.admission), 0);
-	assert_int_equal(s.admission.decision.granted == NULL,
-			 s.admission.decision.error_number != 0);
-	return s.admission.decision.error_number;
+			list[req.n_addresses++] = s.addresses[i];
+	health_admission_fini(&admission);
+	assert_int_equal(health_admit(&s.facts, &req, &admission), 0);
+	assert_int_equal(admission.decision.granted == NULL, admission.decision.error_number != 0);
+	return admission.decision.error_number;
 }
 
 static void
 a_request_is_refused_with_its_reasons_or_granted_with_notes(void **state)
 {
 	Admin__ReserveReq      req = ADMIN__RESERVE_REQ__INIT;
-	const Admin__Decision *d   = &s.admission.decision;
+	const Admin__Decision *d   = &admission.decision;
 
 	assert_int_equal(admit(req, 3U << 4), EBUSY);
 	assert_int_equal(d->n_reasons, 1);
@@ -187,14 +112,14 @@ a_request_is_refused_with_its_reasons_or_granted_with_notes(void **state)
 	assert_non_null(strstr(d->notes[1], "Overridden by --allow-unavailable"));
 	assert_int_equal(d->granted->n_addresses, 2);
 	assert_true(d->granted->drive);
-	assert_null(s.admission.next_leader);
+	assert_null(admission.next_leader);
 	assert_int_equal(admit(req, 0), ENOENT);
 }
 
 static bool
 has_note(const char *part)
 {
-	vec_foreach (&s.admission.notes, note)
+	vec_foreach (&admission.notes, note)
 		if (strstr(*note, part) != NULL)
 			return true;
 	return false;
@@ -233,13 +158,13 @@ a_longer_hold_stops_nothing_and_doubts_the_storage_only_among_ramdisks(void **st
 	s.hosts[5].facts   = NULL;
 	assert_int_equal(admit(req, 1U << 5), 0);
 	assert_false(has_note("Stopping"));
-	assert_int_equal(s.admission.decision.n_reasons, 0);
+	assert_int_equal(admission.decision.n_reasons, 0);
 
 	s.host_facts[1].volatile_ranks   = &rank;
 	s.host_facts[1].n_volatile_ranks = 1;
 	assert_int_equal(admit(req, 1U << 5), 0);
-	assert_int_equal(s.admission.decision.n_reasons, 1);
-	assert_non_null(strstr(s.admission.decision.reasons[0]->summary, "ramdisk"));
+	assert_int_equal(admission.decision.n_reasons, 1);
+	assert_non_null(strstr(admission.decision.reasons[0]->summary, "ramdisk"));
 }
 
 static void
@@ -247,7 +172,7 @@ a_refusal_names_the_ranks_to_drain(void **state)
 {
 	assert_int_equal(admit((Admin__ReserveReq)ADMIN__RESERVE_REQ__INIT, 3U << 4), EBUSY);
 	assert_non_null(
-	    strstr(s.admission.decision.reasons[0]->fix, "dmg pool drain tank --ranks 4-5"));
+	    strstr(admission.decision.reasons[0]->fix, "dmg pool drain tank --ranks 4-5"));
 }
 
 /* Of a granted request for host 5, while only the engine of host 2 has faults. */
@@ -257,9 +182,9 @@ warning_for(Admin__ReserveReq req, uint32_t faults)
 	for (unsigned i = 0; i < HOSTS; i++)
 		s.engines[i].absent_faults = ENGINE_FAULTS_ALL & ~(i == 2 ? faults : 0);
 	assert_int_equal(admit(req, 1U << 5), 0);
-	for (size_t i = 0; i < s.admission.notes.n; i++)
-		if (strstr(s.admission.notes.v[i], "corrections are missing on rank 2.") != NULL)
-			return s.admission.notes.v[i];
+	for (size_t i = 0; i < admission.notes.n; i++)
+		if (strstr(admission.notes.v[i], "corrections are missing on rank 2.") != NULL)
+			return admission.notes.v[i];
 	return "";
 }
 
@@ -286,8 +211,8 @@ static bool
 warns_of_reads(Admin__ReserveReq req, uint32_t faults)
 {
 	assert_string_equal(warning_for(req, faults), "");
-	for (size_t i = 0; i < s.admission.notes.n; i++)
-		if (strstr(s.admission.notes.v[i], "wrong bytes, also with corrections") != NULL)
+	for (size_t i = 0; i < admission.notes.n; i++)
+		if (strstr(admission.notes.v[i], "wrong bytes, also with corrections") != NULL)
 			return true;
 	return false;
 }
@@ -317,8 +242,8 @@ a_degraded_stop_warns_of_space_where_reads_are_right(void **state)
 	for (unsigned i = 0; i < HOSTS; i++)
 		s.engines[i].version = s.engines[i].next_version = &version;
 	assert_false(warns_of_reads(degrade, ENGINE_FAULT_FAULTY_TARGETS));
-	for (size_t i = 0; i < s.admission.notes.n; i++)
-		warns |= strstr(s.admission.notes.v[i], "frees no space") != NULL;
+	for (size_t i = 0; i < admission.notes.n; i++)
+		warns |= strstr(admission.notes.v[i], "frees no space") != NULL;
 	assert_true(warns);
 }
 
@@ -328,11 +253,11 @@ a_rebuild_that_keeps_failing_is_no_progress(void **state)
 	struct rank_set ranks = {&(struct rank_range){5, 5}, 1, 1};
 
 	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
-	assert_int_equal(health_progress(&s.facts, &ranks, HEALTH_GOAL_DRAINED, &s.why),
+	assert_int_equal(health_progress(&s.facts, &ranks, HEALTH_GOAL_DRAINED, &why),
 			 HEALTH_IN_PROGRESS);
 	s.status.rebuild               = HEALTH__POOL_STATUS__REBUILD__FAILED;
 	s.status.rebuild_keeps_failing = true;
-	assert_int_equal(health_progress(&s.facts, &ranks, HEALTH_GOAL_DRAINED, &s.why),
+	assert_int_equal(health_progress(&s.facts, &ranks, HEALTH_GOAL_DRAINED, &why),
 			 HEALTH_STALLED);
 	assert_reason("rebuild that failed");
 }
@@ -345,7 +270,7 @@ only_maintenance_and_removals_are_admitted(void **state)
 	req.kind  = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
 	req.force = true;
 	assert_int_equal(admit(req, 1U << 5), EINVAL);
-	assert_non_null(strstr(s.admission.decision.error, "neither for maintenance nor"));
+	assert_non_null(strstr(admission.decision.error, "neither for maintenance nor"));
 }
 
 static void
@@ -361,10 +286,10 @@ a_replica_without_ranks_is_removed_without_a_reservation(void **state)
 	s.facts.n_pools           = 0;
 	s.host_facts[5].n_engines = 0;
 	assert_int_equal(admit(req, 1U << 5), 0);
-	assert_int_equal(s.admission.granted.n_addresses, 1);
+	assert_int_equal(admission.granted.n_addresses, 1);
 	req.kind = ADMIN__RESERVATION__KIND__REMOVAL;
 	assert_int_equal(admit(req, 1U << 5), 0);
-	assert_int_equal(s.admission.granted.n_addresses, 0);
+	assert_int_equal(admission.granted.n_addresses, 0);
 	assert_int_equal(admit(req, 0), ENOENT);
 }
 
@@ -374,7 +299,7 @@ a_note_names_five_pools_and_counts_the_rest(void **state)
 	static Health__Pool    pools[53], *list[53];
 	static char            labels[53][16];
 	Admin__ReserveReq      req = ADMIN__RESERVE_REQ__INIT;
-	const Admin__Decision *d   = &s.admission.decision;
+	const Admin__Decision *d   = &admission.decision;
 
 	for (unsigned i = 0; i < ARRAY_SIZE(pools); i++) {
 		(void)snprintf(labels[i], sizeof(labels[i]), "p%02u", i + 1);
@@ -404,14 +329,14 @@ a_host_keeps_its_treatment(void **state)
 	s.status.disabled_ranks = TEXT("5");
 	r->degrade              = true;
 	assert_int_equal(admit(req, 1U << 5), 0);
-	assert_true(s.admission.granted.degrade);
-	assert_int_equal(s.admission.granted.n_disabled, 1);
+	assert_true(admission.granted.degrade);
+	assert_int_equal(admission.granted.n_disabled, 1);
 	r->degrade = false;
 	r->phase   = ADMIN__RESERVATION__PHASE__DRAINED;
 	assert_int_equal(admit(req, 3U << 4), EINVAL);
 	s.engines[5].state = HEALTH__ENGINE__STATE__STOPPED;
 	assert_int_equal(admit(req, 1U << 5), 0);
-	assert_int_equal(s.admission.granted.phase, ADMIN__RESERVATION__PHASE__DRAINING);
+	assert_int_equal(admission.granted.phase, ADMIN__RESERVATION__PHASE__DRAINING);
 }
 
 static void
@@ -426,7 +351,7 @@ the_leadership_goes_to_a_voter_that_is_not_reserved(void **state)
 	reserve(2);
 	req.force = true;
 	assert_int_equal(admit(req, 1), 0);
-	assert_string_equal(s.admission.next_leader, "b:1");
+	assert_string_equal(admission.next_leader, "b:1");
 }
 
 static void
@@ -494,7 +419,7 @@ a_step_waits_for_the_ranks_of_earlier_steps(void **state)
 static void
 a_plan_does_not_stop_a_rank_that_could_not_start_again(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(health_report_fini) struct health_report found  = {0};
 	Admin__Reservation                                *plan   = plan_restart();
 	Health__EngineError error = HEALTH__ENGINE_ERROR__INIT, *list = &error;
 	Admin__ReserveReq   req = ADMIN__RESERVE_REQ__INIT;
@@ -505,8 +430,8 @@ a_plan_does_not_stop_a_rank_that_could_not_start_again(void **state)
 	s.host_facts[5].storage_errors   = &list;
 	s.host_facts[5].n_storage_errors = 1;
 	s.status.excludes                = true;
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	key                  = health_problem_key(&report.problems.v[0]);
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	key                  = health_problem_key(&found.problems.v[0]);
 	plan->known_errors   = &key;
 	plan->n_known_errors = 1;
 	for (unsigned options = 0; options < 4; options++) {
@@ -521,9 +446,9 @@ a_plan_does_not_stop_a_rank_that_could_not_start_again(void **state)
 	plan->degrade = false;
 	plan->ranks   = TEXT("5");
 	error.rank    = 6;
-	health_report_fini(&report);
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	key = health_problem_key(&report.problems.v[0]);
+	health_report_fini(&found);
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	key = health_problem_key(&found.problems.v[0]);
 	assert_int_equal(judge(plan->name, "5"), HEALTH_REACHED);
 
 	/* Maintenance is the way to the repair: a drain, or a forced stop. */
@@ -558,8 +483,7 @@ only_force_stops_a_host_whose_server_could_not_start_again(void **state)
 					       : ADMIN__RESERVATION__PHASE__DOWN;
 		assert_int_equal(admit(req, 1U << 5), req.force ? 0 : EBUSY);
 		if (!req.force)
-			assert_string_equal(s.admission.decision.reasons[0]->id,
-					    "STOP_CANNOT_START");
+			assert_string_equal(admission.decision.reasons[0]->id, "STOP_CANNOT_START");
 	}
 	req = (Admin__ReserveReq)ADMIN__RESERVE_REQ__INIT;
 	assert_int_equal(admit(req, 1U << 4), 0);
@@ -606,16 +530,16 @@ a_plan_goes_on_without_ranks_that_are_drained_or_rebuilt(void **state)
 static void
 only_a_new_error_stops_a_plan(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(health_report_fini) struct health_report found  = {0};
 	Admin__Reservation                                *plan   = plan_restart();
 	uint32_t                                           keys[8];
 
 	s.tier.free_bytes = 0;
 	assert_int_equal(judge(plan->name, "5"), HEALTH_BLOCKED);
 	assert_reason("health has a new error");
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_in_range(report.problems.n, 1, ARRAY_SIZE(keys));
-	vec_foreach (&report.problems, p)
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_in_range(found.problems.n, 1, ARRAY_SIZE(keys));
+	vec_foreach (&found.problems, p)
 		keys[plan->n_known_errors++] = health_problem_key(p);
 	plan->known_errors = keys;
 	assert_int_equal(judge(plan->name, "5"), HEALTH_REACHED);
@@ -623,9 +547,9 @@ only_a_new_error_stops_a_plan(void **state)
 }
 
 static const struct health_problem *
-find_problem(const struct health_report *report, const char *id)
+find_problem(const struct health_report *found, const char *id)
 {
-	vec_foreach (&report->problems, p)
+	vec_foreach (&found->problems, p)
 		if (str_eq(p->id, id))
 			return p;
 	return NULL;
@@ -634,7 +558,7 @@ find_problem(const struct health_report *report, const char *id)
 static void
 a_late_host_beside_a_degraded_one_is_an_error(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(health_report_fini) struct health_report found    = {0};
 	Admin__Reservation *degraded = reserve(5), *late = reserve(4);
 
 	degraded->degrade = degraded->stopped = true;
@@ -645,53 +569,53 @@ a_late_host_beside_a_degraded_one_is_an_error(void **state)
 	s.hosts[4].contact = s.hosts[5].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
 	s.pool.status                           = NULL;
 	s.pool.policy_overridden                = true;
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_non_null(find_problem(&report, "POWER_ON_WAIT"));
-	assert_non_null(find_problem(&report, "POOL_UNAVAILABLE"));
-	assert_int_equal(find_problem(&report, "POOL_UNAVAILABLE")->severity, HEALTH_ERROR);
-	assert_string_equal(find_problem(&report, "POOL_UNAVAILABLE")->ranks, "4");
-	vec_foreach (&report.problems, p) {
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_non_null(find_problem(&found, "POWER_ON_WAIT"));
+	assert_non_null(find_problem(&found, "POOL_UNAVAILABLE"));
+	assert_int_equal(find_problem(&found, "POOL_UNAVAILABLE")->severity, HEALTH_ERROR);
+	assert_string_equal(find_problem(&found, "POOL_UNAVAILABLE")->ranks, "4");
+	vec_foreach (&found.problems, p) {
 		assert_null(strstr(p->fix, "system exclude"));
 		assert_null(strstr(p->fix, "reintegrate"));
 	}
 
 	/* The service gives its map, but no properties. */
-	health_report_fini(&report);
+	health_report_fini(&found);
 	s.pool.status             = &s.status;
 	s.status.enabled_ranks    = TEXT("1-4");
 	s.status.disabled_ranks   = TEXT("5");
 	s.status.disabled_targets = 1;
 	s.status.degraded         = true;
 	s.status.has_rd_fac       = false;
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_non_null(find_problem(&report, "POOL_UNAVAILABLE"));
-	assert_string_equal(find_problem(&report, "POOL_UNAVAILABLE")->ranks, "4");
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_non_null(find_problem(&found, "POOL_UNAVAILABLE"));
+	assert_string_equal(find_problem(&found, "POOL_UNAVAILABLE")->ranks, "4");
 
-	health_report_fini(&report);
+	health_report_fini(&found);
 	s.hosts[4].contact = HEALTH__HOST__CONTACT__ANSWERED;
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_null(find_problem(&report, "POOL_UNAVAILABLE"));
-	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_null(find_problem(&found, "POOL_UNAVAILABLE"));
+	health_report_fini(&found);
 	s.pool.status = NULL;
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_null(find_problem(&report, "POOL_UNAVAILABLE"));
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_null(find_problem(&found, "POOL_UNAVAILABLE"));
 }
 
 static void
 a_stalled_reintegration_is_reported(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(health_report_fini) struct health_report found  = {0};
 	Admin__Reservation                                *r      = reserve(5);
 
 	r->phase = ADMIN__RESERVATION__PHASE__ENDING;
 	r->state = ADMIN__RESERVATION__STATE__REINTEGRATING;
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_null(find_problem(&report, "MAINTENANCE_OVERDUE"));
-	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_null(find_problem(&found, "MAINTENANCE_OVERDUE"));
+	health_report_fini(&found);
 	r->note = TEXT("no progress");
-	assert_int_equal(health_evaluate(&s.facts, &report), 0);
-	assert_non_null(find_problem(&report, "MAINTENANCE_OVERDUE"));
-	assert_string_equal(find_problem(&report, "MAINTENANCE_OVERDUE")->summary, r->note);
+	assert_int_equal(health_evaluate(&s.facts, &found), 0);
+	assert_non_null(find_problem(&found, "MAINTENANCE_OVERDUE"));
+	assert_string_equal(find_problem(&found, "MAINTENANCE_OVERDUE")->summary, r->note);
 }
 
 static void
@@ -749,10 +673,10 @@ harms_of_excluding(const char *text)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
-	strbuf_reset(&s.why);
+	strbuf_reset(&why);
 	assert_int_equal(rank_set_parse(&ranks, text, NULL), 0);
-	assert_int_equal(health_exclusion_harms(&s.facts, &ranks, &s.why), 0);
-	return strbuf_str(&s.why);
+	assert_int_equal(health_exclusion_harms(&s.facts, &ranks, &why), 0);
+	return strbuf_str(&why);
 }
 
 static void
@@ -779,12 +703,12 @@ harms_of_losing(const char *pool, const char *text)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
-	strbuf_reset(&s.why);
+	strbuf_reset(&why);
 	assert_int_equal(rank_set_parse(&ranks, text, NULL), 0);
-	assert_int_equal(pool != NULL ? health_pool_exclusion_harms(&s.facts, pool, &ranks, &s.why)
-				      : health_failure_harms(&s.facts, &ranks, &s.why),
+	assert_int_equal(pool != NULL ? health_pool_exclusion_harms(&s.facts, pool, &ranks, &why)
+				      : health_failure_harms(&s.facts, &ranks, &why),
 			 0);
-	return strbuf_str(&s.why);
+	return strbuf_str(&why);
 }
 
 static void
