@@ -5,10 +5,12 @@
  */
 #pragma once
 
+#include <netinet/in.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include <cmocka.h>
 
@@ -301,4 +303,21 @@ fixture_fail_call(struct fixture *f, const char *how, struct fixture_reply *r)
 	req.id = (char *)how;
 	fixture_start_call(f, f->ch, "PoolDestroy", &req.base, FIXTURE_WAIT_MS, r, NULL);
 	fixture_wait(f, &r->n, 1);
+}
+
+/* A socket on a free port of loopback, which no server reads. */
+static inline int
+bind_loopback(bool listening, uint16_t *ret_port)
+{
+	struct sockaddr_in a   = {.sin_family = AF_INET};
+	socklen_t          len = sizeof(a);
+	int                fd  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+	assert_int_equal(bind(fd, (struct sockaddr *)&a, len), 0);
+	assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
+	if (listening)
+		assert_int_equal(listen(fd, 8), 0);
+	*ret_port = ntohs(a.sin_port);
+	return fd;
 }

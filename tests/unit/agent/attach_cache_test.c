@@ -1,16 +1,11 @@
 /* The cache of a large system, against a service in this process. tests/agent has small ones. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 
 #include <stdio.h>
 #include <string.h>
 
 #include "agent/attach_cache_private.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "mock_server.h"
 
 #define RANKS 2000
 
@@ -79,9 +74,8 @@ static void
 start_server(struct fixture *x)
 {
 	static const struct rpc_method_handler handler = {"GetAttachInfo", serve};
-	struct rpc_server_opts opts = {.address = "127.0.0.1", .port = x->port, .arg = x};
 
-	assert_int_equal(rpc_server_new(x->connection.io, &opts, &x->server, NULL), 0);
+	x->server = mock_server_new(x->connection.io, x->port, x);
 	assert_int_equal(
 	    rpc_server_add_service(x->server, &mgmt__mgmt_svc__descriptor, &handler, 1), 0);
 	assert_int_equal(rpc_server_start(x->server), 0);
@@ -105,27 +99,10 @@ start(struct fixture *x, uint64_t lifetime_ms)
 }
 
 static void
-server_stopped(void *arg)
-{
-	*(bool *)arg = true;
-}
-
-static void
-stop_server(struct fixture *x)
-{
-	bool stopped = false;
-
-	rpc_server_stop(x->server, 0, server_stopped, &stopped);
-	while (!stopped)
-		(void)loop_run_once(x->connection.loop, true);
-	x->server = rpc_server_free(x->server);
-}
-
-static void
 stop(struct fixture *x)
 {
 	(void)agent_attach_cache_free(x->cache);
-	stop_server(x);
+	x->server = mock_server_end(x->server, x->connection.loop);
 	agent_connection_fini(&x->connection);
 }
 
@@ -174,7 +151,7 @@ a_reformat_is_noticed_at_once(void **state)
 
 		start(&x, 0);
 		get(&x, 1);
-		stop_server(&x);
+		x.server = mock_server_end(x.server, x.connection.loop);
 		while (ctl_client_connections_lost(x.connection.client) == 0)
 			(void)loop_run_once(x.connection.loop, true);
 		if (ask_meanwhile) {

@@ -1,17 +1,14 @@
 /* What recordings cannot show: a server that changes its version, and the rarer states of a pool. */
 #include "daos26/daos26.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "common/str.h"
 #include "common/version.h"
 #include "ctl/ctl.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "mock_server.h"
 #include "rpc/message.h"
 #include "rpc/policy.h"
 
@@ -151,21 +148,12 @@ forget_call(void)
 	w.done = false;
 }
 
-static void
-on_stopped(void *arg)
-{
-	w.done = true;
-}
-
 static int
 tear_down(void **state)
 {
 	forget_call();
 	rpc_channel_free(w.channel);
-	rpc_server_stop(w.server, 0, on_stopped, NULL);
-	while (!w.done)
-		loop_run_once(w.loop, true);
-	rpc_server_free(w.server);
+	(void)mock_server_end(w.server, w.loop);
 	rpc_io_free(w.io);
 	daos26_free(w.translator);
 	loop_free(w.loop);

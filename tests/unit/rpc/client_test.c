@@ -30,23 +30,6 @@ expect_code(struct fixture *f, const struct rpc_channel_opts *opts, enum rpc_cod
 	return tls;
 }
 
-/* A port that is bound and not listened on. */
-static int
-open_socket(bool listening, uint16_t *ret_port)
-{
-	struct sockaddr_in a   = {.sin_family = AF_INET};
-	socklen_t          len = sizeof(a);
-	int                fd  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	assert_int_equal(bind(fd, (struct sockaddr *)&a, len), 0);
-	assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
-	if (listening)
-		assert_int_equal(listen(fd, 8), 0);
-	*ret_port = ntohs(a.sin_port);
-	return fd;
-}
-
 /* A socket that is connected, or would be if somebody took it. */
 static int
 connect_at_once(uint16_t port)
@@ -70,7 +53,7 @@ test_connections_that_cannot_be_made(void **state)
 
 	fixture_start(&f, 1, false, NULL);
 	opts   = fixture_channel_opts(&f);
-	unused = open_socket(false, &opts.port);
+	unused = bind_loopback(false, &opts.port);
 	expect_code(&f, &opts, RPC_UNAVAILABLE, FAULT_CLIENT_CONNECTION_REFUSED,
 		    "refused the connection");
 	opts.host = "localhost";
@@ -80,7 +63,7 @@ test_connections_that_cannot_be_made(void **state)
 	expect_code(&f, &opts, RPC_UNAVAILABLE, FAULT_CLIENT_CONNECTION_BAD_HOST,
 		    "no-such-host.invalid");
 	opts.host       = "127.0.0.1";
-	silent          = open_socket(true, &opts.port);
+	silent          = bind_loopback(true, &opts.port);
 	opts.connect_ms = 50;
 	expect_code(&f, &opts, RPC_UNAVAILABLE, 0,
 		    "error reading server preface: context deadline exceeded");
@@ -107,7 +90,7 @@ test_a_deadline_counts_while_connecting(void **state)
 
 	fixture_start(&f, 1, false, NULL);
 	opts   = fixture_channel_opts(&f);
-	silent = open_socket(true, &opts.port);
+	silent = bind_loopback(true, &opts.port);
 	assert_int_equal(rpc_channel_new(f.io, &opts, &f.ch), 0);
 	fixture_start_call(&f, f.ch, "LeaderQuery", &req.base, 30, &r, NULL);
 	fixture_wait(&f, &r.n, 1);

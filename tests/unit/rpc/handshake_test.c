@@ -223,21 +223,6 @@ test_newest_client_is_served_before_the_queue(void **state)
 	fixture_stop(&f);
 }
 
-static int
-listen_on_loopback(uint16_t *ret_port)
-{
-	struct sockaddr_in a   = {.sin_family = AF_INET};
-	socklen_t          len = sizeof(a);
-	int                fd  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	assert_int_equal(bind(fd, (struct sockaddr *)&a, len), 0);
-	assert_int_equal(listen(fd, 1), 0);
-	assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
-	*ret_port = ntohs(a.sin_port);
-	return fd;
-}
-
 /* A leader dials a follower while clients keep arriving, before and after the follower's answer. */
 static void
 test_own_connection_does_not_wait_behind_clients(void **state)
@@ -255,7 +240,7 @@ test_own_connection_does_not_wait_behind_clients(void **state)
 		crowd[i] = peer_connect(&f, ctx);
 	wait_accepted(&f, LARGE_CROWD);
 	opts        = fixture_channel_opts(&f);
-	listener.fd = listen_on_loopback(&opts.port);
+	listener.fd     = bind_loopback(true, &opts.port);
 	opts.connect_ms = 600000; /* the crowd is slow on a busy machine */
 	assert_int_equal(rpc_channel_new(f.io, &opts, &f.ch), 0);
 	rpc_channel_connect(f.ch);
@@ -305,7 +290,7 @@ test_a_server_that_refuses_is_heard(void **state)
 	struct fixture          f        = {0};
 	struct fixture_reply    r        = {0};
 	uint16_t                port;
-	int                     listener = listen_on_loopback(&port);
+	int                     listener = bind_loopback(true, &port);
 	struct rpc_channel_opts opts;
 	pthread_t               t;
 	char                    text[512];

@@ -8,21 +8,6 @@
 #include "rpc/reuse.h"
 #include "rpc_fixture.h"
 
-static int
-listen_on_loopback(uint16_t *ret_port)
-{
-	struct sockaddr_in a   = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t          len = sizeof(a);
-	int                fd  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	assert_true(fd >= 0);
-	assert_int_equal(bind(fd, (struct sockaddr *)&a, len), 0);
-	assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
-	assert_int_equal(listen(fd, 1), 0);
-	*ret_port = ntohs(a.sin_port);
-	return fd;
-}
-
 static void
 on_connected(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
@@ -48,7 +33,7 @@ test_a_kept_connection_to_a_hung_server_fails_like_a_new_one(void **state)
 	opts            = fixture_channel_opts(&f);
 	opts.component  = SEC_COMPONENT_SERVER;
 	opts.connect_ms = 100;
-	listener        = listen_on_loopback(&opts.port);
+	listener        = bind_loopback(true, &opts.port);
 	assert_int_equal(rpc_channel_new(f.io, &opts, &ch), 0);
 	assert_int_equal(rpc_channel_check(ch, on_connected, &n, NULL), 0);
 	do

@@ -2,16 +2,13 @@
  * Requests to three mocked replicas. Each has its own loop, and one whose loop is not run hangs
  * like a stopped process: the kernel still accepts its connections and data.
  */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "common/str.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "mock_server.h"
 #include "replicas/replicas.pb-c.h"
 #include "rpc/reuse.h"
 #include "transport/change.h"
@@ -131,19 +128,14 @@ start_replica(struct replica *r, bool current)
 	    {"SystemSetAttr", on_change}, {"PoolExtend", on_change},   {"SystemQuery", on_query},
 	    {"PoolDestroy", on_change},   {"ContSetOwner", on_change}, {"ListPools", on_list}};
 	static const struct rpc_method_handler status[] = {{"ReplicaStatus", on_status}};
-	struct rpc_server_opts                 opts     = {.address = "127.0.0.1", .arg = r};
 
 	assert_int_equal(loop_new(&r->loop) ?: rpc_io_new(r->loop, 0, &r->io), 0);
-	assert_int_equal(rpc_server_new(r->io, &opts, &r->server, NULL), 0);
-	assert_int_equal(
-	    rpc_server_add_service(r->server, &mgmt__mgmt_svc__descriptor, mgmt, ARRAY_SIZE(mgmt)),
-	    0);
-	assert_int_equal(
-	    rpc_server_add_service(r->server, &replicas__replica_svc__descriptor, status, 1), 0);
+	r->server = mock_server_new(r->io, 0, r);
+	add_handlers(r->server, mgmt__mgmt_svc__descriptor, mgmt);
+	add_handlers(r->server, replicas__replica_svc__descriptor, status);
 	if (current)
 		rpc_server_promise_current(r->server);
-	assert_int_equal(rpc_server_start(r->server), 0);
-	(void)snprintf(r->address, sizeof(r->address), "127.0.0.1:%u", rpc_server_port(r->server));
+	mock_server_start(r->server, r->address);
 }
 
 static int
@@ -166,18 +158,12 @@ set_up(void **state)
 }
 
 static void
-on_stopped(void *arg)
-{
-	((struct replica *)arg)->stopped = true;
-}
-
-static void
 stop_replica(struct replica *r)
 {
 	if (r->held != NULL)
 		rpc_call_fail(TAKE_PTR(r->held), &(struct rpc_status){.code = RPC_ABORTED});
 	if (!r->stopped)
-		rpc_server_stop(r->server, 0, on_stopped, r);
+		rpc_server_stop(r->server, 0, mock_server_stopped, &r->stopped);
 	while (!r->stopped)
 		loop_run_once(r->loop, true);
 }
@@ -356,7 +342,7 @@ test_another_change_is_not_repeated_after_a_crash(void **state)
 	struct replica *old = &w.replicas[0];
 
 	begin_and_hold("PoolExtend");
-	rpc_server_stop(old->server, 0, on_stopped, old);
+	rpc_server_stop(old->server, 0, mock_server_stopped, &old->stopped);
 	assert_int_equal(outcome(), RPC_UNAVAILABLE);
 	assert_non_null(strstr(w.status.fault.description, "may have taken effect"));
 	assert_int_equal(w.replicas[1].applied, 0);

@@ -10,6 +10,7 @@
 
 #include "common/foreign_phrases.h"
 #include "ctl/ctl.pb-c.h"
+#include "mock_server.h"
 #include "transport/fanout.h"
 #include "transport/ms.h"
 #include "transport/unowned.h"
@@ -200,12 +201,6 @@ struct pointer {
 	char *leader;
 };
 
-static void
-other_stopped(void *arg)
-{
-	*(bool *)arg = true;
-}
-
 /* A replica that does not lead. */
 static void
 point(struct rpc_call *c, const ProtobufCMessage *m, void *arg)
@@ -239,7 +234,6 @@ test_a_leader_at_work_is_waited_for(void **state)
 	struct rpc_server                     *other;
 	struct loop_timer                     *later;
 	struct ctl_client                     *c;
-	bool                                   stopped = false;
 
 	fixture_start(&f, 0, false, NULL);
 	p.leader = address_of(&f);
@@ -274,10 +268,7 @@ test_a_leader_at_work_is_waited_for(void **state)
 	outcome_fini(&o);
 	(void)loop_timer_free(later);
 	(void)ctl_client_free(c);
-	rpc_server_stop(other, 0, other_stopped, &stopped);
-	while (!stopped)
-		loop_run_once(f.loop, true);
-	(void)rpc_server_free(other);
+	(void)mock_server_end(other, f.loop);
 	free(p.leader);
 	fixture_stop(&f);
 }

@@ -1,13 +1,10 @@
 /* A survey of mocked servers: one of this release, one like upstream's, a hung and a dead one. */
 #include "transport/survey.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "mgmt/mgmt.pb-c.h"
+#include "mock_server.h"
 #include "replicas/replicas.pb-c.h"
 
 #define SYSTEM_ID 7
@@ -56,20 +53,9 @@ on_leader_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 }
 
 static void
-on_stopped(void *arg)
-{
-	*(bool *)arg = true;
-}
-
-static void
 stop_server(size_t i)
 {
-	bool stopped = false;
-
-	rpc_server_stop(w.servers[i], 0, on_stopped, &stopped);
-	while (!stopped)
-		loop_run_once(i == HUNG ? w.hung_loop : w.loop, true);
-	rpc_server_free(TAKE_PTR(w.servers[i]));
+	w.servers[i] = mock_server_end(w.servers[i], i == HUNG ? w.hung_loop : w.loop);
 }
 
 static int
@@ -78,23 +64,17 @@ set_up(void **state)
 	static const struct rpc_method_handler current[]  = {{"ReplicaStatus", on_replica_status}};
 	static const struct rpc_method_handler upstream[] = {{"SystemQuery", on_system_query},
 							     {"LeaderQuery", on_leader_query}};
-	struct rpc_server_opts                 opts       = {.address = "127.0.0.1"};
 
 	w = (struct world){0};
 	assert_int_equal(loop_new(&w.loop) ?: rpc_io_new(w.loop, 0, &w.io), 0);
 	assert_int_equal(loop_new(&w.hung_loop) ?: rpc_io_new(w.hung_loop, 0, &w.hung_io), 0);
 	for (size_t i = 0; i < N_HOSTS; i++) {
-		struct rpc_server **s = &w.servers[i];
-
-		assert_int_equal(rpc_server_new(i == HUNG ? w.hung_io : w.io, &opts, s, NULL), 0);
-		assert_int_equal(
-		    i == UPSTREAM
-			? rpc_server_add_service(*s, &mgmt__mgmt_svc__descriptor, upstream, 2)
-			: rpc_server_add_service(*s, &replicas__replica_svc__descriptor, current,
-						 1),
-		    0);
-		assert_int_equal(rpc_server_start(*s), 0);
-		(void)snprintf(w.names[i], sizeof(w.names[i]), "127.0.0.1:%u", rpc_server_port(*s));
+		w.servers[i] = mock_server_new(i == HUNG ? w.hung_io : w.io, 0, NULL);
+		if (i == UPSTREAM)
+			add_handlers(w.servers[i], mgmt__mgmt_svc__descriptor, upstream);
+		else
+			add_handlers(w.servers[i], replicas__replica_svc__descriptor, current);
+		mock_server_start(w.servers[i], w.names[i]);
 		w.hosts[i] = w.names[i];
 	}
 	stop_server(DEAD);
@@ -112,8 +92,7 @@ tear_down(void **state)
 	ctl_survey_free(w.survey);
 	ctl_client_free(w.client);
 	for (size_t i = 0; i < N_HOSTS; i++)
-		if (w.servers[i] != NULL)
-			stop_server(i);
+		stop_server(i);
 	rpc_io_free(w.io);
 	rpc_io_free(w.hung_io);
 	loop_free(w.loop);

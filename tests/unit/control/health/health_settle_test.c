@@ -1,13 +1,9 @@
 /* The client follows changing pools. The mocked leader begins another creation for each request. */
 #include "control/health/health_collect.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
-#include "replicas/replicas.pb-c.h"
+#include "mock_server.h"
 
 /* One host has rank 0. */
 static struct fixture {
@@ -21,16 +17,6 @@ static struct fixture {
 	struct ctl_arena    *memory;
 	Health__SystemFacts *facts;
 } f;
-
-static void
-on_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
-{
-	Replicas__ReplicaStatusResp resp = REPLICAS__REPLICA_STATUS_RESP__INIT;
-
-	resp.state     = REPLICAS__STATE__RUNNING;
-	resp.is_leader = true;
-	rpc_call_reply(call, &resp.base);
-}
 
 /* Pool N is being created in answer N, ready in the next one, and then gone. */
 static void
@@ -68,7 +54,7 @@ on_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 static int
 setup(void **state)
 {
-	static const struct rpc_method_handler status[] = {{"ReplicaStatus", on_status}};
+	static const struct rpc_method_handler status[] = {{"ReplicaStatus", answer_as_leader}};
 	static const struct rpc_method_handler facts[]  = {{"GetSystemFacts", on_facts}};
 	struct daosctl_error                   e        = {0};
 	char                                   address[32];
@@ -76,30 +62,18 @@ setup(void **state)
 	f = (struct fixture){.possible_ranks = ""};
 	if (unsetenv("HOME") ?: ctl_arena_new(&f.memory) ?: daosctl_new(&(struct daosctl_options){.insecure = true}, &f.c, &e))
 		return -1;
-	if (rpc_io_new(f.c->loop, 0, &f.io)
-		?: rpc_server_new(f.io, &(struct rpc_server_opts){.address = "127.0.0.1"},
-				  &f.server, NULL))
-		return -1;
-	if (rpc_server_add_service(f.server, &replicas__replica_svc__descriptor, status, 1) ?: rpc_server_add_service(f.server, &health__facts_svc__descriptor, facts, 1) ?: rpc_server_start(f.server))
-		return -1;
-	(void)snprintf(address, sizeof(address), "127.0.0.1:%u", rpc_server_port(f.server));
+	assert_int_equal(rpc_io_new(f.c->loop, 0, &f.io), 0);
+	f.server = mock_server_new(f.io, 0, NULL);
+	add_handlers(f.server, replicas__replica_svc__descriptor, status);
+	add_handlers(f.server, health__facts_svc__descriptor, facts);
+	mock_server_start(f.server, address);
 	return daosctl_set_hosts(f.c, address, &e);
-}
-
-static void
-on_stopped(void *done)
-{
-	*(bool *)done = true;
 }
 
 static int
 teardown(void **state)
 {
-	bool stopped = false;
-
-	rpc_server_stop(f.server, 0, on_stopped, &stopped);
-	ctl_wait(f.c, &stopped);
-	(void)rpc_server_free(f.server);
+	(void)mock_server_end(f.server, f.c->loop);
 	(void)rpc_io_free(f.io);
 	(void)daosctl_free(f.c);
 	(void)ctl_arena_free(f.memory);

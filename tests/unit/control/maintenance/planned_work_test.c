@@ -2,26 +2,12 @@
 #include "control/maintenance/planned_work.h"
 
 #include <daos_control/maintenance.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-#include "replicas/replicas.pb-c.h"
+#include "mock_server.h"
 
 #define HEALTH_LIMIT_MS 3000
-
-static void
-on_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
-{
-	Replicas__ReplicaStatusResp resp = REPLICAS__REPLICA_STATUS_RESP__INIT;
-
-	resp.state     = REPLICAS__STATE__RUNNING;
-	resp.is_leader = true;
-	rpc_call_reply(call, &resp.base);
-}
 
 static void
 on_facts(struct rpc_call *call, const ProtobufCMessage *req, void *time_left_ms)
@@ -32,12 +18,6 @@ on_facts(struct rpc_call *call, const ProtobufCMessage *req, void *time_left_ms)
 	rpc_call_reply(call, &resp.base);
 }
 
-static void
-on_stopped(void *done)
-{
-	*(bool *)done = true;
-}
-
 /*
  * During a hold the leader itself waits 1.8 s for the pools, which leaves health little margin.
  * With force, the command does not wait for hosts to boot.
@@ -45,39 +25,32 @@ on_stopped(void *done)
 static void
 test_a_slow_leader_gets_more_time_than_health_allows(void **state)
 {
-	static const struct rpc_method_handler status[]     = {{"ReplicaStatus", on_status}};
+	static const struct rpc_method_handler status[]     = {{"ReplicaStatus", answer_as_leader}};
 	static const struct rpc_method_handler facts[]      = {{"GetSystemFacts", on_facts}};
 	const struct daosctl_maintenance_req   req          = {.hosts = "127.0.0.1", .force = true};
 	uint64_t                               time_left_ms = 0;
-	struct rpc_server_opts opts    = {.address = "127.0.0.1", .arg = &time_left_ms};
 	struct daosctl_error   e       = {0};
 	struct daosctl        *c       = NULL;
 	struct rpc_io         *io      = NULL;
 	struct rpc_server     *server  = NULL;
-	bool                   stopped = false;
 	char                   address[32];
 
 	assert_int_equal(unsetenv("HOME"), 0);
 	assert_int_equal(daosctl_new(&(struct daosctl_options){.insecure = true}, &c, &e), 0);
-	assert_int_equal(rpc_io_new(c->loop, 0, &io) ?: rpc_server_new(io, &opts, &server, NULL),
-			 0);
-	assert_int_equal(
-	    rpc_server_add_service(server, &replicas__replica_svc__descriptor, status, 1), 0);
-	assert_int_equal(rpc_server_add_service(server, &health__facts_svc__descriptor, facts, 1),
-			 0);
-	assert_int_equal(rpc_server_start(server), 0);
-	(void)snprintf(address, sizeof(address), "127.0.0.1:%u", rpc_server_port(server));
+	assert_int_equal(rpc_io_new(c->loop, 0, &io), 0);
+	server = mock_server_new(io, 0, &time_left_ms);
+	add_handlers(server, replicas__replica_svc__descriptor, status);
+	add_handlers(server, health__facts_svc__descriptor, facts);
+	mock_server_start(server, address);
 	assert_int_equal(daosctl_set_hosts(c, address, &e), 0);
 
 	assert_int_equal(daosctl_maintenance_exit(c, &req, &e), -EHOSTUNREACH);
 	assert_non_null(strstr(e.text, "the system database cannot be read"));
 	assert_true(time_left_ms > HEALTH_LIMIT_MS);
 
-	rpc_server_stop(server, 0, on_stopped, &stopped);
-	ctl_wait(c, &stopped);
+	(void)mock_server_end(server, c->loop);
 	assert_int_equal(daosctl_maintenance_exit(c, &req, &e), -EHOSTUNREACH);
 	assert_non_null(strstr(e.text, "no server answers"));
-	(void)rpc_server_free(server);
 	(void)rpc_io_free(io);
 	(void)daosctl_free(c);
 }
