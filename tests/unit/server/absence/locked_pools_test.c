@@ -1,10 +1,7 @@
 /* How long a pool that does not answer keeps the others from excluding a dead rank. Virtual time. */
 #include "server/absence/machine.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "members.h"
 
 #define RANKS         4 /* the pool has all; rank 0 runs its service */
 #define FAILURE_S     20
@@ -28,23 +25,6 @@ struct fixture {
 	struct sys_reservations  table;
 	enum sys_pool_exclusion  exclusion;
 };
-
-static void
-answer_poll(struct fixture *f)
-{
-	struct sys_host_view hosts[RANKS] = {0};
-
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		struct sys_engine_view engine = {.rank = rank, .answered = true};
-
-		if (f->members[rank].state == SYS_MEMBER_JOINED)
-			assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
-	}
-	avail_hosts_polled(f->machine, &(struct sys_members){f->list, RANKS}, hosts, RANKS,
-			   f->now_s * 1000ULL);
-	for (size_t i = 0; i < RANKS; i++)
-		sys_host_view_fini(&hosts[i]);
-}
 
 static void
 answer_query(struct fixture *f, const struct uuid *pool)
@@ -80,7 +60,8 @@ step(struct fixture *f)
 	f->exclusion = actions.exclusion;
 	vec_foreach (&actions.requests, request) {
 		if (request->kind == AVAIL_POLL || request->kind == AVAIL_POLL_MAP)
-			answer_poll(f);
+			poll_members(f->machine, f->list, RANKS, (struct sys_engine_view){0}, NULL,
+				     f->now_s * 1000ULL);
 		else if (request->kind == AVAIL_POOL_QUERY && f->now_s < FAILURE_S)
 			answer_query(f, &request->pool);
 	}
@@ -108,11 +89,8 @@ paused_seconds(struct scenario is)
 	struct fixture f      = {.is = is, .exclusion = SYS_POOL_EXCLUSION_OPEN};
 	unsigned       paused = 0;
 
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		f.members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
-		f.list[rank]    = &f.members[rank];
-		assert_int_equal(rank_set_add(&f.all, rank), 0);
-	}
+	join_members(f.members, f.list, RANKS);
+	assert_int_equal(rank_set_add_range(&f.all, 0, RANKS - 1), 0);
 	if (is.is_held)
 		hold_rank_1(&f);
 	assert_int_equal(avail_new(&f.machine), 0);

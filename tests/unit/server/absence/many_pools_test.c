@@ -1,13 +1,10 @@
 /* Maintenance of a host at a site with many slow pools, on virtual time. */
 #include "server/absence/machine.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "common/str.h"
+#include "members.h"
 
 #define RANKS   4 /* the last one is maintained; every second pool has it */
 #define RANK    (RANKS - 1)
@@ -66,10 +63,7 @@ setup(void **state)
 
 	memset(&w, 0, sizeof(w));
 	w.round_ms = 100;
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		w.members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
-		w.list[rank]    = &w.members[rank];
-	}
+	join_members(w.members, w.list, RANKS);
 	for (unsigned i = 0; i < POOLS; i++) {
 		struct pool *p = &w.pools[i];
 
@@ -97,23 +91,6 @@ teardown(void **state)
 		rank_set_fini(&w.pools[i].disabled);
 	}
 	return 0;
-}
-
-static void
-answer_poll(void)
-{
-	struct sys_host_view hosts[RANKS] = {0};
-
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		struct sys_engine_view engine = {
-		    .rank = rank, .answered = true, .has_writes = true};
-
-		if (w.members[rank].state == SYS_MEMBER_JOINED)
-			assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
-	}
-	avail_hosts_polled(w.machine, &(struct sys_members){w.list, RANKS}, hosts, RANKS, w.now_ms);
-	for (size_t i = 0; i < RANKS; i++)
-		sys_host_view_fini(&hosts[i]);
 }
 
 static void
@@ -147,7 +124,8 @@ static void
 take_request(const struct avail_request *r)
 {
 	if (r->kind <= AVAIL_POLL_MAP) {
-		answer_poll();
+		poll_members(w.machine, w.list, RANKS, (struct sys_engine_view){.has_writes = true},
+			     NULL, w.now_ms);
 	} else if (r->kind <= AVAIL_POOL_RESUME) {
 		struct waiting waiting = {r->kind, index_of(&r->pool), r->self_heal, r->only_map};
 

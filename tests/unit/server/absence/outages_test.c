@@ -1,12 +1,8 @@
 /* When a pool with rd_fac:1 stops waiting for failed, late and silent hosts. Virtual time. */
 #include "server/absence/machine.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
-
 #include "common/engine_faults.h"
+#include "members.h"
 #include "rpc/message.h"
 
 #define RANKS    6 /* one on each host; the pool has all */
@@ -39,30 +35,14 @@ runs(uint32_t rank)
 }
 
 static void
-answer_poll(void)
-{
-	struct sys_host_view hosts[RANKS] = {0};
-
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		struct sys_engine_view engine = {
-		    .rank = rank, .answered = true, .absent_faults = f.absent_faults};
-
-		if (runs(rank) && !f.is_silent[rank])
-			assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
-	}
-	avail_hosts_polled(f.machine, &(struct sys_members){f.list, RANKS}, hosts, RANKS,
-			   f.now_s * 1000ULL);
-	for (size_t i = 0; i < RANKS; i++)
-		sys_host_view_fini(&hosts[i]);
-}
-
-static void
 answer(const struct avail_request *request)
 {
 	struct avail_pool_map map = {.rd_fac = 1, .self_heal = f.self_heal};
 
 	if (request->kind == AVAIL_POLL || request->kind == AVAIL_POLL_MAP) {
-		answer_poll();
+		poll_members(f.machine, f.list, RANKS,
+			     (struct sys_engine_view){.absent_faults = f.absent_faults},
+			     f.is_silent, f.now_s * 1000ULL);
 	} else if (request->kind == AVAIL_POOL_QUERY) {
 		assert_int_equal(rank_set_add_range(&map.used, 0, RANKS - 1), 0);
 		map.degraded = f.returning != 0;
@@ -153,10 +133,7 @@ setup(void **state)
 	f = (struct fixture){
 	    .service = {0, 1, 2}, .self_heal = OWN, .saved = ADMIN__SAVED_POOL_POLICY__INIT};
 	f.saved.self_heal = OWN;
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		f.members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
-		f.list[rank]    = &f.members[rank];
-	}
+	join_members(f.members, f.list, RANKS);
 	assert_int_equal(avail_new(&f.machine), 0);
 	return waits_s(NEVER) < SLACK_S ? 0 : -1;
 }

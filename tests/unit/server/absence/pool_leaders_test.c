@@ -3,10 +3,7 @@
 #include "common/str.h"
 #include "server/absence/machine.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "members.h"
 
 #define RANKS 3 /* rank 0 returns; it leads pool a, and rank 1 leads pool b */
 #define POOLS 2
@@ -29,24 +26,6 @@ struct fixture {
 	struct sys_reservations  table;
 	struct strbuf            changes;
 };
-
-static void
-answer_poll(struct fixture *f)
-{
-	struct sys_host_view hosts[RANKS] = {0};
-
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		struct sys_engine_view engine = {
-		    .rank = rank, .answered = true, .absent_faults = f->is.absent_faults};
-
-		if (f->members[rank].state == SYS_MEMBER_JOINED)
-			assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
-	}
-	avail_hosts_polled(f->machine, &(struct sys_members){f->list, RANKS}, hosts, RANKS,
-			   f->now_s * 1000ULL);
-	for (size_t i = 0; i < RANKS; i++)
-		sys_host_view_fini(&hosts[i]);
-}
 
 static bool
 leads(const struct fixture *f, const struct uuid *pool)
@@ -78,7 +57,9 @@ answer(struct fixture *f, const struct avail_request *request)
 
 	if (request->kind == AVAIL_POLL || request->kind == AVAIL_POLL_MAP ||
 	    request->kind == AVAIL_POLL_WRITES) {
-		answer_poll(f);
+		poll_members(f->machine, f->list, RANKS,
+			     (struct sys_engine_view){.absent_faults = f->is.absent_faults}, NULL,
+			     f->now_s * 1000ULL);
 	} else if (request->kind == AVAIL_POOL_QUERY) {
 		answer_query(f, &request->pool);
 	} else if (request->kind == AVAIL_POOL_REINTEGRATE && leads(f, &request->pool) &&
@@ -134,10 +115,7 @@ assert_changes(struct scenario is, const char *expected)
 	struct fixture f = {.is = is, .has_rank[1] = is.b_uses_rank, .changes = STRBUF_INIT};
 	struct sys_reservation stored = {.msg = malloc(sizeof(*stored.msg))};
 
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		f.members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
-		f.list[rank]    = &f.members[rank];
-	}
+	join_members(f.members, f.list, RANKS);
 	assert_non_null(stored.msg);
 	admin__reservation__init(stored.msg);
 	stored.msg->name    = strdup("host");

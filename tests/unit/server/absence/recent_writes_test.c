@@ -1,12 +1,8 @@
 /* What maintenance waits for before it stops a rank. The machine runs on virtual time, in steps of a second. */
 #include "server/absence/machine.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
-
 #include "common/engine_faults.h"
+#include "members.h"
 #include "rpc/message.h"
 
 #define RANKS    3 /* rank 0 is to stop, and shares its pool with rank 1 */
@@ -119,10 +115,7 @@ flush(void **state, struct load load)
 
 	assert_non_null(f);
 	f->load = load;
-	for (uint32_t rank = 0; rank < RANKS; rank++) {
-		f->members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
-		f->list[rank]    = &f->members[rank];
-	}
+	join_members(f->members, f->list, RANKS);
 	msg.name  = (char *)"host";
 	msg.state = load.drain ? AVAIL_STATE(RESERVED) : AVAIL_STATE(FLUSHING);
 	msg.phase =

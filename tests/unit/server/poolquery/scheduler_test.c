@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "one_timer.h"
 #include "server/poolquery/poolquery_private.h"
 
 #define POOLS   100
@@ -23,53 +24,14 @@ static struct world {
 	struct srv_host       host;
 	struct srv_poolquery  s;
 	struct srv_known_pool pools[POOLS];
-	uint64_t              now_ms, timer_ms;
-	loop_timer_cb         on_timer;
 	struct sent           sent[4 * POOLS];
 	unsigned              n_sent, n_answers, n_failures;
 } w;
 
-__typeof__(loop_now_ms)                 __wrap_loop_now_ms;
-__typeof__(loop_timer_new)              __wrap_loop_timer_new;
-__typeof__(loop_timer_start)            __wrap_loop_timer_start;
-__typeof__(loop_timer_active)           __wrap_loop_timer_active;
-__typeof__(loop_timer_free)             __wrap_loop_timer_free;
 __typeof__(srv_known_pool_get)          __wrap_srv_known_pool_get;
 __typeof__(srv_read_send)               __wrap_srv_read_send;
 __typeof__(srv_sent_read_cancel)        __wrap_srv_sent_read_cancel;
 __typeof__(srv_sent_read_release_place) __wrap_srv_sent_read_release_place;
-
-uint64_t
-__wrap_loop_now_ms(const struct loop *l)
-{
-	return w.now_ms;
-}
-
-int
-__wrap_loop_timer_new(struct loop *l, loop_timer_cb cb, void *arg, struct loop_timer **ret)
-{
-	w.on_timer = cb;
-	*ret       = (struct loop_timer *)&w;
-	return 0;
-}
-
-void
-__wrap_loop_timer_start(struct loop_timer *t, uint64_t after_ms, uint64_t repeat_ms)
-{
-	w.timer_ms = w.now_ms + after_ms;
-}
-
-bool
-__wrap_loop_timer_active(const struct loop_timer *t)
-{
-	return w.timer_ms != UINT64_MAX;
-}
-
-struct loop_timer *
-__wrap_loop_timer_free(struct loop_timer *t)
-{
-	return NULL;
-}
 
 /* The first digits of a UUID are the pool's number. */
 static unsigned
@@ -111,8 +73,7 @@ static int
 setup(void **state)
 {
 	memset(&w, 0, sizeof(w));
-	w.now_ms      = 1000;
-	w.timer_ms    = UINT64_MAX;
+	mock_clock.now_ms = 1000;
 	w.s.deps.host = &w.host;
 	for (unsigned i = 0; i < POOLS; i++) {
 		w.pools[i].owner = &w.s;
@@ -131,16 +92,6 @@ teardown(void **state)
 	}
 	vec_fini(&w.s.known);
 	return 0;
-}
-
-static void
-advance(uint64_t ms)
-{
-	w.now_ms += ms;
-	while (w.timer_ms <= w.now_ms) {
-		w.timer_ms = UINT64_MAX;
-		w.on_timer((struct loop_timer *)&w, &w.s);
-	}
 }
 
 static void
@@ -166,7 +117,7 @@ ask_since(unsigned pool, enum srv_asker asker, uint64_t since_ms)
 static struct srv_pool_read *
 ask(unsigned pool, enum srv_asker asker)
 {
-	return ask_since(pool, asker, w.now_ms);
+	return ask_since(pool, asker, mock_clock.now_ms);
 }
 
 static void
@@ -246,7 +197,7 @@ no_answer_is_older_than_its_question(void **state)
 static void
 a_stored_answer_serves_until_the_pool_is_changed(void **state)
 {
-	uint64_t before_ms = w.now_ms - 1;
+	uint64_t before_ms = mock_clock.now_ms - 1;
 
 	ask(0, SRV_ASKER_HEALTH);
 	answer_all();
@@ -255,7 +206,7 @@ a_stored_answer_serves_until_the_pool_is_changed(void **state)
 	assert_int_equal(w.n_answers, 2);
 	assert_int_equal(w.n_sent, 1);
 
-	w.pools[0].changed_ms = w.now_ms;
+	w.pools[0].changed_ms = mock_clock.now_ms;
 	ask_since(0, SRV_ASKER_MAINTENANCE, before_ms);
 	advance(0);
 	assert_int_equal(w.n_sent, 2);

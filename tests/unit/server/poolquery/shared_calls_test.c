@@ -8,51 +8,21 @@
 
 #include "common/der.h"
 #include "mgmt/pool.pb-c.h"
+#include "one_timer.h"
 
 #define SPACE 1
 #define MAP   30
 
 static struct world {
 	struct srv_shared_calls *shared;
-	uint64_t                 now_ms, timer_ms;
-	loop_timer_cb            on_timer;
 	har_reply_cb             on_reply;
 	void                    *calls[16];
 	unsigned                 n_calls, n_released, n_served;
 } w;
 
-__typeof__(loop_now_ms)            __wrap_loop_now_ms;
-__typeof__(loop_timer_new)         __wrap_loop_timer_new;
-__typeof__(loop_timer_start)       __wrap_loop_timer_start;
-__typeof__(loop_timer_free)        __wrap_loop_timer_free;
 __typeof__(har_harness_call)       __wrap_har_harness_call;
 __typeof__(har_call_cancel)        __wrap_har_call_cancel;
 __typeof__(har_call_release_place) __wrap_har_call_release_place;
-
-uint64_t
-__wrap_loop_now_ms(const struct loop *l)
-{
-	return w.now_ms;
-}
-
-int
-__wrap_loop_timer_new(struct loop *l, loop_timer_cb cb, void *arg, struct loop_timer **ret)
-{
-	w.on_timer = cb;
-	return 0;
-}
-
-void
-__wrap_loop_timer_start(struct loop_timer *t, uint64_t after_ms, uint64_t repeat_ms)
-{
-	w.timer_ms = w.now_ms + after_ms;
-}
-
-struct loop_timer *
-__wrap_loop_timer_free(struct loop_timer *t)
-{
-	return NULL;
-}
 
 int
 __wrap_har_harness_call(struct har_harness *h, enum drpc_mgmt_method method,
@@ -79,7 +49,8 @@ __wrap_har_call_release_place(struct har_call *c)
 static int
 setup(void **state)
 {
-	w = (struct world){.now_ms = 1, .timer_ms = UINT64_MAX};
+	w                 = (struct world){0};
+	mock_clock.now_ms = 1;
 	return srv_shared_calls_new(NULL, NULL, &w.shared);
 }
 
@@ -88,16 +59,6 @@ teardown(void **state)
 {
 	srv_shared_calls_free(w.shared);
 	return 0;
-}
-
-static void
-advance(uint64_t ms)
-{
-	w.now_ms += ms;
-	while (w.timer_ms <= w.now_ms) {
-		w.timer_ms = UINT64_MAX;
-		w.on_timer(NULL, w.shared);
-	}
 }
 
 static void
