@@ -1,26 +1,11 @@
 /* Which changes of a configuration need a restart of the server, and which reach an engine at its launch. */
 #include "config/changed_keys.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
+#include "config_text.h"
 
-#define ENGINE(mount) "{targets: 1, storage: [{class: dir, scm_mount: " mount "}]}"
-
-static struct cfg_server *
-load(const char *text)
-{
-	struct cfg_problems problems = CFG_PROBLEMS_INIT;
-	struct cfg_server  *cfg      = NULL;
-
-	assert_int_equal(cfg_server_load_text("test", text, strlen(text), &cfg, &problems), 0);
-	cfg_problems_fini(&problems);
-	return cfg;
-}
+#define ENGINE_TEXT(mount) "{targets: 1, storage: [{class: dir, scm_mount: " mount "}]}"
 
 static void
 only_keys_of_engines_and_identity_need_a_restart(void **state)
@@ -34,14 +19,14 @@ only_keys_of_engines_and_identity_need_a_restart(void **state)
 	    {"{}", "transport_config: {allow_insecure: true}", "transport_config.allow_insecure"},
 	    {"{}", "{name: b, socket_dir: /run/b}", "name, socket_dir"},
 	    {"{}", "control_metadata: {path: /md}", "control_metadata"},
-	    {"engines: [" ENGINE("/a") "]", "engines: []", "engines"},
-	    {"engines: [" ENGINE("/a") "," ENGINE("/b") "]",
-	     "engines: [" ENGINE("/a") "," ENGINE("/c") "]", "engines[1].storage"},
+	    {"engines: [" ENGINE_TEXT("/a") "]", "engines: []", "engines"},
+	    {"engines: [" ENGINE_TEXT("/a") "," ENGINE_TEXT("/b") "]",
+	     "engines: [" ENGINE_TEXT("/a") "," ENGINE_TEXT("/c") "]", "engines[1].storage"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct cfg_server *before = load(cases[i].before);
-		struct cfg_server *after  = load(cases[i].after);
+		struct cfg_server *before = load_valid(cases[i].before);
+		struct cfg_server *after  = load_valid(cases[i].after);
 		struct strbuf      keys   = STRBUF_INIT;
 
 		assert_int_equal(cfg_server_restart_keys(before, after, 0, &keys), 0);
@@ -90,8 +75,8 @@ keys_of_a_launch_are_accepted_and_named_for_each_engine(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct cfg_server                   *before  = load(cases[i].before);
-		struct cfg_server                   *after   = load(cases[i].after);
+		struct cfg_server                   *before  = load_valid(cases[i].before);
+		struct cfg_server                   *after   = load_valid(cases[i].after);
 		_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, reexec = STRBUF_INIT,
 						     launch = STRBUF_INIT;
 
@@ -107,7 +92,7 @@ keys_of_a_launch_are_accepted_and_named_for_each_engine(void **state)
 }
 
 #define DRIVES(tier)                                                                               \
-	"engines: [" ENGINE("/a") ", {storage: [{class: dir, scm_mount: /b}, {" tier "}]}]"
+	"engines: [" ENGINE_TEXT("/a") ", {storage: [{class: dir, scm_mount: /b}, {" tier "}]}]"
 
 static void
 only_the_devices_of_a_stopped_engine_change_without_a_restart(void **state)
@@ -126,8 +111,8 @@ only_the_devices_of_a_stopped_engine_change_without_a_restart(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct cfg_server *before      = load(DRIVES("class: kdev, bdev_list: [/x, /y]"));
-		struct cfg_server *after       = load(cases[i].after);
+		struct cfg_server *before = load_valid(DRIVES("class: kdev, bdev_list: [/x, /y]"));
+		struct cfg_server *after  = load_valid(cases[i].after);
 		bool               is_accepted = cases[i].is_accepted;
 		_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, reexec = STRBUF_INIT;
 

@@ -1,7 +1,11 @@
 /* Configurations as text in tests. */
 #pragma once
 
+#include <setjmp.h>
+#include <stdarg.h>
 #include <string.h>
+
+#include <cmocka.h>
 
 #include "common/str.h"
 #include "config/config.h"
@@ -23,6 +27,18 @@ static inline int
 load(const char *text, struct cfg_server **cfg, struct cfg_problems *problems)
 {
 	return cfg_server_load_text("test.yml", text, strlen(text), cfg, problems);
+}
+
+/* Asserts that the text is accepted. */
+static inline struct cfg_server *
+load_valid(const char *text)
+{
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_server  *cfg      = NULL;
+
+	assert_int_equal(cfg_server_load_text("test", text, strlen(text), &cfg, &problems), 0);
+	cfg_problems_fini(&problems);
+	return cfg;
 }
 
 /* The first problem at a key, or NULL. */

@@ -1,16 +1,11 @@
 /* The keys in which two configurations differ: their values, and what applies each. */
 #include "config/differences.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "config/agent.h"
 #include "config/changed_keys.h"
+#include "config_text.h"
 
 #define WITH(keys)  "engines: [{targets: 1, " keys "}]\n"
 #define TIERS(list) WITH("storage: [" list "]")
@@ -58,17 +53,6 @@ static const struct {
      "engines [] [{targets: 1, storage: [], fabric_auth_key: (hidden)}] format;"},
 };
 
-static struct cfg_server *
-load(const char *text)
-{
-	struct cfg_problems problems = CFG_PROBLEMS_INIT;
-	struct cfg_server  *cfg      = NULL;
-
-	assert_int_equal(cfg_server_load_text("test", text, strlen(text), &cfg, &problems), 0);
-	cfg_problems_fini(&problems);
-	return cfg;
-}
-
 /* Frees d, and returns the most disruptive action. */
 static enum cfg_apply
 check_lines(struct cfg_differences *d, const char *lines)
@@ -91,8 +75,8 @@ static void
 a_server_needs_what_its_reexec_and_its_health_say(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(server_cases); i++) {
-		struct cfg_server     *a       = load(server_cases[i].before);
-		struct cfg_server     *b       = load(server_cases[i].after);
+		struct cfg_server     *a       = load_valid(server_cases[i].before);
+		struct cfg_server     *b       = load_valid(server_cases[i].after);
 		struct cfg_differences d       = {0};
 		struct strbuf          restart = STRBUF_INIT, launch = STRBUF_INIT;
 		enum cfg_apply         most;
@@ -114,7 +98,7 @@ a_server_needs_what_its_reexec_and_its_health_say(void **state)
 static void
 an_optional_zero_is_a_setting(void **state)
 {
-	struct cfg_server     *a = load(WITH("")), *b = load(WITH("pinned_numa_node: 0"));
+	struct cfg_server *a = load_valid(WITH("")), *b = load_valid(WITH("pinned_numa_node: 0"));
 	struct cfg_differences d = {0};
 
 	assert_int_equal(cfg_server_differences(a, b, &d), 0);

@@ -3,7 +3,6 @@
 #include "common/uuid.h"
 #include "format_fixture.h"
 #include "storage/drive_owner.h"
-#include "storage/predict.h"
 
 #define RANKED "rank: 1\nvalidrank: true\n"
 /* The UUIDs of sixteen bytes "a" and "b". */
@@ -55,33 +54,9 @@ write_swap(struct fix *x, const char *name)
 }
 
 static void
-remove_path(struct fix *x, const char *name)
-{
-	_cleanup_(freep) char *path = fix_path(x, name);
-
-	assert_int_equal(fs_remove_tree(path), 0);
-}
-
-/* The dry run's lines, or its refusal. */
-static char *
-dry_run(struct fix *x, const struct stor_format_req *req)
-{
-	struct stor_plan_text t    = {0};
-	struct fault          f    = FAULT_INIT;
-	struct strbuf         text = STRBUF_INIT;
-
-	if (stor_format_dry_run(&x->host, req, &t, &f) < 0)
-		strbuf_addf(&text, "refused: %s; %s", f.description, f.resolution);
-	vec_foreach (&t.lines, line)
-		strbuf_addf(&text, "%s\n", *line);
-	stor_plan_text_fini(&t);
-	return strbuf_take(&text);
-}
-
-static void
 assert_plan(struct fix *x, const struct stor_format_req *req, const char *part, bool has_it)
 {
-	_cleanup_(freep) char *plan = dry_run(x, req);
+	_cleanup_(freep) char *plan = dry_run_text(x, req, true);
 
 	if ((strstr(plan, part) != NULL) != has_it)
 		fail_msg("\"%s\" %s \"%s\"", plan, has_it ? "lacks" : "has", part);

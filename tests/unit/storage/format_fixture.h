@@ -4,6 +4,7 @@
 #pragma once
 
 #include "fixture.h"
+#include "storage/predict.h"
 
 static FIX_UNUSED const struct stor_format_req plain_req = {.release = STOR_RELEASE_NO_SYSTEM};
 static FIX_UNUSED const struct stor_format_req force_req = {.reformat = true};
@@ -86,3 +87,34 @@ make_layout(struct fix *x, enum layout l)
 	if (l == LAYOUT_TWO)
 		fix_tier(x, fix_engine(x, STOR_CLASS_DIR), STOR_CLASS_FILE, "aio1", 0);
 }
+
+static FIX_UNUSED void
+remove_path(struct fix *x, const char *name)
+{
+	_cleanup_(freep) char *path = fix_path(x, name);
+
+	assert_int_equal(fs_remove_tree(path), 0);
+}
+
+/* The dry run's lines, or its refusal. */
+static FIX_UNUSED char *
+dry_run_text(struct fix *x, const struct stor_format_req *req, bool with_fix)
+{
+	struct stor_plan_text t         = {0};
+	struct fault          f         = FAULT_INIT;
+	struct strbuf         text      = STRBUF_INIT;
+	bool                  has_steps = false;
+
+	if (stor_format_dry_run(&x->host, req, &t, &f) < 0)
+		strbuf_addf(&text, "refused: %s; %s", f.description, with_fix ? f.resolution : "");
+	vec_foreach (&t.lines, line)
+		strbuf_addf(&text, "%s\n", *line);
+	vec_foreach (&t.lines, line)
+		has_steps |=
+		    strstr(*line, ": found ") == NULL && !str_ends(*line, ": nothing to do");
+	assert_int_equal(t.has_steps, has_steps);
+	stor_plan_text_fini(&t);
+	return strbuf_take(&text);
+}
+
+#define dry_run(x, req) dry_run_text(x, req, false)

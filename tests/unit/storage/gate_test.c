@@ -2,7 +2,6 @@
 #include <sys/wait.h>
 
 #include "format_fixture.h"
-#include "storage/predict.h"
 
 #define POOL "11111111-0000-4000-8000-000000000000"
 
@@ -107,21 +106,6 @@ a_write_without_a_proof_aborts(void **state)
 	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
 	assert_false(fix_exists(&x, "aio0"));
 	fix_fini(&x);
-}
-
-static char *
-dry_run(struct fix *x, const struct stor_format_req *req)
-{
-	struct stor_plan_text t    = {0};
-	struct fault          f    = FAULT_INIT;
-	struct strbuf         text = STRBUF_INIT;
-
-	if (stor_format_dry_run(&x->host, req, &t, &f) < 0)
-		strbuf_addf(&text, "refused: %s", f.description);
-	vec_foreach (&t.lines, line)
-		strbuf_addf(&text, "%s\n", *line);
-	stor_plan_text_fini(&t);
-	return strbuf_take(&text);
 }
 
 /* The dry run and the format agree, and a refusal changes nothing. */

@@ -6,7 +6,6 @@
 #include "format_fixture.h"
 #include "storage/absent.h"
 #include "storage/claim.h"
-#include "storage/predict.h"
 
 #define POOL   "11111111-0000-4000-8000-000000000000"
 #define RANKED "rank: 1\nvalidrank: true\n"
@@ -27,14 +26,6 @@ make_dir(struct fix *x, const char *name)
 }
 
 static void
-remove_path(struct fix *x, const char *name)
-{
-	_cleanup_(freep) char *path = fix_path(x, name);
-
-	assert_int_equal(fs_remove_tree(path), 0);
-}
-
-static void
 set_path(struct fix *x, char **field, const char *name)
 {
 	free(*field);
@@ -48,27 +39,6 @@ swap(char **a, char **b)
 
 	*a = *b;
 	*b = first;
-}
-
-/* The dry run's lines, or its refusal. */
-static char *
-dry_run(struct fix *x, const struct stor_format_req *req)
-{
-	struct stor_plan_text t         = {0};
-	struct fault          f         = FAULT_INIT;
-	struct strbuf         text      = STRBUF_INIT;
-	bool                  has_steps = false;
-
-	if (stor_format_dry_run(&x->host, req, &t, &f) < 0)
-		strbuf_add(&text, f.description);
-	vec_foreach (&t.lines, line)
-		strbuf_addf(&text, "%s\n", *line);
-	vec_foreach (&t.lines, line)
-		has_steps |=
-		    strstr(*line, ": found ") == NULL && !str_ends(*line, ": nothing to do");
-	assert_int_equal(t.has_steps, has_steps);
-	stor_plan_text_fini(&t);
-	return strbuf_take(&text);
 }
 
 /* Each format without force, and its dry run, gives this reason and leaves the engine's files alone. */

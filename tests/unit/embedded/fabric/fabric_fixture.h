@@ -76,3 +76,21 @@ serve_echo(struct fab_request *req, const void *data, size_t len, void *arg)
 		++*(unsigned *)arg;
 	assert_int_equal(fab_request_reply(req, 7, data, len), 0);
 }
+
+struct pair {
+	struct loop     *l;
+	struct fab_node *a, *b;
+	unsigned         served;
+};
+
+static inline int
+close_pair(void **state)
+{
+	struct pair *x = *state;
+
+	fab_node_close(x->a);
+	fab_node_close(x->b);
+	loop_free(x->l);
+	free(x);
+	return 0;
+}

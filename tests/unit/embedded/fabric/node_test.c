@@ -5,12 +5,6 @@
 
 #define OPCODE 0x0123
 
-struct pair {
-	struct loop     *l;
-	struct fab_node *a, *b;
-	unsigned         served;
-};
-
 static int
 set_up(void **state)
 {
@@ -21,18 +15,6 @@ set_up(void **state)
 	x->b   = open_node(x->l, "one", 0);
 	*state = x;
 	return fab_node_serve(x->b, OPCODE, FAB_SERVE_ANY_VERSION, serve_echo, &x->served);
-}
-
-static int
-tear_down(void **state)
-{
-	struct pair *x = *state;
-
-	fab_node_close(x->a);
-	fab_node_close(x->b);
-	loop_free(x->l);
-	free(x);
-	return 0;
 }
 
 static void
@@ -314,18 +296,18 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(test_call_and_answer, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_call_to_itself, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_sizes, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_many_at_once, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_bad_arguments, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_refusals, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_late_answer, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_too_large_answer, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_no_answer, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_closing, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_ports, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_opening_fails, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_call_and_answer, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_call_to_itself, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_sizes, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_many_at_once, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_bad_arguments, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_refusals, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_late_answer, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_too_large_answer, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_no_answer, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_closing, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_ports, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_opening_fails, set_up, close_pair),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,11 +77,6 @@ test_allocations(void **state)
 	print_message("# %ld allocations\n", n - 1);
 }
 
-struct pair {
-	struct loop     *l;
-	struct fab_node *a, *b;
-};
-
 static int
 set_up(void **state)
 {
@@ -92,18 +87,6 @@ set_up(void **state)
 	assert_int_equal(open_fake(x->l, &x->b), 0);
 	assert_int_equal(fab_node_serve(x->b, OPCODE, FAB_SERVE_ANY_VERSION, serve, NULL), 0);
 	*state = x;
-	return 0;
-}
-
-static int
-tear_down(void **state)
-{
-	struct pair *x = *state;
-
-	fab_node_close(x->a);
-	fab_node_close(x->b);
-	loop_free(x->l);
-	free(x);
 	return 0;
 }
 
@@ -160,9 +143,9 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_allocations),
-	    cmocka_unit_test_setup_teardown(test_sends_put_off_and_broken, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_unreachable, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(test_limit_of_calls, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_sends_put_off_and_broken, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_unreachable, set_up, close_pair),
+	    cmocka_unit_test_setup_teardown(test_limit_of_calls, set_up, close_pair),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
