@@ -178,12 +178,12 @@ serves_renewed() {
 	on 1 dmg system stop --force --ranks 0-1
 }
 
-@test "make-certificates passes over a daos_server without the cert command" {
-	mkdir -p tree/scripts old/bin
+@test "make-certificates passes over a missing build, and over the daos_server in PATH" {
+	mkdir -p tree/scripts other
 	cp "$TOP"/scripts/{make-certificates,lib.sh} tree/scripts
 	ln -s "$BUILD_DIR" tree/build
-	ln -s /bin/true old/bin/daos_server
-	run env BUILD_DIR="$PWD/old" PATH="$PWD/old/bin:$PATH" tree/scripts/make-certificates --key ec:P-256 ca
+	ln -s /bin/true other/daos_server
+	run env BUILD_DIR="$PWD/missing" PATH="$PWD/other:$PATH" tree/scripts/make-certificates --key ec:P-256 ca
 	[[ $status == 0 && -z $output ]]
 	openssl verify -CAfile ca/daosCA.crt ca/server.crt
 }
