@@ -4,12 +4,7 @@ load lib
 load pools
 
 setup_file() {
-	new_host
-	script_engine
-	start_server
-	wait_until 20 await_format
-	dmg storage format
-	await_ranks 1
+	new_scripted_system
 	export H PORT SERVER_PID
 }
 teardown_file() { end_host; }

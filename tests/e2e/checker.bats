@@ -3,14 +3,7 @@
 load lib
 load pools
 
-setup() {
-	new_host
-	script_engine
-	start_server
-	wait_until 20 await_format
-	dmg storage format
-	wait_until 20 all_joined 1
-}
+setup() { new_scripted_system; }
 teardown() { end_host; }
 
 enable() {

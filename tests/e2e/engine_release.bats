@@ -7,13 +7,6 @@ load pools
 setup() { new_host; }
 teardown() { end_host; }
 
-# engine_of VERSION FILE: the mock engine, with upstream's strings in place of the embedded engine's mark.
-engine_of() {
-	rm -f "$2"
-	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" >"$2"
-	chmod +x "$2"
-	printf '\0%s\0%s\0' "$1" 'DAOS I/O Engine (v%s)' >>"$2"
-}
 property_is() { [ "$(dmg_json system get-prop daos_version | jq -r '.response[0].value')" = "$1" ]; }
 reports() { property_is "$1" && [ "$(dmg server-version)" = "DAOS Control Server version $1" ]; }
 status_has() { dmg system status | grep -E "^Version: +[0-9.]+; engine $1"; }

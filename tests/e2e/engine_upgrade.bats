@@ -7,19 +7,12 @@ load pools
 setup_file() { export AGENT_KEY=rsa:2048; }
 teardown() { end_hosts; }
 
-# install_engine VERSION
-install_engine() {
-	rm -f "$H/engine"
-	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" >"$H/engine"
-	chmod +x "$H/engine"
-	printf '\0%s\0%s\0' "$1" 'DAOS I/O Engine (v%s)' >>"$H/engine"
-}
 name_engine() { script_engine && config_set "s|^engine_path:.*|engine_path: $H/engine|"; }
 
 # new_site HOSTS [REPLICAS]
 new_site() {
 	new_hosts "$1" "${2:-1}"
-	each_host install_engine 2.8.0
+	each_host engine_of 2.8.0
 	each_host name_engine
 	each_host start_server
 	each_host wait_until 20 await_format
@@ -29,7 +22,7 @@ new_site() {
 }
 
 # install_package VERSION: as upstream's RPM and our triggers do.
-install_package() { install_engine "$1" && stop_server && start_server; }
+install_package() { engine_of "$1" && stop_server && start_server; }
 has_no_engine() { ! pgrep -P "$SERVER_PID" -x engine >/dev/null; }
 stays_stopped() { wait_until 30 server_said 'stays stopped' && wait_until 20 has_no_engine; }
 states() { dmg_json system query | jq -r '[.response.members[].state] | join(" ")'; }
@@ -107,7 +100,7 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 	run -1 dmg system maintenance exit "$NET.3"
 	[[ $output == *2.8.0* && $output == *2.8.1* ]]
 	all_joined 2
-	on 3 install_engine 2.8.1
+	on 3 engine_of 2.8.1
 	dmg system maintenance exit "$NET.3"
 	all_joined 3
 }
@@ -137,7 +130,7 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 @test "a script may run another path after the stop, under the same server" {
 	new_site 2
 	use_path() {
-		install_engine "$1"
+		engine_of "$1"
 		mv "$H/engine" "$H/engine-$1"
 		printf '#!/bin/sh\nexec %s "$@"\n' "$H/engine-$1" | install /dev/stdin "$H/engine"
 	}
@@ -189,11 +182,11 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 	new_site 1
 	dmg pool create --scm-size 64MiB tank
 	dmg system stop --upgrade
-	on 1 install_engine 2.8.1
+	on 1 engine_of 2.8.1
 	echo 'exit 1' >"$H/1/scm0/fake_engine.script"
 	run -1 dmg system start --wait
 	dmg system stop --upgrade
-	on 1 install_engine 2.8.0
+	on 1 engine_of 2.8.0
 	rm "$H/1/scm0/fake_engine.script"
 	dmg system start --wait
 }
@@ -201,12 +194,12 @@ states() { dmg_json system query | jq -r '[.response.members[].state] | join(" "
 @test "after a release that does not start, the refusal of the former one does not insist on it" {
 	new_site 1
 	dmg system stop --upgrade
-	on 1 install_engine 2.8.1
+	on 1 engine_of 2.8.1
 	echo 'exit 1' >"$H/1/scm0/fake_engine.script"
 	run -1 dmg system start --wait
 	rm "$H/1/scm0/fake_engine.script"
 	on 1 stop_server
-	on 1 install_engine 2.8.0
+	on 1 engine_of 2.8.0
 	on 1 start_server
 	on 1 wait_until 20 server_said 'unless you have given all hosts 2.8.0; then: dmg system start --ranks 0'
 	dmg system start --ranks 0 --wait

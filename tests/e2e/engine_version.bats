@@ -2,17 +2,10 @@
 # The server refuses an engine older or newer than DAOS 2.8, and reports one whose version is unknown.
 bats_require_minimum_version 1.5.0
 load lib
+load pools
 
 setup() { new_host; }
 teardown() { end_host; }
-
-# engine_of VERSION: $H/engine becomes the mock engine, with upstream's strings in place of the embedded engine's mark.
-engine_of() {
-	rm -f "$H/engine"
-	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" >"$H/engine"
-	chmod +x "$H/engine"
-	printf '\0%s\0%s\0' "$1" 'DAOS I/O Engine (v%s)' >>"$H/engine"
-}
 
 use_wrapper() {
 	# Without exec, so the engine is not the process that the server started.

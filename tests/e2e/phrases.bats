@@ -18,13 +18,6 @@ fails_with() {
 }
 logs() { wait_until 20 grep -qE "$1" "$H/log/server.out"; }
 
-scripted_system() {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
-}
-
 @test "errors in configuration files" {
 	new_host
 	cp "$H/conf/control.yml" "$H/conf/good.yml"
@@ -59,7 +52,7 @@ scripted_system() {
 }
 
 @test "the log of a server whose storage has no superblock" {
-	scripted_system
+	new_scripted_system
 	stop_server
 	rm "$H/scm0/superblock"
 	start_server
@@ -86,7 +79,7 @@ scripted_system() {
 }
 
 @test "errors about pools" {
-	scripted_system
+	new_scripted_system
 	create "$U1" tank
 	fails_with 'already exists' pool create --scm-size=32MB tank
 	fails_with 'invalid label' pool create --scm-size=32MB "$U2"
@@ -114,7 +107,7 @@ scripted_system() {
 }
 
 @test "the checker's actions and errors" {
-	scripted_system
+	new_scripted_system
 	create "$U1" tank
 	dmg system stop
 	dmg check enable

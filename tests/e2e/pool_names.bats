@@ -28,10 +28,7 @@ uuid_of() { dmg_json pool query "$1" | jq -r .response.uuid; }
 }
 
 @test "no label spells the UUID of another pool" {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
+	new_scripted_system
 	create "$U1" tank
 	create "$U2" "$HEX"
 	for label in "${U1//-/}" "urn:uuid:$U1"; do
@@ -50,10 +47,7 @@ uuid_of() { dmg_json pool query "$1" | jq -r .response.uuid; }
 }
 
 @test "a name that is the label of one pool and the UUID of another is refused" {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
+	new_scripted_system
 	create "$U2" "${U1//-/}"
 	# The checker registers a pool with the UUID that it has.
 	"$LIB/srv_upcall" "$H/run/daos_server.sock" 307 "{\"uuid\": \"$U1\", \"label\": \"tank\", \"svcreps\": [0]}"

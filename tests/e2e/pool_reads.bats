@@ -6,12 +6,7 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=pools.bash
 . "$BATS_TEST_DIRNAME/pools.bash"
 
-setup() {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
-}
+setup() { new_scripted_system; }
 teardown() { end_host; }
 
 # pool_is FIELDS: the file is replaced at once, because the server polls the pool.

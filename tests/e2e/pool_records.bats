@@ -6,19 +6,13 @@ load pools
 
 teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 
-one_scripted_host() {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
-}
 was_asked() { [ -n "$(calls "$1")" ]; }
 # listed UUID FIELD
 listed() { dmg_json pool list --no-query | jq -c ".response.pools[] | select(.uuid == \"$1\").$2"; }
 label_is() { [ "$(listed "$1" label)" = "\"$2\"" ]; }
 
 @test "a rename reserves its label against a rename, a creation and an import" {
-	one_scripted_host
+	new_scripted_system
 	create "$U1" tank
 	create "$U2" pond
 	answer PoolSetProp "{\"_wait\": \"$H/go\"}"
@@ -112,7 +106,7 @@ is_ignored() {
 }
 
 @test "an answer that a report and a rename have overtaken repairs nothing" {
-	one_scripted_host
+	new_scripted_system
 	create "$U1" tank
 	service_says tank 0 "$H/go"
 	read_properties "$U1" 3>&- &
@@ -130,7 +124,7 @@ is_ignored() {
 }
 
 @test "a rename without an answer is completed, or undone if another pool has got the label" {
-	one_scripted_host
+	new_scripted_system
 	create "$U1" tank
 	answer PoolSetProp '{"status": -1011}'
 	service_says lake 0
@@ -146,7 +140,7 @@ is_ignored() {
 }
 
 @test "a late request does not overrule an acknowledged rename, but a later rename does" {
-	one_scripted_host
+	new_scripted_system
 	create "$U1" tank
 	dmg pool set-prop tank label:kept
 	service_says late 0

@@ -10,6 +10,23 @@ script_engine() {
 	config_set 's/^  log_mask: INFO/&\n  env_vars: ["FAKE_ENGINE=listen;notify;pools"]/'
 }
 
+# new_scripted_system: one formatted host, whose scripted engine has joined.
+new_scripted_system() {
+	new_host
+	script_engine
+	start_server --auto-format
+	await_ranks 1
+}
+
+# engine_of VERSION [FILE]: $H/engine becomes the mock engine, with upstream's strings in place of the embedded engine's mark.
+engine_of() {
+	local file=${2:-$H/engine}
+	rm -f "$file"
+	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" >"$file"
+	chmod +x "$file"
+	printf '\0%s\0%s\0' "$1" 'DAOS I/O Engine (v%s)' >>"$file"
+}
+
 # use_uncorrected_engine: without the embedded engine's mark, the scripted one has an unknown version, and so all faults.
 use_uncorrected_engine() {
 	LC_ALL=C sed 's/block devices of the kernel/BLOCK DEVICES OF THE KERNEL/' "$LIB/fake_engine" | install /dev/stdin "$H/engine"

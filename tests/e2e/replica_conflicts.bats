@@ -120,7 +120,8 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	[[ $output == *"replica $NET.2:$PORT is not in this host's mgmt_svc_replicas"* ]]
 }
 
-@test "a committed change that the majority lost is set aside, with events" {
+# Only replica 1 has a committed change: 3 was down, and 2 is put back from an older copy. All are stopped.
+lose_a_change() {
 	new_hosts_system 3
 	on 2 stop_server
 	cp -a "$H/2/scm0/control_raft" "$H/older"
@@ -132,6 +133,10 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	each_host stop_server KILL
 	rm -r "$H/2/scm0/control_raft"
 	mv "$H/older" "$H/2/scm0/control_raft"
+}
+
+@test "a committed change that the majority lost is set aside, with events" {
+	lose_a_change
 	on 2 start_server
 	on 3 start_server
 	# Its term must be above that of the lost change.
@@ -300,17 +305,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 }
 
 @test "health names a replica that a leader without a majority contradicts" {
-	new_hosts_system 3
-	on 2 stop_server
-	cp -a "$H/2/scm0/control_raft" "$H/older"
-	on 2 start_server
-	wait_until 20 converged 3
-	on 3 stop_server
-	dmg system set-attr v:new
-	wait_until 20 converged 2
-	each_host stop_server KILL
-	rm -r "$H/2/scm0/control_raft"
-	mv "$H/older" "$H/2/scm0/control_raft"
+	lose_a_change
 	for i in 1 2; do # the term must be above that of the lost change
 		on 2 start_server
 		on 3 start_server

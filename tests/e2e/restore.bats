@@ -30,12 +30,6 @@ rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"
 identity() { sed -n 's/^# system_id: //p' "$H/scm0/superblock"; }
 served_identity() { dmg system backup - | "$BIN/daos_server" ms verify - | sed -n 's/^  Identity: //p'; }
 
-scripted_system() {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
-}
 # some_hosts N: the first of N hosts is the only replica. It and the second run.
 some_hosts() {
 	new_hosts "$1" 1
@@ -45,7 +39,7 @@ some_hosts() {
 }
 
 @test "a pool that was being created is kept, and is ready once its service answers" {
-	scripted_system
+	new_scripted_system
 	answer PoolCreate "{\"_wait\": \"$H/go\"}"
 	create "$U1" tank 3>&- &
 	wait_until 20 listed state=Creating
@@ -75,7 +69,7 @@ some_hosts() {
 
 # A creation that is repeated after a failure uses the same UUID, so either pool may be in use by now.
 deletions_are_not_resumed() {
-	scripted_system
+	new_scripted_system
 	create "$U1" tank
 	answer PoolDestroy '{"status": -1007}'
 	answer PoolCreate '{"status": -1007}'
@@ -101,7 +95,7 @@ deletions_are_not_resumed() {
 @test "a recovery resumes no deletion" { deletions_are_not_resumed recover; }
 
 @test "a pool that was being destroyed returns to service if all its ranks still have it" {
-	scripted_system
+	new_scripted_system
 	create "$U1" tank
 	answer PoolDestroy '{"status": -1007}'
 	fails NOSPACE dmg pool destroy --force --recursive tank

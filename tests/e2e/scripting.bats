@@ -46,10 +46,7 @@ target_is() {
 }
 
 @test "--wait shows its progress on a terminal, and outlasts a restart of the server" {
-	new_host
-	script_engine
-	start_server --auto-format
-	await_ranks 1
+	new_scripted_system
 	create "$U1" tank
 	target_is DRAIN 2 BUSY
 	script -qfec "$DMG -o $H/conf/control.yml pool drain tank --ranks 0 --wait=2m" "$H/out" </dev/null >/dev/null 3>&- &
