@@ -4,6 +4,7 @@
 . "$BATS_TEST_DIRNAME/lib.bash"
 # shellcheck source=telemetry.bash
 . "$BATS_TEST_DIRNAME/telemetry.bash"
+load refusals
 
 setup_file() { export AGENT_KEY=rsa:2048; }
 teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
@@ -14,12 +15,6 @@ kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
 storage_digest() { find "$H"/scm0/control_raft* -type f -exec cksum {} + | sort; }
 saved() { sed -n 's/.*saved the system database as //p' "$H/${N_HOSTS:+1/}log/server.out"; }
 has_saved() { [ "$(saved | sort -u | wc -l)" -ge "$1" ]; }
-# fails TEXT COMMAND...
-fails() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status == 1 && $output == *"$1"* ]]
-}
 
 @test "a backup is private, outlives failed attempts, and restores only its own system" {
 	new_system 1
@@ -30,23 +25,23 @@ fails() {
 	dmg system set-attr "v:old,filler:$(printf %02000d 0)"
 	[ "$(dmg_json system backup "$H/good" | jq -c '.response | [.ranks, .pools]')" = '[1,1]' ]
 	[ "$(stat -c %a "$H/good")" = 600 ]
-	fails '' grep -aFf "$H/scm0/daos_sys/rank_key" "$H/good"
+	refuses '' grep -aFf "$H/scm0/daos_sys/rank_key" "$H/good"
 
 	dmg system set-attr v:new
 	with_small_files() (trap '' XFSZ && ulimit -f 1 && "$@")
-	fails 'File too large' with_small_files dmg system backup "$H/good"
-	fails 'wrong certificate: it has the role agent' "$DMG" -o "$H/conf/kv.yml" system backup "$H/good"
-	fails 'not a regular file' dmg system backup "$H/log"
+	refuses 'File too large' with_small_files dmg system backup "$H/good"
+	refuses 'wrong certificate: it has the role agent' "$DMG" -o "$H/conf/kv.yml" system backup "$H/good"
+	refuses 'not a regular file' dmg system backup "$H/log"
 	[ "$(echo "$H"/good*)" = "$H/good" ]
 
 	stop_server
 	before=$(storage_digest)
 	head -c -1 "$H/good" >"$H/short"
-	fails 'wrong checksum' restore "$H/short"
+	refuses 'wrong checksum' restore "$H/short"
 	LC_ALL=C sed s/tank/tonk/ "$H/good" >"$H/changed"
-	fails 'wrong checksum' restore "$H/changed"
+	refuses 'wrong checksum' restore "$H/changed"
 	config_set 's/^name: .*/name: other/'
-	fails 'its name is daos_server' restore "$H/good"
+	refuses 'its name is daos_server' restore "$H/good"
 	config_set 's/^name: .*/name: daos_server/'
 	[ "$(storage_digest)" = "$before" ]
 
@@ -63,10 +58,10 @@ fails() {
 	dmg pool create --scm-size 32M pond
 	stop_server
 	before=$(storage_digest)
-	fails 'another system' restore "$H/good"
+	refuses 'another system' restore "$H/good"
 	[ "$(storage_digest)" = "$before" ]
 	rm -r "$H/scm0/control_raft"
-	fails 'another system' restore "$H/good"
+	refuses 'another system' restore "$H/good"
 	restore "$H/snapshot" # a member has this address, and no pool is listed
 	rm -r "$H/scm0/control_raft"
 	restore "$H/good" --other-system
@@ -89,18 +84,18 @@ fails() {
 	dmg system backup >(cat >substituted)
 	wait $!
 	to_full_disk() { "$@" >/dev/full; }
-	fails 'No space left' to_full_disk dmg system backup -
-	fails 'needs standard output' dmg_json system backup -
+	refuses 'No space left' to_full_disk dmg system backup -
+	refuses 'needs standard output' dmg_json system backup -
 	dmg system set-attr v:new
 
 	run verify substituted
 	[[ $status == 0 && $output == *"Identity: "*"Rank: 0 "*":$PORT joined"*"Pool: "*" tank"*intact* ]]
-	fails 'wrong checksum' verify <(head -c -1 substituted)
-	fails 'is empty' verify - </dev/null
-	fails 'no backup' verify summary
+	refuses 'wrong checksum' verify <(head -c -1 substituted)
+	refuses 'is empty' verify - </dev/null
+	refuses 'no backup' verify summary
 	stop_server
-	fails 'gzip -dc' restore good.gz
-	fails 'needs --force' "$BIN/daos_server" ms restore -o conf/server.yml -p /dev/stdin < <(zcat good.gz)
+	refuses 'gzip -dc' restore good.gz
+	refuses 'needs --force' "$BIN/daos_server" ms restore -o conf/server.yml -p /dev/stdin < <(zcat good.gz)
 	restore <(zcat good.gz)
 	zcat good.gz | restore /dev/stdin
 	snapshot=$(zcat good.gz | restore - | sed -n 's/^  Path: //p')
@@ -139,13 +134,13 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	check=("$BIN/daos_server" config check -o "$H/conf/server.yml")
 	[[ $("${check[@]}" --with-hardware 2>&1) != *ms_backup_dir* ]]
 	touch "$H/blocked"
-	fails 'ms_backup_dir' "${check[@]}" --with-hardware
+	refuses 'ms_backup_dir' "${check[@]}" --with-hardware
 	"${check[@]}" 2>"$H/notices"
 	grep 'cannot be created on this host: Not a directory' "$H/notices"
 
 	start_server --auto-format
 	wait_until 20 has_failed_twice
-	fails BACKUP_FAILED dmg system health
+	refuses BACKUP_FAILED dmg system health
 	[ "$(last_backup)" = 0 ]
 
 	rm "$H/blocked"
@@ -180,7 +175,7 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 		STATE_DIRECTORY='' start_server --auto-format
 		await_ranks 1
 		wait_until 30 dmg system health --ignore BACKUP_MISSING
-		fails BACKUP_MISSING dmg system health
+		refuses BACKUP_MISSING dmg system health
 		[[ $output == *ms_backup_dir*disable_ms_backup*"daos_server reexec"* ]]
 		dmg system rolling-restart --dry-run
 		config_line "${line/HOST/$H}"
@@ -242,5 +237,5 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	new_host 1
 	mkdir -p "$H/scm0"
 	config_line "ms_backup_dir: $H/scm0/saved"
-	fails 'set ms_backup_dir to a path outside' "$BIN/daos_server" config check -o "$H/conf/server.yml" --with-hardware
+	refuses 'set ms_backup_dir to a path outside' "$BIN/daos_server" config check -o "$H/conf/server.yml" --with-hardware
 }

@@ -2,6 +2,7 @@
 # bundle create and bundle install, in directories of the test. tests/docs runs them on three hosts.
 bats_require_minimum_version 1.5.0
 load lib
+load refusals
 
 TEMPLATE=$TOP/packaging/examples/server-template.yml
 
@@ -20,12 +21,6 @@ create() { "$BIN/daos_server" bundle create --key ec:P-256 "$@"; }
 # put PROGRAM ARGUMENT...
 put() { "$BIN/$1" bundle install --dir "$ETC" --owner "$(id -un)" "${@:2}"; }
 state() { find "$1" -type f -printf '%p %m %i %T@\n' | sort; }
-# refuses TEXT COMMAND...
-refuses() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status = 1 && $output == *"$1"* ]]
-}
 
 @test "bundles are private, and each has only the key of its role" {
 	[ "$(stat -c %a ca/{server,admin,client}.bundle | xargs)" = "600 600 600" ]

@@ -2,6 +2,7 @@
 # Bundles without certificates, and what the JSON of bundle install says of a change. The host is a
 # directory of the test, which the bundles of a CA have set up for the system lab on port 10002.
 load lib
+load refusals
 
 setup_file() {
 	cd "$BATS_FILE_TMPDIR" || return
@@ -27,12 +28,6 @@ effect() {
 	put "$@" -j | jq -r '.response | [.changed, .apply, (.files[].changes[] | "\(.key) \(.old) \(.new) \(.apply)")] | join("; ")'
 }
 state() { find "$@" -printf '%p %m %i %T@\n' | sort; }
-# refuses TEXT COMMAND...
-refuses() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status = 1 && $output == *"$1"* ]]
-}
 
 @test "a template changes without the CA, and each host keeps what is not given" {
 	rm -r ca

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2119
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
+load refusals
 
 teardown() {
 	[ -z "${FOLLOWER:-}" ] || kill "$FOLLOWER" 2>/dev/null || true
@@ -18,12 +19,6 @@ followed() { jq -c '.response.events[]' "$H/followed"; }
 followed_all() { [ "$(followed)" = "$(events | jq -c '.[]')" ]; }
 history_file() { echo "$H/$1/scm0/control_raft.events"; }
 has_same_file() { cmp -s -i 1024 "$(history_file "$1")" "$(history_file "$2")"; }
-# fails TEXT COMMAND...
-fails() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status == 1 && $output == *"$1"* ]]
-}
 
 check_changes() {
 	local before
@@ -36,9 +31,9 @@ check_changes() {
 	dmg pool create --scm-size 32M -r 0 tank
 	dmg system set-attr password:hunter2
 	dmg system get-attr
-	fails 'unable to find' dmg pool destroy absent
+	refuses 'unable to find' dmg pool destroy absent
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/agent.yml"
-	fails 'wrong certificate: it has the role agent' "$DMG" -o "$H/conf/agent.yml" pool destroy tank
+	refuses 'wrong certificate: it has the role agent' "$DMG" -o "$H/conf/agent.yml" pool destroy tank
 	wait_until 30 holds '[.[] | [.id, .pool_label, .role, .result, .caller]] == [
 		["pool_create", "tank", "admin", "ok", "127.0.0.1"], ["system_set_attr", "", "admin", "ok", "127.0.0.1"],
 		["pool_destroy", "absent", "admin", "failed", "127.0.0.1"], ["pool_destroy", "tank", "agent", "failed", "127.0.0.1"]]' \
@@ -186,11 +181,11 @@ check_planned_stop() {
 	documented=$(sed -n '/^| System event /,/^$/p' "$TOP/docs/reference/events.md" | cut -d '|' -f 2 | grep -oE '`[a-z]+_[a-z_]+`' | tr -d '`' | paste -sd,)
 	run dmg system events --id "$ids,$documented"
 	[[ $status == 0 && $output != *'matches no event id'* ]]
-	fails 'not a cursor' dmg system events --after 12
-	fails 'use error, warning or notice' dmg system events --severity loud
-	fails 'use ras, admin or system' dmg system events --kind ras,other
-	fails 'an age such as' dmg system events --since 2026-02-30
-	fails 'may not be mixed' dmg system events --follow --until 1h
+	refuses 'not a cursor' dmg system events --after 12
+	refuses 'use error, warning or notice' dmg system events --severity loud
+	refuses 'use ras, admin or system' dmg system events --kind ras,other
+	refuses 'an age such as' dmg system events --since 2026-02-30
+	refuses 'may not be mixed' dmg system events --follow --until 1h
 }
 
 @test "events wait on a full disk, through a reexec and for a retry, and the dropped ones are counted" {

@@ -5,18 +5,13 @@
 . "$BATS_TEST_DIRNAME/lib.bash"
 # shellcheck source=generations.bash
 . "$BATS_TEST_DIRNAME/generations.bash"
+load refusals
 
 teardown() {
 	[ -z "${FOLLOWER:-}" ] || kill "$FOLLOWER" 2>/dev/null || true
 	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
 }
 
-# fails TEXT COMMAND...
-fails() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status != 0 && $output == *"$1"* ]]
-}
 # issue ROLE NAME [OPTION...]: a certificate in $H/certs, and a configuration that uses it.
 issue() {
 	daos_server cert issue "$H/certs" --role "$1" --name "$2" --key ec:P-256 "${@:3}" >/dev/null

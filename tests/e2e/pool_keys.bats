@@ -3,6 +3,7 @@
 # shellcheck disable=SC2119
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
+load refusals
 
 LIMIT='limited to pools whose labels begin with "job-"'
 NEW=11111111-2222-4333-8444-555555555555
@@ -12,12 +13,6 @@ teardown() {
 	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
 }
 
-# fails TEXT COMMAND...
-fails() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status != 0 && $output == *"$1"* ]]
-}
 configure() { sed "s/admin\./$1./" "$H/conf/control.yml" >"$H/conf/$1.yml"; }
 # issue NAME OPTION...
 issue() {

@@ -4,6 +4,7 @@
 bats_require_minimum_version 1.5.0
 load lib
 load reference_host
+load refusals
 
 teardown() { end_reference_host; }
 
@@ -14,12 +15,6 @@ host() {
 }
 # ask METHOD PAYLOAD
 ask() { as_server /tmp/daos_server -c 'daos_server_helper; exit' <<<"{\"Method\":\"$1\",\"Payload\":$2}"; }
-# refuses TEXT COMMAND...
-refuses() {
-	run -1 "${@:2}"
-	echo "$output"
-	[[ $output == *"$1"* ]]
-}
 
 # engine [OPTION...]: with the first drive. No server runs, so a correct start ends when it cannot report.
 engine() {

@@ -4,6 +4,7 @@
 . "$BATS_TEST_DIRNAME/lib.bash"
 # shellcheck source=pools.bash
 . "$BATS_TEST_DIRNAME/pools.bash"
+load refusals
 
 NOT_REPLICA='{"status": -2020}'
 
@@ -12,12 +13,6 @@ teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 
 ms() { "$BIN/daos_server" ms "$@" -f -o "$H/conf/server.yml"; }
 kv() { "$BIN/daos_kv" -o <(sed 's/admin\./agent./' "$H/conf/control.yml") "$@"; }
-# fails TEXT COMMAND...
-fails() {
-	run "${@:2}"
-	echo "$output"
-	[[ $status != 0 && $output == *"$1"* ]]
-}
 # The report is searched with each problem on one line.
 health_says() { dmg system health 2>&1 | sed -z 's/\n  */ /g' | tee "$H/report" | grep -c "$1" >/dev/null; }
 listed() { [[ $(pools) == *"$1"* ]]; }
