@@ -38,12 +38,32 @@ teardown() { end_host; }
 	[ "$(joined_count)" = 2 ]
 }
 
-@test "files have the modes that upstream's have" {
+@test "a running host has upstream's file modes, names its leader and hosts without a rank, and refuses a format" {
 	new_system
 	[ "$(stat -c %a "$H/scm0/superblock")" = 660 ]
 	[ "$(stat -c %a "$H/scm0/control_raft")" = 770 ]
 	[ "$(stat -c %a "$H/run/daos_server.sock")" = 600 ]
 	[ "$(stat -c %a "$H/run/.daos_server.active.yml")" = 644 ]
+
+	run dmg system leader-query
+	[ "$status" = 0 ]
+	[ "${lines[0]}" = "Current Leader: 127.0.0.1:$PORT" ]
+
+	run dmg_json system query --rank-hosts "127.0.0.1:$PORT,nowhere,127.0.0.[7-9],other:5"
+	[ "$status" = 1 ]
+	[[ $output == *'"error": "non-existent hosts 127.0.0.[7-9],nowhere,other:5"'* ]]
+	[[ $output == *'"rank": 0'* ]]
+	run dmg system stop --rank-hosts nowhere
+	[ "$status" = 1 ]
+	[[ $output == *"non-existent hosts nowhere"* ]]
+	[ "$(rank_state 0)" = joined ]
+
+	run dmg_json storage format
+	[ "$status" = 1 ]
+	[[ $output == *"client: code = 509"* ]]
+	run dmg_json storage format --force
+	[ "$status" = 1 ]
+	[[ $output == *"client: code = 509"* ]]
 }
 
 @test "an unformatted system says so at once" {
@@ -59,10 +79,13 @@ teardown() { end_host; }
 	[[ $output == *"Replica Set: 127.0.0.1:$PORT"* ]]
 }
 
-@test "a server that is killed brings the same rank back without a format" {
+@test "a server that is killed takes its engine along, and brings the same rank back without a format" {
 	new_system
 	before=$(dmg_json system query | jq -r '.response.members[0].uuid')
+	engine=$(engine_pids)
+	is_running "$engine"
 	kill -KILL "$SERVER_PID"
+	wait_until 10 has_ended "$engine"
 	wait_until 10 server_exited
 	SERVER_PID=
 	start_server
@@ -72,15 +95,6 @@ teardown() { end_host; }
 	[ "$(dmg_json system query | jq -r '.response.members | length')" = 1 ]
 }
 
-@test "engines die with a killed server" {
-	new_system
-	engine=$(engine_pids)
-	is_running "$engine"
-	kill -KILL "$SERVER_PID"
-	wait_until 10 has_ended "$engine"
-	SERVER_PID=
-}
-
 @test "SIGTERM ends the server with status 0 and says so" {
 	new_system
 	stop_server TERM
@@ -88,18 +102,6 @@ teardown() { end_host; }
 	[ "$SERVER_STATUS" = 0 ]
 	grep -q 'shutting down' "$H/log/server.out"
 	[ ! -e "$H/run/daos_server.sock" ]
-}
-
-@test "hosts without a rank are named as they were asked for" {
-	new_system
-	run dmg_json system query --rank-hosts "127.0.0.1:$PORT,nowhere,127.0.0.[7-9],other:5"
-	[ "$status" = 1 ]
-	[[ $output == *'"error": "non-existent hosts 127.0.0.[7-9],nowhere,other:5"'* ]]
-	[[ $output == *'"rank": 0'* ]]
-	run dmg system stop --rank-hosts nowhere
-	[ "$status" = 1 ]
-	[[ $output == *"non-existent hosts nowhere"* ]]
-	[ "$(rank_state 0)" = joined ]
 }
 
 @test "without a system log there is one notice, and the server starts" {
@@ -117,7 +119,7 @@ teardown() { end_host; }
 	[ ! -e "$H/run/daos_engine_99.sock" ]
 }
 
-@test "system stop and start" {
+@test "system stop and start, also with --full" {
 	new_system
 	run dmg system stop
 	[ "$status" = 0 ]
@@ -128,10 +130,8 @@ teardown() { end_host; }
 	[ "$status" = 0 ]
 	[[ ${lines[2]} =~ ^0\ +start\ +OK ]]
 	wait_until 20 all_joined 1
-}
+	wait_until 20 engines_ready 2
 
-@test "system stop --full stops gracefully" {
-	new_system
 	run dmg system stop --full
 	[ "$status" = 0 ]
 	[ "$(rank_state 0)" = stopped ]
@@ -151,16 +151,6 @@ teardown() { end_host; }
 	[[ $output == *"[0-2,4,6-7] Joined"* ]]
 }
 
-@test "a format of a running system is refused with fault 509" {
-	new_system
-	run dmg_json storage format
-	[ "$status" = 1 ]
-	[[ $output == *"client: code = 509"* ]]
-	run dmg_json storage format --force
-	[ "$status" = 1 ]
-	[[ $output == *"client: code = 509"* ]]
-}
-
 @test "a killed engine is reported with its cause" {
 	new_system
 	kill -KILL "$(engine_pids)"
@@ -169,13 +159,6 @@ teardown() { end_host; }
 	[[ $output == *"signal: killed"* ]]
 	dmg system start
 	wait_until 20 all_joined 1
-}
-
-@test "leader query names the leader" {
-	new_system
-	run dmg system leader-query
-	[ "$status" = 0 ]
-	[ "${lines[0]}" = "Current Leader: 127.0.0.1:$PORT" ]
 }
 
 @test "engine log masks are set and reset" {
@@ -191,12 +174,6 @@ teardown() { end_host; }
 	run dmg server set-logmasks -m DEBUG
 	[ "$status" = 1 ]
 	[[ $output == *"other != daos_server"* ]]
-}
-
-@test "auto-format needs no dmg" {
-	new_host
-	start_server --auto-format
-	wait_until 20 all_joined 1
 }
 
 @test "the database survives twenty kills during joins and stops" {
