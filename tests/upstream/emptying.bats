@@ -11,17 +11,9 @@ crash_by_drive() { set_faulty "$@" || true; } # the engine ends before it answer
 
 # Three hosts with two engines each. Host 1 is the only replica.
 busy_site() {
-	local box i
 	ENGINES=2 MS_REPLICAS=1 META_SIZE=256M modelled_site 3
-	head -c 4M /dev/urandom >"$H/data"
-	for box in RP_2G1 EC_2P1G1; do
-		new_box $box
-		mount_box $box
-		for i in 1 2 3 4 5 6; do cp "$H/data" "$H/$box/old$i"; done # fio would overwrite what a step has lost
-	done
-	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
-	LOAD_PID=$!
-	wait_until 200 test -s "$H/round"
+	fill_job_boxes
+	start_job
 }
 
 # choose HOST INDEX: sets $rank, and what must not change: the server's process and the other engine's start.
@@ -45,18 +37,12 @@ finish() {
 }
 
 survives_loss_of() {
-	local box i
-	touch "$H/stop"
-	wait "$LOAD_PID" # fio ends at a call that fails
-	echo "fio has written and verified $(<"$H/round") rounds" | note
+	local box
+	end_job
 	containers_are_consistent
 	for box in "${BOXES[@]}"; do umount "$H/$box"; done
 	moves 4 cut_power "$1"
-	for box in "${BOXES[@]}"; do
-		mount_box "$box"
-		for i in 1 2 3 4 5 6; do cmp "$H/data" "$H/$box/old$i"; done
-	done
-	run_fio "$(<"$H/round")" --verify_only
+	verify_job_boxes
 }
 
 @test "emptying: a faulty drive is drained, and the new one has another path" {

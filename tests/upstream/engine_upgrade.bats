@@ -81,9 +81,7 @@ start_fio() {
 		new_box $box
 		mount_box $box
 	done
-	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
-	LOAD_PID=$!
-	wait_until 200 test -s "$H/round"
+	start_job
 }
 has_round() { [ "$(<"$H/round")" -ge "$1" ]; }
 # The round that was interrupted has ended, and so has a whole one.

@@ -100,6 +100,39 @@ write_until_stopped() {
 	done
 }
 
+start_job() {
+	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
+	LOAD_PID=$!
+	wait_until 200 test -s "$H/round"
+}
+
+end_job() {
+	touch "$H/stop"
+	wait "$LOAD_PID" # fio ends at a call that fails
+	echo "fio has written and verified $(<"$H/round") rounds" | note
+}
+
+# The containers of run_fio, with files that it leaves alone.
+fill_job_boxes() {
+	local box i
+	head -c 4M /dev/urandom >"$H/data"
+	for box in RP_2G1 EC_2P1G1; do
+		new_box $box
+		mount_box $box
+		for i in 1 2 3 4 5 6; do cp "$H/data" "$H/$box/old$i"; done # fio would overwrite what a step has lost
+	done
+}
+
+# Mounts them again, and reads those files and the last round.
+verify_job_boxes() {
+	local box i
+	for box in "${BOXES[@]}"; do
+		mount_box "$box"
+		for i in 1 2 3 4 5 6; do cmp "$H/data" "$H/$box/old$i"; done
+	done
+	run_fio "$(<"$H/round")" --verify_only
+}
+
 steps_in() { echo $(($(cat "$H/copies/$1.steps" 2>/dev/null) + 0)); }
 has_steps() { [ "$(steps_in "$1")" -ge "$2" ]; }
 # await_steps N: each writer makes N more overwrites.

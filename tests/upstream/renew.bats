@@ -83,19 +83,8 @@ old_site() {
 	META_SIZE=512M create_pool -P "rd_fac:1,reclaim:time,svc_rf:$1" tank
 
 	BOXES=()
-	head -c 4M /dev/urandom >"$H/data"
-	for box in RP_2G1 EC_2P1G1; do
-		new_box $box
-		mount_box $box
-		for i in 1 2 3 4 5 6; do cp "$H/data" "$H/$box/old$i"; done # fio would overwrite what a step has lost
-	done
+	fill_job_boxes
 	wait_until 60 dmg system health
-}
-
-start_job() {
-	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
-	LOAD_PID=$!
-	wait_until 200 test -s "$H/round"
 }
 
 unmount_boxes() {
@@ -134,21 +123,14 @@ has_round() { [ "$(<"$H/round")" -ge "$1" ] 2>/dev/null; }
 
 # survives_loss_of HOST: the job still runs, and new clients need the agent's new list.
 survives_loss_of() {
-	local box i
 	wait_until 400 has_round $(($(<"$H/round") + 2))
-	touch "$H/stop"
-	wait "$LOAD_PID" # fio ends at a call that fails
-	echo "fio has written and verified $(<"$H/round") rounds" | note
+	end_job
 	[ "$(dmg_json system query | jq -c '[.response.members[].addr] | sort')" = "[\"$(address 4)\",\"$(address 5)\",\"$(address 6)\"]" ]
 
 	unmount_boxes
 	cut_power 1 2 3
 	moves $(($(pool_field .disabled_targets) + 2)) cut_power "$1"
-	for box in "${BOXES[@]}"; do
-		mount_box "$box"
-		for i in 1 2 3 4 5 6; do cmp "$H/data" "$H/$box/old$i"; done
-	done
-	run_fio "$(<"$H/round")" --verify_only
+	verify_job_boxes
 }
 
 @test "three new hosts replace three replicas under fio, and then survive the loss of one" {

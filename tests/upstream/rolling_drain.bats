@@ -8,17 +8,9 @@ commits_at_once() { grep -qzx DAOS_DTX_BATCHED_ULT_MAX=0 "/proc/$(engine_pids)/e
 
 # busy_site: six hosts without synchronous commits, under fio.
 busy_site() {
-	local box i
 	BATCHED=32 modelled_site 6
-	head -c 4M /dev/urandom >"$H/data"
-	for box in RP_2G1 EC_2P1G1; do
-		new_box $box
-		mount_box $box
-		for i in 1 2 3 4 5 6; do cp "$H/data" "$H/$box/old$i"; done # fio would overwrite what a step has lost
-	done
-	write_until_stopped >"$H/writers.out" 2>&1 3>&- &
-	LOAD_PID=$!
-	wait_until 200 test -s "$H/round"
+	fill_job_boxes
+	start_job
 
 	each_host config_set 's/DAOS_DTX_BATCHED_ULT_MAX=32/DAOS_DTX_BATCHED_ULT_MAX=0/'
 	reexec_all
@@ -26,18 +18,12 @@ busy_site() {
 
 # survives_loss_of HOST
 survives_loss_of() {
-	local box i
-	touch "$H/stop"
-	wait "$LOAD_PID" # fio ends at a call that fails
-	echo "fio has written and verified $(<"$H/round") rounds" | note
+	local box
+	end_job
 
 	for box in "${BOXES[@]}"; do umount "$H/$box"; done
 	moves $(($(pool_field .disabled_targets) + 2)) cut_power "$1"
-	for box in "${BOXES[@]}"; do
-		mount_box "$box"
-		for i in 1 2 3 4 5 6; do cmp "$H/data" "$H/$box/old$i"; done
-	done
-	run_fio "$(<"$H/round")" --verify_only
+	verify_job_boxes
 }
 
 @test "six hosts under fio get synchronous commits by drains of two hosts, and then survive the loss of one" {
