@@ -8,7 +8,6 @@ teardown() { end_hosts; }
 replicas() { dmg_json system replica list 2>/dev/null; }
 # role_is I ROLE: what the group takes host I for.
 role_is() { [ "$(replicas | jq -r ".response.replicas[]? | select(.address == \"127.0.0.$1:$PORT\") | .role")" = "$2" ]; }
-state_is() { [ "$(replicas | jq -r ".response.replicas[]? | select(.address == \"127.0.0.$1:$PORT\") | .state")" = "$2" ]; }
 # votes I: host I votes, maybe as the leader.
 votes() { role_is "$1" voter || role_is "$1" leader; }
 # level: all replicas have the same data, and there are N of them.

@@ -364,7 +364,6 @@ changed_since() { [ "$(leader_version)" -ge $(($1 + 4)) ]; }
 	judge
 }
 
-all_stopped() { [ "$(dmg_json system query --ranks=0-2 2>/dev/null | jq '[.response.members[]? | select(.state == "stopped")] | length')" = 3 ]; }
 engines_joined() { [ "$(dmg_json system query --ranks=0-2 2>/dev/null | jq '[.response.members[]? | select(.state == "joined")] | length')" = 3 ]; }
 start_engines() { dmg system start --ranks=0-2 >"$H/start.out" 2>&1; engines_joined; }
 
