@@ -113,7 +113,7 @@ only_the_devices_of_a_stopped_engine_change_without_a_restart(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct cfg_server *before = load_valid(DRIVES("class: kdev, bdev_list: [/x, /y]"));
 		struct cfg_server *after  = load_valid(cases[i].after);
-		bool               is_accepted = cases[i].is_accepted;
+		bool               is_accepted               = cases[i].is_accepted;
 		_cleanup_(strbuf_fini) struct strbuf restart = STRBUF_INIT, reexec = STRBUF_INIT;
 
 		assert_int_equal(cfg_server_restart_keys(before, after, cases[i].stopped, &restart),

@@ -6,8 +6,8 @@
 #include "config_text.h"
 
 #define ENGINE_TEXT "engines:\n- targets: 1\n  storage:\n  - class: ram\n"
-#define EDITED  "engines:\n- targets: 1\n  env_vars:\n  - B=2\n  storage:\n  - class: ram\n"
-#define REPLICA "mgmt_svc_replicas:\n- new\n"
+#define EDITED      "engines:\n- targets: 1\n  env_vars:\n  - B=2\n  storage:\n  - class: ram\n"
+#define REPLICA     "mgmt_svc_replicas:\n- new\n"
 
 static const char *const always[] = {"mgmt_svc_replicas", NULL};
 

@@ -271,9 +271,9 @@ the_duration_and_the_size_are_limited(void **state)
 
 	stop_rank(3);
 	mute(HEALTH_RANK_NOT_JOINED);
-	mutes[0].summary   = memset(large, 'x', sizeof(large) - 1);
-	req.mutes          = mute_list;
-	req.n_mutes        = 1;
+	mutes[0].summary = memset(large, 'x', sizeof(large) - 1);
+	req.mutes        = mute_list;
+	req.n_mutes      = 1;
 	assert_int_equal(health_mutes_change(&none, &req, NOW_MS, &list, NULL), -E2BIG);
 }
 

@@ -419,8 +419,8 @@ a_step_waits_for_the_ranks_of_earlier_steps(void **state)
 static void
 a_plan_does_not_stop_a_rank_that_could_not_start_again(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report found  = {0};
-	Admin__Reservation                                *plan   = plan_restart();
+	_cleanup_(health_report_fini) struct health_report found = {0};
+	Admin__Reservation                                *plan  = plan_restart();
 	Health__EngineError error = HEALTH__ENGINE_ERROR__INIT, *list = &error;
 	Admin__ReserveReq   req = ADMIN__RESERVE_REQ__INIT;
 	uint32_t            key;
@@ -530,8 +530,8 @@ a_plan_goes_on_without_ranks_that_are_drained_or_rebuilt(void **state)
 static void
 only_a_new_error_stops_a_plan(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report found  = {0};
-	Admin__Reservation                                *plan   = plan_restart();
+	_cleanup_(health_report_fini) struct health_report found = {0};
+	Admin__Reservation                                *plan  = plan_restart();
 	uint32_t                                           keys[8];
 
 	s.tier.free_bytes = 0;
@@ -558,7 +558,7 @@ find_problem(const struct health_report *found, const char *id)
 static void
 a_late_host_beside_a_degraded_one_is_an_error(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report found    = {0};
+	_cleanup_(health_report_fini) struct health_report found = {0};
 	Admin__Reservation *degraded = reserve(5), *late = reserve(4);
 
 	degraded->degrade = degraded->stopped = true;
@@ -604,8 +604,8 @@ a_late_host_beside_a_degraded_one_is_an_error(void **state)
 static void
 a_stalled_reintegration_is_reported(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report found  = {0};
-	Admin__Reservation                                *r      = reserve(5);
+	_cleanup_(health_report_fini) struct health_report found = {0};
+	Admin__Reservation                                *r     = reserve(5);
 
 	r->phase = ADMIN__RESERVATION__PHASE__ENDING;
 	r->state = ADMIN__RESERVATION__STATE__REINTEGRATING;

@@ -6,7 +6,7 @@
 #include "common/str.h"
 #include "sys_db_fixture.h"
 
-#define RANKS   3
+#define RANKS 3
 
 /* As release 0.3.0 stores it: host 10.0.0.2:10001 with rank 1 is in maintenance. */
 #define STORED                                                                                     \

@@ -29,11 +29,11 @@ test_a_slow_leader_gets_more_time_than_health_allows(void **state)
 	static const struct rpc_method_handler facts[]      = {{"GetSystemFacts", on_facts}};
 	const struct daosctl_maintenance_req   req          = {.hosts = "127.0.0.1", .force = true};
 	uint64_t                               time_left_ms = 0;
-	struct daosctl_error   e       = {0};
-	struct daosctl        *c       = NULL;
-	struct rpc_io         *io      = NULL;
-	struct rpc_server     *server  = NULL;
-	char                   address[32];
+	struct daosctl_error                   e            = {0};
+	struct daosctl                        *c            = NULL;
+	struct rpc_io                         *io           = NULL;
+	struct rpc_server                     *server       = NULL;
+	char                                   address[32];
 
 	assert_int_equal(unsetenv("HOME"), 0);
 	assert_int_equal(daosctl_new(&(struct daosctl_options){.insecure = true}, &c, &e), 0);

@@ -74,7 +74,7 @@ setup(void **state)
 {
 	memset(&w, 0, sizeof(w));
 	mock_clock.now_ms = 1000;
-	w.s.deps.host = &w.host;
+	w.s.deps.host     = &w.host;
 	for (unsigned i = 0; i < POOLS; i++) {
 		w.pools[i].owner = &w.s;
 		assert_int_equal(vec_push(&w.s.known, &w.pools[i]), 0);
