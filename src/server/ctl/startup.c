@@ -259,11 +259,8 @@ void
 srv_ctl_resume(struct srv_ctl *s)
 {
 	(void)select_driver(s); /* they were prepared at the start */
-	for (unsigned i = 0; i < stor_host_n_engines(s->storage);
-	     i++) { /* an earlier release has not */
-		stor_record_mount_point(s->storage, i);
-		stor_record_drives(s->storage, i);
-	}
+	for (unsigned i = 0; i < stor_host_n_engines(s->storage); i++)
+		stor_record_drives(s->storage, i); /* release 0.11.0 has not */
 	/* After a crash during the boot, srv_start_engines() follows. */
 	if (har_harness_is_started(s->harness))
 		srv_startup_send(s, SRV_BOOT_HANDED_OVER);
