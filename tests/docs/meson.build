@@ -6,7 +6,7 @@ if get_option('b_sanitize') == 'none'
   # A new scenario needs `meson setup --reconfigure`.
   foreach file : run_command('ls', meson.current_source_dir() / 'pages', check: true).stdout().split()
     page = import('fs').stem(file)
-    test('docs/' + page, find_program('./run'), args: page, suite: 'docs', protocol: 'tap', timeout: 600,
+    test('docs/' + page, find_program('./run'), args: page, suite: 'docs', protocol: 'tap', timeout: 600, priority: 3,
       depends: bin_targets + [libdaos_control, libdaos_embedded], env: docs_env)
   endforeach
 endif

@@ -16,7 +16,7 @@ if bats.found()
       continue # half of its programs have no sanitizers
     endif
     test('e2e/' + t, isolated, args: [bats.full_path(), '--tap', files(t + '.bats')], suite: 'e2e', protocol: 'tap', timeout: 900,
-      priority: t == 'previous_release' ? 9 : 1, # the longest first; the unit tests fill the end of the run
+      priority: 1 + import('fs').size(file) / 3000, # the longest first; tests that never wait fill the end of the run
       depends: bin_targets + stand_in + reference_host + [api_example, every_rpc, storm, steady_load, crash_injector, disk_steps],
       env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
   endforeach

@@ -11,9 +11,9 @@ test('lint/generated', find_program('../../scripts/make-reference'), args: ['--c
 test('lint/linters', find_program('../../scripts/lint'), args: ['--build', meson.project_build_root()], suite: 'lint',
   protocol: 'tap', timeout: 1200, priority: 10)
 test('lint/packages', find_program('env'), args: ['bats', '--tap', files('packages.bats')], suite: 'lint', protocol: 'tap',
-  timeout: 240, env: {'SOURCE_DIR': meson.project_source_root()})
+  timeout: 240, priority: 2, env: {'SOURCE_DIR': meson.project_source_root()})
 test('lint/ansible', find_program('env'), args: ['bats', '--tap', files('ansible.bats')], suite: 'lint', protocol: 'tap',
-  timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
+  timeout: 600, priority: 2, env: {'SOURCE_DIR': meson.project_source_root()})
 test('lint/build_id', find_program('env'), args: ['bats', '--tap', files('build_id.bats')], suite: 'lint', protocol: 'tap',
   timeout: 600, env: {'SOURCE_DIR': meson.project_source_root()})
 foreach t : ['caches', 'count', 'generated', 'links', 'linters', 'release_checks', 'tiers']
