@@ -45,7 +45,7 @@ reader_fini(struct reader *r)
 
 /*
  * OpenSSL silently skips a block that is indented or follows another on its line, and takes the block
- * after a truncated one for its rest. So it gets plain lines, and an END before each BEGIN.
+ * after a truncated one for its rest. So a line ends with its marker, and an END precedes each BEGIN.
  */
 static int
 reader_init(struct reader *r, const char *data, struct fault *f)
@@ -53,14 +53,16 @@ reader_init(struct reader *r, const char *data, struct fault *f)
 	bool ok = (r->text = BIO_new(BIO_s_mem())) != NULL;
 
 	for (const char *end = data + strlen(data), *stop = data; ok && data < end;) {
-		const char *joint;
+		const char *closing = NULL;
 		int         n;
 
 		data += encoding_mark_size(data, (size_t)(end - data));
 		data += strspn(data, " \t\r\n");
-		stop  = stop > data ? stop : data + strcspn(data, "\r\n");
-		joint = memmem(data, (size_t)(stop - data), DASHES DASHES, strlen(DASHES DASHES));
-		n     = (int)((joint != NULL ? joint + strlen(DASHES) : stop) - data);
+		stop = stop > data ? stop : data + strcspn(data, "\r\n");
+		if (str_starts(data, DASHES))
+			closing =
+			    memmem(data + 1, (size_t)(stop - data - 1), DASHES, strlen(DASHES));
+		n = (int)((closing != NULL ? closing + strlen(DASHES) : stop) - data);
 		if (str_starts(data, DASHES "BEGIN "))
 			ok = BIO_puts(r->text, DASHES "END " DASHES "\n") > 0;
 		if (ok && n > 0 && memchr(data, ':', (size_t)n) == NULL) /* no headers */

@@ -123,6 +123,13 @@ policy() { printf '%s\n' 'openssl_conf=a' '[a]' 'ssl_conf=b' '[b]' 'system_defau
 	works
 }
 
+@test "joined files may have byte order marks and no last newline, and text may follow a marker" {
+	openssl req -new -x509 -key agent.key -subj /CN=other -out other.crt
+	printf '\xef\xbb\xbf%s' "$(<other.crt)" "$(<root.crt)" >daosCA.crt
+	replace server.crt sed '$s/$/ # the server/' server.crt
+	works
+}
+
 @test "a file that cannot be used is named with the cause" {
 	use_rsa rsa
 	replace server.key openssl pkey -in admin.key -aes128 -passout pass:secret
