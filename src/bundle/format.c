@@ -12,6 +12,7 @@
 
 #include "bundle/bundle.h"
 #include "common/crc.h"
+#include "common/encoding.h"
 #include "common/fs.h"
 #include "common/str.h"
 
@@ -127,16 +128,18 @@ take_files(const json_t *files, json_int_t version, struct bundle *b, struct fau
 int
 bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 {
-	_cleanup_(bundle_fini) struct bundle b = {0};
+	_cleanup_(bundle_fini) struct bundle b    = {0};
+	size_t                               skip = encoding_mark_size(data, len);
 	/* The parser's own error text is not used: it could quote a key. */
-	json_auto_t *root    = json_loadb(data, len, JSON_REJECT_DUPLICATES, NULL);
+	json_auto_t *root    = json_loadb(data + skip, len - skip, JSON_REJECT_DUPLICATES, NULL);
 	json_int_t   version = json_integer_value(json_object_get(root, "daos_bundle"));
 	const char  *role    = json_string_value(json_object_get(root, "role"));
 	const char  *servers = json_string_value(json_object_get(root, "servers"));
 	int          r;
 
 	if (root == NULL)
-		return damaged(f, len == 0 ? "it is empty" : "it is cut short, or not JSON");
+		return encoding_refuse_wide(data, len, f)
+			   ?: damaged(f, len == 0 ? "it is empty" : "it is cut short, or not JSON");
 	b.config_only = version == VERSION_CONFIG_ONLY;
 	if (!b.config_only &&
 	    version > (str_eq(role, "server") ? VERSION_WITH_QUALIFICATION : VERSION))

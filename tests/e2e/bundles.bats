@@ -128,6 +128,7 @@ commits() {
 	refuses 'it is empty' put dmg - </dev/null
 	refuses 'cut short' put dmg <(head -c 900 ca/admin.bundle)
 	refuses 'not JSON' put dmg ca/admin.key
+	refuses 'the text is UTF-16' put dmg <(iconv -t UTF-16 ca/admin.bundle)
 	refuses 'checksum' put dmg <(sed 's/10001/10002/' ca/admin.bundle)
 	refuses 'unknown file' put dmg <(jq '.files["../other"] = "x"' ca/admin.bundle)
 	refuses 'file is missing' put dmg <(jq '.files["certs/admin.key"] = 1' ca/admin.bundle)
@@ -145,6 +146,11 @@ commits() {
 	mkdir -p etc/daos_control.yml
 	refuses 'move it away' put dmg --force ca/admin.bundle
 	[ ! -e etc/certs ]
+}
+
+@test "a bundle may have a byte order mark and other line ends" {
+	sed '1s/^/\xef\xbb\xbf/; s/$/\r/' ca/admin.bundle | put dmg -
+	cmp ca/admin.crt "$ETC/certs/admin.crt"
 }
 
 @test "a bundle of version 1 is read, and its certificates are checked" {
