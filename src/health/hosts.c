@@ -12,7 +12,6 @@
 	FIX(REEXEC_SERVER, "install the same release on all hosts; then on each: " RUN_REEXEC      \
 			   ". If that is refused, " HEALTH_FIX_RESTART)
 #define FIX_MIGRATE      FIX(INSPECT, "to run this release on all hosts, " HEALTH_FOLLOW_MIGRATION)
-#define FIX_STOPPED      FIX(INSPECT, RELEASE_UPGRADE_STOPPED)
 #define CRASHES_REPORTED 3
 #define BUILD_LEN        12
 
@@ -283,6 +282,17 @@ health_outdated_release(const Health__Host *host)
 	return release_is_outdated(facts->release) ? facts->release : NULL;
 }
 
+/* A maintenance needs replicas that are not outdated. */
+static const char *
+way_from_outdated(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER &&
+		    health_outdated_release(facts->hosts[i]) != NULL)
+			return RELEASE_UPGRADE_STOPPED;
+	return facts->has_database ? RELEASE_UPGRADE_RESTARTED : RELEASE_UPGRADE_STOPPED;
+}
+
 static void
 check_release(struct health_run *run, const Health__Host *host)
 {
@@ -296,7 +306,9 @@ check_release(struct health_run *run, const Health__Host *host)
 		       ", so checks and commands of this release can fail or be incomplete",
 		       release);
 	health_add(run, HEALTH_SERVER_UNSUPPORTED,
-		   (struct health_finding){.host = host, .summary = summary, .fix = FIX_STOPPED});
+		   (struct health_finding){.host    = host,
+					   .summary = summary,
+					   .fix     = FIX(INSPECT, way_from_outdated(run->facts))});
 }
 
 static void
@@ -479,6 +491,7 @@ check_versions(struct health_run *run)
 	char                       build[BUILD_LEN + 1];
 	bool                       mixed = false;
 	struct health_fix          fix = health_has_upstream_host(run) ? FIX_MIGRATE : FIX_UPGRADE;
+	struct health_fix          from_outdated = FIX(INSPECT, way_from_outdated(facts));
 
 	for (size_t i = 0; i < facts->n_hosts && !mixed; i++) {
 		if (!describe_version(facts->hosts[i], text))
@@ -489,7 +502,7 @@ check_versions(struct health_run *run)
 	}
 	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
 		if (health_outdated_release(facts->hosts[i]) != NULL)
-			fix = FIX_STOPPED;
+			fix = from_outdated;
 	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
 		if (describe_version(facts->hosts[i], text))
 			health_add(

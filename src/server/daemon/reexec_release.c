@@ -52,6 +52,7 @@ srv_resume_check_release(struct fault *f)
 		return 0;
 	(void)fault_plain(f, -ENOTSUP, "the running server has release %.32s, " RELEASE_TOO_OLD,
 			  release);
-	fault_resolve(f, RELEASE_UPGRADE_STOPPED);
+	fault_resolve(f, RELEASE_UPGRADE_STOPPED ". If the replicas already run this release, only "
+						 "restart this server in a maintenance");
 	return -ENOTSUP;
 }

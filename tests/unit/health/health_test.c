@@ -1861,6 +1861,15 @@ a_release_before_the_previous_one_is_upgraded_with_all_servers_stopped(void **st
 }
 
 static void
+a_host_that_was_left_on_an_old_release_is_restarted_alone(void **state)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.host_facts[i].release = TEXT(i == 7 ? "0.8.0" : RELEASE_PREVIOUS);
+	assert_string_equal(fix_of("SERVER_UNSUPPORTED"), RELEASE_UPGRADE_RESTARTED);
+	assert_string_equal(fix_of("VERSION_MIXED"), RELEASE_UPGRADE_RESTARTED);
+}
+
+static void
 a_host_that_lost_its_ramdisk_in_maintenance_is_replaced_before_the_exit(void **state)
 {
 	Admin__Reservation *r = reserve(7, "14-15");
@@ -2813,6 +2822,7 @@ main(void)
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
 	    CASE(releases_differ_also_without_commits),
 	    CASE(a_release_before_the_previous_one_is_upgraded_with_all_servers_stopped),
+	    CASE(a_host_that_was_left_on_an_old_release_is_restarted_alone),
 	    CASE(certificates_warn_for_thirty_days),
 	    CASE(the_fullest_target_decides),
 	    CASE(a_pool_is_unavailable_beyond_its_redundancy),
