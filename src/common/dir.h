@@ -12,7 +12,7 @@ struct dir_walk {
 
 /* `e` is a struct dir_walk that the loop declares. It may be left in any way. path may be NULL. */
 #define dir_foreach(path, e)                                                                       \
-	for (_cleanup_(dir_walk_end) struct dir_walk e = dir_walk_begin(path); dir_walk_next(&e);)
+	for (_cleanup_(dir_walk_end) struct dir_walk e = dir_walk_begin(path); dir_walk_next(&(e));)
 
 static inline struct dir_walk
 dir_walk_begin(const char *path)

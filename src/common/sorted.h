@@ -16,9 +16,9 @@
 		while (_lo < _hi) {                                                                \
 			size_t i = _lo + ((_hi - _lo) / 2);                                        \
 			if (is_before)                                                             \
-				_lo = i + 1;                                                       \
+				_lo = (i) + 1;                                                     \
 			else                                                                       \
-				_hi = i;                                                           \
+				_hi = (i);                                                         \
 		}                                                                                  \
 		_lo;                                                                               \
 	})

@@ -126,7 +126,7 @@ policy() { printf '%s\n' 'openssl_conf=a' '[a]' 'ssl_conf=b' '[b]' 'system_defau
 @test "joined files may have byte order marks and no last newline, and text may follow a marker" {
 	openssl req -new -x509 -key agent.key -subj /CN=other -out other.crt
 	printf '\xef\xbb\xbf%s' "$(<other.crt)" "$(<root.crt)" >daosCA.crt
-	replace server.crt sed '$s/$/ # the server/' server.crt
+	replace server.crt sed '/END/s/$/ # the server/' server.crt
 	works
 }
 

@@ -10,7 +10,7 @@
 static const char *const numbers[HOSTS] = {"0", "1", "2", "3", "4", "5"};
 
 /* Host i has rank i. Host 0 is the replica. The pool has rd_fac 1, and its service is on 1 to 3. */
-#include "health_system.h"
+#include "../health/health_system.h"
 
 static Admin__Reservation reservations[2],
     *reservation_list[] = {&reservations[0], &reservations[1]};

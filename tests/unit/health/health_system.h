@@ -1,6 +1,6 @@
 /*
- * The facts of a healthy system with one pool, which a case then changes. Define HOSTS before
- * including this, and ENGINES if a host has more than one. Ranks are numbered host by host.
+ * The facts of a healthy system with one pool, which a case then changes. Define HOSTS and
+ * ENGINES, which counts those of a host, before including this for another size. Ranks are numbered host by host.
  */
 #pragma once
 
@@ -13,6 +13,9 @@
 #include "common/str.h"
 #include "health/health.h"
 
+#ifndef HOSTS
+#define HOSTS 3
+#endif
 #ifndef ENGINES
 #define ENGINES 1
 #endif
