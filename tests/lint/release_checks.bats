@@ -63,6 +63,8 @@ due_after() {
 	[[ $(due_after docs/deploy.md s/dmg/daos/) == *install/deb*upstream/data* ]]
 	found=$(due_after packaging/ansible/a.yml)
 	[[ $found == *install/ansible-engines* && $found != *upstream/* && $found != *campaign/faults* ]]
+	found=$(due_after tests/tiers.txt)
+	[[ $found == *campaign/tiers* && $found != *install/deb* && $found != *upstream/* ]]
 	found=$(due_after src/server/a.c)
 	[[ $found == *campaign/faults*install/deb*upstream/data*old/overlaps && $found != *corrections* ]]
 	[[ $(due_after src/corrections/a.c) == *old/corrections*new/corrections ]]
