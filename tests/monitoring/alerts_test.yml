@@ -269,7 +269,6 @@ tests:
   - {series: 'daos_pool_state{job="daos",pool="u"}', values: 1x9 stale _ 1x30 stale}
   - {series: 'daos_pool_used_ratio{job="daos",pool="u"}', values: 0.98x9 stale}
   - {series: 'daos_pool_free_bytes{job="daos",pool="u"}', values: 50x9 stale}
-  - {series: 'daos_pool_size_bytes{job="daos",pool="u"}', values: 100x9 stale}
   promql_expr_test:
   - {expr: 'sum(daos:pool_used_ratio:max)', eval_time: 40m, exp_samples: [{labels: '{}', value: 0.98}]}
   - {expr: 'sum(daos:pool_free_bytes:max)', eval_time: 40m, exp_samples: [{labels: '{}', value: 50}]}
