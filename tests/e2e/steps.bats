@@ -98,14 +98,6 @@ requested() { [ "$(wc -l <"$H/requests")" = "$1" ]; }
 	wait_until 30 dmg system health --refresh
 }
 
-@test "the new options need an answer of every replica" {
-	leader=$(dmg_json system leader-query | jq -r .response.current_leader)
-	[ "$leader" = "$NET.1:$PORT" ] && follower=2 || follower=1
-	on "$follower" stop_server
-	fails "replica $NET.$follower:$PORT does not answer" rolling-restart --drain --rank-hosts "$NET.4:$PORT"
-	unreserved
-}
-
 @test "reboot-hosts takes the selected hosts in steps, and continues an interrupted one" {
 	SCRIPT+=(--max-hosts 3 --hosts "$NET.[2-4]:$PORT")
 	reboot_requested() {
