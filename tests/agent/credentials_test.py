@@ -46,7 +46,7 @@ class Credentials(AgentTest):
         self.start_with_users("credential_config: {client_user_map: {7500: {user: eve@lab, group: guests}}}",
                               GROUP + "robin@lab:x:7003:\nphysics@lab:x:7101:robin@lab,bob\n")
         (self.dir / "mount0").write_text(PASSWD + "robin@lab:x:7003:7003::/:\nroot@:x:7004:7001::/:\n")
-        self.assertEqual(self.identity(7003), "robin@lab robin@lab robin@lab physics@lab robin@lab@")
+        self.assertEqual(self.identity(7003), "robin@lab robin@lab robin@lab physics@lab")
         self.assertEqual(self.identity(7002), "bob@ bob@ bob@ physics@lab")
         self.assertEqual(self.identity(7500), "eve@lab guests@")
         self.assertEqual(self.identity(7004, 7001), "root@@ ana@ ana@")
