@@ -16,7 +16,7 @@ fake() {
 # Storage that is formatted already, so that a start goes straight to the engine.
 formatted() {
 	start_server --auto-format
-	wait_until 20 all_joined 1
+	await_ranks 1
 	stop_server
 }
 
